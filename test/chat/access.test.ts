@@ -131,7 +131,7 @@ const COMMANDS = `
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
 
-/** Whether the answer shows the place. `similar` suggests writing to Dora. `deliver` is no query: it is what comes live. */
+/** Whether each query's result reveals R, P or C. `similar` suggests Dora. `deliver` stands for live events. */
 const QUERIES = `
                      admin  owner  member outsider anonymous bot webhook reader  invited  removed  lost  stranger
   history            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -237,7 +237,7 @@ const PLACES = { R: 'public', P: 'private', C: '@dora' };
 const numberOf = (who: Who) => [...KINDS, 'dora', 'erin'].indexOf(who) + 1;
 
 interface Stage {
-  /** @param how its code is not hashed */
+  /** @param how its `code` is in plain text, not hashed */
   open(who: Who, how?: Partial<Pick<Open, 'code' | 'anonymous' | 'visit' | 'resume'>>): void;
   does(who: Who, ...commands: readonly Command[]): void;
 }
@@ -275,7 +275,7 @@ const WHOLE = {
   until: 1e15,
 };
 
-/** Dora says something in each place. */
+/** Dora posts in both rooms and in her conversations. */
 function speak({ does }: Stage, when: string): void {
   const toPeople = ['owner', 'removed', 'lost'].map((nick) => direct(nick, `${when} in @dora`));
   does('dora', say('public', `${when} in public`), say('private', `${when} in private`), ...toPeople);
@@ -335,7 +335,7 @@ function setScene(stage: Stage): void {
   );
 }
 
-/** Those who have no session try to get one. */
+/** Tries to open a session for a role that has none. */
 function knock({ open }: Stage, who: Kind): void {
   if (who === 'reader') open(who, { visit: 'reading' });
   if (who === 'removed' || who === 'lost') open(who, { resume: true });
@@ -356,7 +356,7 @@ function rowsOf(table: string): ReadonlyMap<string, readonly string[]> {
   return new Map(rows.map(([name = '', ...cells]) => [name, cells.toSpliced(1, 0, ofGuest(name, cells[2]))]));
 }
 
-/** Compares a row of a table with what happens. A row without letters is about no place. */
+/** Compares a row of an access table with the actual permissions. A row without letters concerns no room. */
 function expectRow(cells: readonly string[], may: (who: Kind, place: string) => boolean): void {
   const cellOf = (who: Kind) => {
     if (cells.includes('.') || cells.includes('yes')) return may(who, '') ? 'yes' : '.';
@@ -371,7 +371,7 @@ const namesIn = (table: string) => new Set([...rowsOf(table).keys()].map((name) 
 
 // ---- Commands, against the state machine --------------------------------------------------------------------------
 
-/** @param own the nick of whoever sends them @param from where their consumer is */
+/** @param own the sender's nick ↵ @param from the position of the sender's consumer */
 function commandsFor(room: string, own: string, from: number): Readonly<Record<string, Command>> {
   const [who, nick, text, on, hash] = ['dora', 'dora', 'text', true, { code: code('another') }];
   const message = { type: 'say', room, text, kind: 'message' } as const;
@@ -474,24 +474,23 @@ function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
   return world;
 }
 
-describe('the command', () => {
+describe('command permissions', () => {
   const [open, closed] = [worldOf('open', ['reader']), worldOf('closed', KINDS)];
 
-  test('table has a row for each', () => {
+  test('the access table has a row for every command', () => {
     expect(namesIn(COMMANDS)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
   });
 
-  test.each([...rowsOf(COMMANDS)])('%s', (name, cells) => {
+  test.each([...rowsOf(COMMANDS)])('%s follows the access table', (name, cells) => {
     expectRow(cells, (who, place) => {
       const world = who === 'reader' ? open : closed;
       const state = restored(world.state);
-      // Whichever session the device has got.
       const own = [...state.sessions.values()].find(({ device }) => device === keyFor(id(numberOf(who))));
       const [consumer] = state.people.get(own?.person ?? '')?.consumers ?? [];
       const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
         commandsFor(place, who, consumer?.position ?? 0)[name.replace(':other', '')] as Command,
       ]);
-      // As a server would find the first message, if it were the person's own, or Dora's.
+      // Fakes the server's lookup of message 1, written by the sender or, for `:other`, by Dora.
       const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
       const [room = '', author = 0] = [
         state.resolveRoom(own?.person ?? '', place),
@@ -706,10 +705,10 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
   }
 }
 
-describe('the query', () => {
+describe('query permissions', () => {
   const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
 
-  test('table has a row for each', () => {
+  test('the access table has a row for every query', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
     const requests = ClientRequest.members
       .map(({ type }) => type)
@@ -717,7 +716,7 @@ describe('the query', () => {
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 
-  test.each([...rowsOf(QUERIES)])('%s', (name, cells) => {
+  test.each([...rowsOf(QUERIES)])('%s follows the access table', (name, cells) => {
     expectRow(cells, (who, place) => shows(who === 'reader' ? open : closed, who, name, place));
   });
 });

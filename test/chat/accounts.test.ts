@@ -1,4 +1,4 @@
-/** Removing somebody, recovering an account, roles, and the way back with the key of a server. */
+/** Removing people, recovering accounts, roles, and rescuing an admin with a server's key. */
 
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
@@ -30,7 +30,7 @@ function team(): World {
 
 const roomsOfBob = ({ state }: World) => [...(state.people.get(keyFor(BOB))?.rooms.keys() ?? [])];
 
-describe('somebody who is removed', () => {
+describe('a removed person', () => {
   test('loses all sessions and rooms, is told why, and stays out', () => {
     const world = team();
     const done = world.does(ALICE, remove('BOB', 'has left us'));
@@ -46,7 +46,7 @@ describe('somebody who is removed', () => {
     expect(world.knock(NEW, 'robert')).toBe('not-invited');
   });
 
-  test('keeps their messages and their name, and cannot be reached', () => {
+  test('keeps their messages and their name, and cannot be sent direct messages', () => {
     const world = team();
     world.does(ALICE, remove('bob'));
     world.sweep(1e11);
@@ -65,7 +65,7 @@ describe('somebody who is removed', () => {
     expect(runQuery(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', messages: 1 }]);
   });
 
-  test('while they post has the messages from before that, and none from after', () => {
+  test('has posts accepted before the removal, and refused after it in the same round', () => {
     const world = team();
     const done = world.apply(
       world.group(BOB, say('lobby', 'before')),
@@ -86,7 +86,7 @@ describe('somebody who is removed', () => {
     expect(told(world.say(NEW, 'staff', 'back'))).toEqual(['message staff bob: back']);
   });
 
-  test('does not come back into a room that was deleted, or into another one with the name of theirs', () => {
+  test('does not return to a deleted room on recovery, or to a new room with the same name', () => {
     const world = team();
     world.join(BOB, 'empty');
     world.does(
@@ -100,7 +100,7 @@ describe('somebody who is removed', () => {
     expect(roomsOfBob(world)).toEqual(['lobby']);
   });
 
-  test('before they have joined is forgotten', () => {
+  test('who had not joined yet loses their invitation link and their nick', () => {
     const world = team();
     world.does(BOB, { type: 'invite-person', nick: 'eve', ...LINK });
     world.does(ALICE, remove('eve'));
@@ -109,7 +109,7 @@ describe('somebody who is removed', () => {
 });
 
 describe('a recovered account', () => {
-  test('loses all devices at once, and its link leads to the same person, who is told', () => {
+  test('loses all devices, and the recovery link signs in as the same person, who gets a notice', () => {
     const world = team();
     const { closed } = world.does(ALICE, recover('bob'));
     expect(closed.map(({ session, refusal }) => [session, refusal.code])).toEqual([
@@ -126,14 +126,14 @@ describe('a recovered account', () => {
     ]);
   });
 
-  test('is not reached by a code that the finder has made', () => {
+  test('refuses a device code that was created on a lost device', () => {
     const world = team();
     world.does(PHONE, { type: 'invite', code: code('finder') });
     world.does(ALICE, recover('bob'));
     expect(world.knock(NEW, '', { code: code('finder') })).toBe('bad-code');
   });
 
-  test('stays when its link is too old, and can get another one', () => {
+  test('is kept when the recovery link expires, and can get a new link', () => {
     const world = team();
     world.does(ALICE, recover('bob'));
     world.sweep(LINK_MS + 1);
@@ -142,13 +142,13 @@ describe('a recovered account', () => {
     expect(world.knock(NEW, '', LINK)).toBe('in');
   });
 
-  test("cannot be one's own", () => {
+  test("cannot be the requesting admin's own account", () => {
     expect(verdicts(team().does(ALICE, recover('alice')))).toEqual(['last-device']);
   });
 });
 
 describe('the last admin', () => {
-  test('can neither leave nor step down until there is another one who has joined', () => {
+  test('can neither leave nor step down until another admin has joined', () => {
     const world = team();
     world.does(ALICE, { type: 'invite-person', nick: 'eve', ...LINK }, role('eve', 'admin'));
     const done = world.does(ALICE, remove('alice'), role('alice', 'member'));
@@ -161,7 +161,7 @@ describe('the last admin', () => {
     expect([world.knock(ALICE, ''), world.state.admins.size]).toEqual(['removed', 1]);
   });
 
-  test('cannot leave the cluster to one who has no device', () => {
+  test('cannot leave if the only other admin has no device', () => {
     const done = team().does(ALICE, role('bob', 'admin'), recover('bob'), remove('alice'));
     expect(verdicts(done)).toEqual(['ok', 'ok', 'last-admin']);
   });
@@ -170,7 +170,7 @@ describe('the last admin', () => {
     ['remove', remove, 'session-gone'],
     ['recover', recover, 'session-gone'],
     ['demote', (who: string) => role(who, 'member'), 'missing-role'],
-  ])('is the first of two who %s each other in one round', (_, against, second) => {
+  ])('is the one whose command comes first when two admins %s each other in one round', (_, against, second) => {
     const world = team();
     world.does(ALICE, role('bob', 'admin'));
     const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
@@ -179,7 +179,7 @@ describe('the last admin', () => {
   });
 });
 
-describe('the key of a server', () => {
+describe("admin rescue with a server's key", () => {
   const rescue = ({ state }: World, nick: string): Entry => ({
     type: 'rescue',
     rescue: { nick, ...LINK },
@@ -190,7 +190,7 @@ describe('the key of a server', () => {
     ['alice', 'recovered the account of alice'],
     ['bob', 'let bob back in'],
     ['root', 'invited root'],
-  ])('makes a link to %s as an admin', (nick, done) => {
+  ])('creates a link that signs in %s as an admin', (nick, done) => {
     const world = team();
     world.does(ALICE, remove('bob'));
     world.apply(rescue(world, nick));
@@ -200,7 +200,7 @@ describe('the key of a server', () => {
     expect([world.state.nickOf(key), world.state.isAdmin(key)]).toEqual([nick, true]);
   });
 
-  test('does nothing by a late copy, which would lock out the new device', () => {
+  test('ignores a late duplicate, which would lock out the new device', () => {
     const world = team();
     const entry = rescue(world, 'alice');
     world.apply(entry, entry);
@@ -210,7 +210,7 @@ describe('the key of a server', () => {
     expect(world.knock(id(3), '', LINK)).toBe('bad-code');
   });
 
-  test("makes a first admin only until one has come in, and takes nobody's account for that", () => {
+  test('creates a first admin only until one has joined, and never from an existing account', () => {
     const first = (world: World, nick: string, link = LINK) =>
       world.apply({ type: 'rescue', rescue: { nick, ...link, isFirst: true }, audited: auditedMessages(world.state) });
     const world = new World();
@@ -224,9 +224,9 @@ describe('the key of a server', () => {
 
   test.each<[string, (world: World) => unknown]>([
     ['by another link', (world) => [world.apply(rescue(world, 'ann')), world.open(NEW, '', LINK)]],
-    ['by the account of a member', (world) => world.apply(rescue(world, 'bob'))],
+    ["from a member's account", (world) => world.apply(rescue(world, 'bob'))],
     ['by the configuration', (world) => world.governedBy(BOB)],
-  ])('has left a link in a log, which ends when there is an admin %s', (_, makeAdmin) => {
+  ])('revokes the first-admin link once an admin was created %s', (_, makeAdmin) => {
     const [world, logged] = [new World(), { code: code('logged') }];
     world.open(BOB, 'bob');
     world.apply({ type: 'rescue', rescue: { nick: 'admin', ...logged, isFirst: true }, audited: 0 });
@@ -235,13 +235,13 @@ describe('the key of a server', () => {
     expect([world.state.admins.size, world.knock(id(4), '', logged)]).toEqual([1, 'bad-code']);
   });
 
-  test.each(['a1ice', 'no nick', ''])('makes nobody who is called %j', (nick) => {
+  test.each(['a1ice', 'no nick', ''])('creates no account for the invalid or lookalike nick %j', (nick) => {
     const world = team();
     expect([world.apply(rescue(world, nick)).events, world.state.people.size]).toEqual([[], 2]);
   });
 });
 
-test('undoing a removal lets nobody into a room that was made private meanwhile', () => {
+test('undoing a removal does not restore membership of a room that has become private', () => {
   const world = team();
   world.does(
     ALICE,
@@ -252,7 +252,7 @@ test('undoing a removal lets nobody into a room that was made private meanwhile'
   expect(roomsOfBob(world)).toEqual(['staff']);
 });
 
-test('after a recovery one can add devices, however many the finder has added and removed', () => {
+test('a recovered account can add devices, even if a thief had used up the device allowance', () => {
   const world = team();
   for (let number = 0; number < DEVICE_ALLOWANCE; number += 1) {
     const device = id(0x100 + number);
@@ -267,7 +267,7 @@ test('after a recovery one can add devices, however many the finder has added an
   expect(world.knock(BOB, '')).toBe('device-removed');
 });
 
-test('who was an admin gets no link to an imported person whom they invited then', () => {
+test('a demoted admin cannot renew the link of an imported person whom they had invited', () => {
   const world = team();
   world.state.addPerson(newPerson(keyFor(NEW), 'boss'));
   const invite: Command = { type: 'invite-person', nick: 'boss', ...LINK };
@@ -275,7 +275,7 @@ test('who was an admin gets no link to an imported person whom they invited then
   expect(verdicts(world.does(BOB, invite, role('bob', 'member'), invite))).toEqual(['ok', 'ok', 'nick-in-use']);
 });
 
-test('in a closed cluster, nobody reads without a person once it has an admin', () => {
+test('a closed cluster ends read-only sessions without an account when its first admin joins', () => {
   const world = new World().governedBy(ALICE, { mode: 'closed' });
   world.open(PHONE, '', { key: keyFor(ALICE), visit: 'reading' });
   expect(world.open(ALICE, 'alice').closed.map(({ session }) => session)).toEqual([PHONE]);

@@ -1,4 +1,4 @@
-/** What is left of an anonymous user who was forgotten. */
+/** Limits on anonymous users, and the cleanup after they depart. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { missedRanges } from '../../src/chat/access/visibility';
@@ -39,7 +39,7 @@ function chunksOf(state: ChatMachine): readonly unknown[] {
 }
 
 test.each([true, false])(
-  'whoever comes with the same key and nick inherits nothing (as an anonymous user: %s)',
+  "a newcomer with a departed user's key and nick inherits nothing (anonymous: %s)",
   (anonymous) => {
     const world = withAnonymousUsers();
     const { state } = world;
@@ -96,7 +96,7 @@ test('an anonymous user cannot add a device or a password', () => {
   ]);
 });
 
-test('anonymous users leave half of all places to members', () => {
+test('anonymous users are refused once half of the limit on people is used', () => {
   const world = withAnonymousUsers({ people: 6 });
   const refusals = [true, true, false].map(
     (anonymous, at) => world.open(id(at + 1), `n${at}`, { anonymous }).opened[0]?.refusal,
@@ -115,13 +115,13 @@ test('anonymous users who come, talk and go do not make the state grow', () => {
     for (const who of [ANONYMOUS, id(2)]) world.does(who, DEPART);
   }
   expect(state.conversations(keyFor(BOB))).toHaveLength(MAX_ORPHANED);
-  // Besides them there are the lobby and the audit room.
+  // The room count includes the lobby and the audit room.
   expect([state.roomsByKey.size, state.people.size, state.nicks.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
   expect(state.table(ReadMarkers).rows()).toEqual([]);
   expect(fullDigest(fromChunks(chunksOf(state)))).toBe(fullDigest(state));
 });
 
-test('a backup with messages of a conversation that has ended is whole, and does not export them', async () => {
+test("a backup with a departed anonymous user's direct messages is readable, and does not export them", async () => {
   const world = withAnonymousUsers();
   enter(world, ANONYMOUS, 'gus');
   for (let index = 0; index < 8; index += 1) world.does(ANONYMOUS, direct('gus'));
@@ -129,7 +129,7 @@ test('a backup with messages of a conversation that has ended is whole, and does
   expect((await messagesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
-test('a sweep forgets at most 2,000 anonymous users, and the next ones the others', () => {
+test('a sweep removes at most 2,000 anonymous users, and later sweeps remove the rest', () => {
   const world = withAnonymousUsers();
   world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, people: 10_000 } });
   for (let number = 101; number <= 4150; number += 1) {

@@ -41,7 +41,7 @@ function scene(limits = {}): World {
   return world;
 }
 
-/** Carol runs the private room `staff`, and lets Bob do that, too. His bot is in it. */
+/** Carol and Bob moderate the private room `staff`. Bob's bot is in it. */
 function withStaff(limits = {}): World {
   const world = scene(limits);
   world.does(CAROL, { type: 'join', room: 'staff' }, makePrivate('staff'), {
@@ -54,8 +54,8 @@ function withStaff(limits = {}): World {
   return world;
 }
 
-describe('making one', () => {
-  test('it starts in its room, is marked there, and the audit room says whose it is', () => {
+describe('creating a bot or webhook', () => {
+  test("joins it to its room, marks its events as a bot's, and records its owner in the audit room", () => {
     const world = scene();
     expect(audited(world).slice(-2)).toEqual(['bob added the bot robot', 'bob added the webhook alerts']);
     expect(told({ events: world.history.filter(({ kind }) => kind === 'join') }).at(-1)).toBe('join lobby alerts: bot');
@@ -67,7 +67,7 @@ describe('making one', () => {
     expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
   });
 
-  test('anonymous users, bots and muted members cannot, and it counts as an invitation', () => {
+  test("is refused for anonymous users, bots and muted members, and beyond a member's quota", () => {
     const world = scene();
     world.open(NEXT, 'anonymous', { anonymous: true });
     world.does(ALICE, { type: 'mute', who: 'carol', on: true, text: '' });
@@ -76,7 +76,7 @@ describe('making one', () => {
     expect(verdicts(world.does(BOB, add('bot', 'third'), add('bot', 'fourth')))).toEqual(['ok', 'too-many-people']);
   });
 
-  test('it needs a free nick, a new token, and a room that its owner may let it into', () => {
+  test('needs a free nick, an unused token, and a room that the owner may add it to', () => {
     const world = withStaff();
     world.does(CAROL, { type: 'set-moderator', room: 'staff', who: 'bob', on: false });
     const used = { ...add('bot', 'fresh'), code: code('taken') } as Command;
@@ -129,7 +129,7 @@ describe('a bot', () => {
     expect(readable()).toEqual(['lobby', 'garden', '@bob']);
   });
 
-  test('gets no other device, no role and no link, and invites nobody', () => {
+  test('cannot get another device, a role or a sign-in link, and cannot invite people', () => {
     const world = scene();
     const [hash, name] = [code('new'), 'x'];
     const own = world.does(
@@ -153,7 +153,7 @@ describe('a bot', () => {
   test.each<[string, Command]>([
     ['everywhere', { type: 'mute', who: 'bob', on: true, text: '' }],
     ['in a room', { type: 'silence', room: 'lobby', who: 'bob', on: true }],
-  ])('is silent, as a webhook is, while its owner is muted %s', (_, mute) => {
+  ])('cannot post, nor can a webhook, while its owner is muted %s', (_, mute) => {
     const world = scene();
     const posts = () => [BOT, WEBHOOK].flatMap((who) => verdicts(world.say(who, 'lobby', 'for bob')));
     world.does(ALICE, mute);
@@ -189,7 +189,7 @@ describe('a bot', () => {
     expect(namesIn(world, 'lobby')).toEqual(['alice', 'carol', 'alerts']);
   });
 
-  test('leaves private rooms when its owner is no longer an admin; of very many, not each has an event', () => {
+  test('leaves private rooms when its owner stops being an admin, with a bounded number of leave events', () => {
     const world = withStaff({ roomsPerPerson: MAX_BOT_LEAVE_EVENTS });
     world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
     for (let at = 0; at < MAX_BOT_LEAVE_EVENTS; at += 1) world.does(BOB, add('bot', `b${at}`, 'staff'));
@@ -201,7 +201,7 @@ describe('a bot', () => {
     expect(namesIn(world, 'lobby')).toContain('robot');
   });
 
-  test('does not bring an owner who was removed back into a room that is private now', () => {
+  test('cannot read a room that became private while its owner was removed, even with a new token', () => {
     const world = scene();
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' }, makePrivate('lobby'), {
       type: 'recover',
@@ -215,7 +215,7 @@ describe('a bot', () => {
 });
 
 describe('a webhook', () => {
-  test('posts into its room whatever it names, and does nothing else', () => {
+  test('posts to its own room whichever room it names, and is refused other commands', () => {
     const world = scene();
     world.join(BOB, 'garden');
     expect(told(world.say(WEBHOOK, 'garden', 'disk full'))).toEqual(['message lobby alerts: bot: disk full']);
@@ -236,7 +236,7 @@ describe('a webhook', () => {
     expect(verdicts(others)).toEqual(new Array(4).fill('not-allowed'));
   });
 
-  test('posts files into its room, but to no person', () => {
+  test('can post files to its room, but not as a direct message', () => {
     const secret = 'a'.repeat(32);
     const upload = (room: string): Command => ({ type: 'upload', secret, room, bytes: 1, previewBytes: 0 });
     const share = (room: string): Command => ({
@@ -294,8 +294,8 @@ describe('a webhook', () => {
   });
 });
 
-describe('whose it is', () => {
-  test('another member can do nothing with it, also after it was removed', () => {
+describe('bot ownership', () => {
+  test('another member cannot manage a bot, or take its nick after it was removed', () => {
     const world = scene();
     const tried: Command[] = [
       { type: 'join', room: 'garden' },
@@ -318,7 +318,7 @@ describe('whose it is', () => {
     expect(brokenPromises(world.state)).toEqual([]);
   });
 
-  test('a member cannot remove somebody whom they have invited as if that were a bot', () => {
+  test('a member cannot use bot commands on a person whom they invited', () => {
     const world = scene();
     world.does(CAROL, { type: 'invite-person', nick: 'dave', code: code('dave') });
     expect(verdicts(world.does(CAROL, { type: 'remove-bot', nick: 'dave' }, renew('dave', 'x')))).toEqual([
@@ -327,7 +327,7 @@ describe('whose it is', () => {
     ]);
   });
 
-  test('a new token ends the old one and its sessions, and whoever has made it owns the bot', () => {
+  test('renewing a token revokes the old one and its sessions, and transfers the bot to the renewer', () => {
     const world = scene();
     expect(world.does(ALICE, renew('robot', 'second')).closed).toMatchObject([
       { session: BOT, refusal: { code: 'device-removed' } },
@@ -345,7 +345,7 @@ describe('whose it is', () => {
     { type: 'remove-person', who: 'bob', text: '' },
     { type: 'erase-person', who: 'bob', confirmed: true },
     { type: 'recover', nick: 'bob', code: code('back') },
-  ])('$type of its owner ends its token, used or not', (command) => {
+  ])('$type on the owner revokes the tokens of their bots, used or not', (command) => {
     const world = scene();
     world.does(BOB, add('bot', 'unused'));
     expect(
@@ -363,7 +363,7 @@ describe('whose it is', () => {
     ]);
   });
 
-  test('members list their own and admins all, with a few rooms that they may read', () => {
+  test('members list their own bots and admins all, each with up to 8 rooms that the viewer may read', () => {
     const world = withStaff();
     expect(runQuery(world.state, keyFor(CAROL), 'bots')).toEqual([]);
     expect(formattedQuery(world.state, keyFor(ALICE), 'bots')).toEqual([

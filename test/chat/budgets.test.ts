@@ -72,7 +72,7 @@ class Team {
     return count;
   }
 
-  /** Without letters and digits that look alike. */
+  /** A unique name without lookalike letters and digits. */
   newName(): string {
     this.made += 1;
     return `x${this.made}`.replace(/\d/g, (digit) => 'abcdefghjk'[Number(digit)] as string);
@@ -148,20 +148,20 @@ describe('a bot', () => {
     expect(restored(team.world.state).table(OwnBudgets).rows()).toEqual([{ key: team.person('robot').key }]);
   });
 
-  test("begins conversations from its owner's share", () => {
+  test("starts conversations at the expense of its owner's quota", () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
     team.does('mal', found('own'));
     expect(verdicts(team.does('robot', direct('calm'), direct('alice')))).toEqual(['ok', 'too-many-rooms']);
   });
 
-  test('shares its sessions with the other bots of its owner, and cannot lock the owner out', () => {
+  test("shares a session quota with its owner's other bots, and cannot lock the owner out", () => {
     const team = new Team({ sessionsPerPerson: 2 });
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
     expect(['robot', 'mal'].map((nick) => team.knock(nick))).toEqual(['too-many-sessions', 'in']);
   });
 
-  test('shares a number of memberships with the other bots of its owner', () => {
+  test("shares a quota of room memberships with its owner's other bots", () => {
     const team = new Team({ roomsPerPerson: 1 });
     expect(['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => team.addBot('mal', nick)).slice(3)).toEqual([
       'ok',
@@ -169,7 +169,7 @@ describe('a bot', () => {
     ]);
   });
 
-  test('loses no read marker to a full table, and neither does anybody else', () => {
+  test('keeps its read markers, as members do, however many markers the table holds', () => {
     const team = new Team();
     const { state } = team.world;
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
@@ -193,7 +193,7 @@ describe('a bot', () => {
     ).toEqual([['0'], ['0', 'lobby']]);
   });
 
-  test('with a budget of its own still loses its locks when all of its owner are released', () => {
+  test("with its own budget still loses its locks when an admin releases all of its owner's locks", () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.does('alice', { type: 'set-bot-budget', nick: 'robot', own: true });
@@ -201,7 +201,7 @@ describe('a bot', () => {
     expect(team.tries('alice', { type: 'unlock', name: '*', claim: '', nick: 'mal' })).toBe('ok');
   });
 
-  test('whose token has ended with its owner cannot be taken over, as that owner knows the token', () => {
+  test('of a removed owner cannot be taken over, because that owner knows its token', () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.does('alice', remove('mal'));
@@ -218,7 +218,7 @@ describe('a bot', () => {
     expect(team.tries('alice', found('second'))).toBe('ok');
   });
 
-  test('with a budget of its own keeps its usage apart when it is removed, until its owner adds it again', () => {
+  test('with its own budget is not charged to its owner after removal, until it is added again', () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
     team.does('alice', { type: 'set-bot-budget', nick: 'robot', own: true });
@@ -229,7 +229,7 @@ describe('a bot', () => {
     expect(team.tries('mal', found('second'))).toBe('too-many-rooms');
   });
 
-  test('that is removed makes room for another, but not without end', () => {
+  test("frees its place in the owner's bot quota when removed, but only a limited number of times", () => {
     const team = new Team({ botsPerMember: 1 });
     const results = ['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => {
       const verdict = team.addBot('mal', nick);
@@ -243,7 +243,7 @@ describe('a bot', () => {
 describe('an idempotency key', () => {
   const isRemembered = (team: Team, nick: string, number: number) => team.does(nick, keyed(number)).events.length === 0;
 
-  test('beyond the share replaces the oldest one of the account of that budget which has the most', () => {
+  test('over the quota evicts the oldest key of the owner or their bot, whichever has the most', () => {
     const team = new Team();
     team.addBot('mal', 'robot');
     team.hasKeys('calm', 1);
@@ -261,7 +261,7 @@ describe('an idempotency key', () => {
     ]);
   });
 
-  test('is refused when the table is full, and nobody loses one', () => {
+  test('is refused when the table is full, and evicts no existing key', () => {
     const team = new Team();
     team.hasKeys('calm', 101);
     team.hasKeys('mal', MAX_USED_KEYS - 101);
@@ -272,13 +272,13 @@ describe('an idempotency key', () => {
   });
 });
 
-describe('an allowance', () => {
+describe('an invitation allowance', () => {
   const give = (who: string, count: number): Command => ({ type: 'set-invitations', who, count });
   const member = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
   const guest = (nick: string): Command => ({ type: 'invite-guest', nick, room: 'lobby', until: 0, code: code(nick) });
   const isOffered = (team: Team, nick: string) => profileRow(team.world.state, team.person(nick)).mayInvite;
 
-  test('is 0 by default, until an admin gives one, which members and guests then share', () => {
+  test('is 0 until an admin grants one, and then counts invited members and guests alike', () => {
     const team = new Team();
     expect(verdicts(team.does('mal', member('ivy'), guest('gus'), give('mal', 2)))).toEqual(
       Array(3).fill('missing-role'),
@@ -307,7 +307,7 @@ describe('an allowance', () => {
     expect([team.invite('ivy', 'joe'), team.invite('joe', 'kim')]).toEqual(['ok', 'missing-role']);
   });
 
-  test('gets an unused link back, but not an invitee who joined and was removed', () => {
+  test('is refunded for an unused link, but not for an invitee who joined and was removed', () => {
     const team = new Team({ invitationsPerMember: 1 });
     team.does('mal', member('ivy'), { type: 'uninvite', nick: 'ivy' });
     expect(team.invite('mal', 'joe')).toBe('ok');
@@ -317,7 +317,7 @@ describe('an allowance', () => {
     expect(team.takesAll('mal', member)).toBe(1);
   });
 
-  test('does not get a guest back whose end date has passed', () => {
+  test("is not refunded when a guest's end date passes", () => {
     const team = new Team({ invitationsPerMember: 1 });
     const { world } = team;
     team.does('mal', {
@@ -334,7 +334,7 @@ describe('an allowance', () => {
     expect([team.person('gus').state, team.tries('mal', guest('joe'))]).toEqual(['removed', 'missing-role']);
   });
 
-  test('that an admin has set to 0 does not return when an open link is revoked', () => {
+  test('that an admin has set to 0 stays 0 when an unused link is revoked', () => {
     const team = new Team({ invitationsPerMember: 2 });
     team.does('mal', member('ivy'));
     team.does('alice', give('mal', 0));
@@ -361,7 +361,7 @@ describe('a member with the largest allowance, their invitees and their bots', (
     ['rooms', { rooms: 200, foundedPerPerson: 20 }, found, 20],
     ['locks', {}, lock, MAX_CLAIMS],
     ["a lock's queue", {}, place, SHARE_OF_QUEUE],
-  ] as const)('leave somebody else their whole share of %s', (_, limits, commandOf, share) => {
+  ] as const)("cannot reduce another member's quota of %s", (_, limits, commandOf, share) => {
     const team = new Team({ ...limits, invitationsPerMember: MAX_INVITATIONS });
     const taken = team.multiply('mal').reduce((sum, nick) => sum + team.takesAll(nick, commandOf), 0);
     expect([taken, team.takesAll('calm', commandOf)]).toEqual([(1 + MAX_INVITATIONS) * share, share]);
@@ -416,13 +416,13 @@ describe('a webhook', () => {
       'alice has changed who may post here',
       { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true },
     ],
-  ])('that stops says so in its room: %s', (why, command) => {
+  ])('that stops working posts a notice in its room: %s', (why, command) => {
     expect(noticesOf(withPager().does('alice', command))).toEqual([
       expect.stringContaining(`The webhook pager has stopped working: ${why}`),
     ]);
   });
 
-  test('that could post in an announcements room only because its owner was an admin says that it has stopped', () => {
+  test('in an announcements room reports that it has stopped when its owner is no longer an admin', () => {
     const team = withPager();
     team.does('alice', { type: 'role', who: 'mal', role: 'admin' });
     team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
@@ -449,7 +449,7 @@ describe('a webhook', () => {
   });
 });
 
-test('whoever turns announcements on pays for the search for muted webhooks among its members', () => {
+test('making a room announcements-only charges the sender for scanning its members for webhooks', () => {
   const team = new Team();
   const { work } = team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
   expect([...work.fanOut.keys()]).toEqual([team.person('alice').key]);

@@ -159,7 +159,7 @@ function play(
   return world;
 }
 
-test('positions and the indexes of a room have no gap, and time does not go back', () => {
+test("log positions and each room's message indexes have no gaps, and time never goes back", () => {
   fc.assert(
     fc.property(steps, (all) => {
       const { history } = play(all, () => {});
@@ -223,7 +223,7 @@ test('each command of a session is applied once, in order, and always has the sa
   );
 });
 
-test('outcomes are kept until the client has them or the window is full, and no longer', () => {
+test('command outcomes are kept exactly until the client confirms them or the session window is full', () => {
   fc.assert(
     fc.property(steps, (all) => {
       const settled = new Map<SessionId, number>();
@@ -247,7 +247,7 @@ test('outcomes are kept until the client has them or the window is full, and no 
   );
 });
 
-test('there is always an admin, no name belongs to two, and only devices of a person have their sessions', () => {
+test("there is always an admin, names are unique, and a person's sessions belong to their own devices", () => {
   fc.assert(
     fc.property(steps, (all) => {
       play(all, ({ state }) => expect(brokenPromises(state)).toEqual([]));
@@ -256,7 +256,7 @@ test('there is always an admin, no name belongs to two, and only devices of a pe
   );
 });
 
-test('a consumer only moves forward, to where an `advance` says, and fences never fall', () => {
+test('a consumer only moves forward, to the target of an `advance`, and fencing tokens never decrease', () => {
   fc.assert(
     fc.property(steps, (all) => {
       let before = new Map<string, number>();
@@ -287,7 +287,7 @@ test('a consumer only moves forward, to where an `advance` says, and fences neve
   );
 });
 
-test('rooms and people agree on who is where', () => {
+test("the rooms' member lists match the people's room lists", () => {
   fc.assert(
     fc.property(steps, (all) => {
       play(all, ({ state }) => {
@@ -311,7 +311,7 @@ test('a client that resumes gets the events that it would have received', () => 
       for (const { person, since, read } of state.sessions.values()) {
         history.forEach(({ room: of, kind, position }, at) => {
           if (position <= Math.max(since, read)) return;
-          // Of a deleted room only the news of that is left, and nothing of an earlier one with the same key.
+          // A deleted room keeps only its room-deleted event, and a reused key keeps no earlier events.
           const now = state.roomsByKey.get(of);
           const isKept = position > (now?.since ?? 0) && (!now?.isDeleted || kind === 'room-deleted');
           const heard = isKept && (audiences[at] ?? []).includes(person);

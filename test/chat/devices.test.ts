@@ -29,8 +29,8 @@ function refused(world: World, session: SessionId, more: Parameters<World['open'
   return world.open(session, 'somebody', more).opened[0]?.refusal?.code;
 }
 
-describe('a device with a code', () => {
-  test('is the person who made the code: same nick, rooms and conversations', () => {
+describe('a new device with a device code', () => {
+  test("signs in as the code's creator, with the same nick, rooms and conversations", () => {
     const world = withPhone();
     const { state } = world;
     expect(listDevices(state, keyFor(ALICE)).map(({ name, key }) => [name, key])).toEqual([
@@ -42,12 +42,12 @@ describe('a device with a code', () => {
     const direct: Command = { type: 'direct', nick: 'alice', text: 'hi', kind: 'message' };
     expect(world.does(BOB, direct).audiences).toEqual([[ALICE, BOB].map(keyFor).sort()]);
     expect(state.resolveRoom(state.personOf(keyFor(PHONE)), '@bob')).toBe(state.conversations(keyFor(BOB))[0]);
-    // Later it needs no code, also in another session.
+    // Once added, the device needs no code, even for a new session.
     expect(refused(world, id(5), { key: keyFor(PHONE) })).toBeUndefined();
     expect(state.sessions.get(id(5))?.person).toBe(keyFor(ALICE));
   });
 
-  test('joins within ten minutes', () => {
+  test('must join within ten minutes', () => {
     const world = World.withTwo();
     world.does(ALICE, invite());
     world.timeMs += 10 * MINUTE + 1;
@@ -57,7 +57,7 @@ describe('a device with a code', () => {
     expect(refused(world, PHONE, { code: code('next') })).toBeUndefined();
   });
 
-  test('uses it up, but may repeat its request if it got no answer', () => {
+  test('uses the code up, but may retry its own request', () => {
     const world = withPhone();
     expect(refused(world, TABLET, { code: CODE })).toBe('bad-code');
     expect(refused(world, PHONE, { code: CODE })).toBeUndefined();
@@ -75,7 +75,7 @@ describe('a device with a code', () => {
     expect(refused(world, TABLET, { code: CODE })).toBe('bad-code');
   });
 
-  test('cannot join somebody else if it belongs to a person already', () => {
+  test('is refused if it already belongs to another person', () => {
     const world = World.withTwo();
     world.does(ALICE, invite());
     expect(refused(world, id(5), { key: keyFor(BOB), code: CODE })).toBe('other-person');
@@ -84,7 +84,7 @@ describe('a device with a code', () => {
     expect(verdicts(world.does(BOB, invite()))).toEqual(['bad-code']);
   });
 
-  test('may ask for any nick with a code, and is the person who invited it', () => {
+  test("signs in as the code's creator, whichever nick it requests", () => {
     const world = World.withTwo();
     world.does(ALICE, invite());
     expect(refused(world, PHONE, { code: CODE, nick: 'newcomer', named: true })).toBeUndefined();
@@ -99,12 +99,12 @@ describe('a device with a code', () => {
     expect(refused(later, TABLET, { code: CODE })).toBe('bad-code');
   });
 
-  test('may do what the configuration allows any device of its person', () => {
+  test("that is configured as first admin gives admin rights to its person's other devices", () => {
     const world = withPhone().governedBy(PHONE);
     expect(verdicts(world.does(ALICE, FOR_ADMINS))).toEqual(['ok']);
   });
 
-  test('is refused if the person has as many as allowed', () => {
+  test('cannot be added if the person has the maximum number of devices', () => {
     const world = World.withTwo({ sessions: 100 });
     for (let number = 1001; number < 1064; number += 1) {
       expect(verdicts(world.does(ALICE, invite()))).toEqual(['ok']);
@@ -132,21 +132,21 @@ describe('a removed device', () => {
     expect(told(world.say(TABLET, 'lobby', 'again'))).toEqual(['message lobby alice: again']);
   });
 
-  test('can still be used by somebody with another nick, who gets another key', () => {
+  test('is refused with `other-person` under a new nick, and with `device-removed` under its old one', () => {
     const world = withPhone();
     world.does(ALICE, remove('phone'));
     expect(refused(world, PHONE, { nick: 'carol', named: true })).toBe('other-person');
     expect(refused(world, PHONE, { nick: 'alice', named: true })).toBe('device-removed');
   });
 
-  test('can be the first one, by which the person stays known', () => {
+  test("can be the person's first device, whose key remains the person's ID", () => {
     const world = withPhone();
     expect(verdicts(world.does(PHONE, remove('laptop'), say('lobby', 'still here')))).toEqual(['ok', 'ok']);
     expect(refused(world, ALICE)).toBe('device-removed');
     expect(restored(world.state).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
   });
 
-  test('can be the one that asks', () => {
+  test('can be the device that sends the removal, whose session then ends', () => {
     const world = withPhone();
     expect(verdicts(world.does(PHONE, remove('phone'), say('lobby', 'x')))).toEqual(['ok', 'session-gone']);
   });
@@ -158,13 +158,13 @@ describe('a removed device', () => {
     expect(refused(world, PHONE, { code: CODE })).toBe('bad-code');
   });
 
-  test('cannot be the last one', () => {
+  test("cannot be the person's last device, or another person's device", () => {
     const world = withPhone();
     expect(verdicts(world.does(ALICE, remove('phone'), remove('laptop')))).toEqual(['ok', 'last-device']);
     expect(verdicts(world.does(BOB, remove(keyFor(ALICE))))).toEqual(['no-such-device']);
   });
 
-  test('is named by its name or the beginning of its key, if no other one fits', () => {
+  test('is selected by its name or by an unambiguous prefix of its key', () => {
     const world = withPhone();
     world.does(ALICE, invite());
     world.open(TABLET, '', { device: 'phone', code: CODE });
@@ -175,7 +175,7 @@ describe('a removed device', () => {
     expect(listDevices(world.state, keyFor(ALICE)).map(({ key }) => key)).toEqual([ALICE, PHONE].map(keyFor));
   });
 
-  test('stays out however many follow it, and a person can have had only so many', () => {
+  test('stays locked out after many more removals, and counts toward the device allowance', () => {
     const world = withPhone().governedBy(PHONE);
     world.does(ALICE, remove('phone'));
     for (let number = 3; number <= DEVICE_ALLOWANCE; number += 1) {
@@ -188,7 +188,7 @@ describe('a removed device', () => {
     expect(restored(world.state).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
   });
 
-  test('gets in neither with a code or link of somebody else, nor with a link that it made, nor as an anonymous user', () => {
+  test("cannot return with another person's code or link, a link that it created, or anonymously", () => {
     const world = withPhone();
     const link = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
@@ -204,7 +204,7 @@ describe('a removed device', () => {
 describe('a device', () => {
   const own = ({ state }: World) => listDevices(state, keyFor(ALICE));
 
-  test('gets a name that tells it from the others, on one line and not too long', () => {
+  test('gets a unique, single-line name of bounded length', () => {
     const world = withPhone({ sessions: 100, sessionsPerPerson: 100 });
     ['phone', 'phone', ' my\n\u001bpad ', '', 'x'.repeat(500), 'x'.repeat(500)].forEach((device, at) => {
       world.does(ALICE, invite());
@@ -216,7 +216,7 @@ describe('a device', () => {
     expect(world.does(ALICE, remove('phone 2')).closed).toMatchObject([{ session: id(1) }]);
   });
 
-  test('was last used when it came or went', () => {
+  test('records its last use when it connects or disconnects', () => {
     const world = withPhone();
     const uses = () => own(world).map(({ since, lastUse, online }) => [since, lastUse, online]);
     world.timeMs = 500;
@@ -238,7 +238,7 @@ describe('a password', () => {
   const [IRC, PASSWORD] = [id(0xa4), code('password')];
   const add: Command = { type: 'add-password', name: '', code: PASSWORD };
 
-  test('waits for its first use as long as it takes, and then belongs to the key that used it', () => {
+  test('does not expire before its first use, and is then bound to the key that used it', () => {
     const world = World.withTwo({ offlineAfterMs: 1e12 });
     world.does(ALICE, add);
     expect(listDevices(world.state, keyFor(ALICE))[1]).toMatchObject({ name: 'IRC password', lastUse: 0 });
@@ -254,7 +254,7 @@ describe('a password', () => {
     ]);
   });
 
-  test('leaves the code for another device as it is, and cannot be that of somebody else', () => {
+  test("does not replace a pending device code, and cannot equal another person's password", () => {
     const world = World.withTwo();
     world.does(ALICE, invite(), add);
     expect(verdicts(world.does(BOB, add, invite(PASSWORD)))).toEqual(['bad-code', 'bad-code']);
@@ -265,8 +265,8 @@ describe('a password', () => {
     ['it is removed', ALICE, remove('IRC password')],
     ['the account is recovered', BOB, { type: 'recover', nick: 'alice', code: CODE }],
     ['its person is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
-  ] as const)('ends when %s', (_, who, command) => {
-    test.each([true, false])('(used before: %s)', (isUsed) => {
+  ] as const)('when %s', (_, who, command) => {
+    test.each([true, false])('stops working and has no session (used before: %s)', (isUsed) => {
       const world = World.withTwo().governedBy(BOB);
       world.does(ALICE, add);
       if (isUsed) world.open(IRC, '', { code: PASSWORD });
@@ -276,7 +276,7 @@ describe('a password', () => {
   });
 });
 
-test('two devices that join and leave a room at once are there once, and together', () => {
+test('when two devices of a person both join or both leave a room, only the first causes an event', () => {
   const world = withPhone();
   const both = (command: Command) => [world.does(ALICE, command), world.does(PHONE, command)];
   const names = () => listMembers(world.state, 'garden').map(({ name }) => name);

@@ -1,4 +1,4 @@
-/** What the dialogs of the page ask. access.test.ts says who gets an answer. */
+/** The list queries behind the web app's dialogs. access.test.ts covers their permissions. */
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
@@ -38,11 +38,11 @@ test.each([
   ['locks', 0],
   ['bots', 0],
   ['invitations', 0],
-] as const)('the list of %s is complete', (what, others) => {
+] as const)('the query for %s returns all rows', (what, others) => {
   expect(runQuery(crowd.state, keyFor(ALICE), what)?.length).toBe(CROWD + others);
 });
 
-test('a list that is too large loses its free texts, and is then refused with its length', () => {
+test('an oversized room list drops its topics, and if still too large is refused with its row count', () => {
   const { state } = World.withTwo();
   const lobby = state.roomsByKey.get('lobby') as Room;
   const listOf = (length: number) => {
@@ -80,7 +80,7 @@ test('a list near the size limit has all its rows and fits in one message, whate
 });
 
 test.each(['directory', 'room-directory'] as const)(
-  '%s finds a name, however many others have it in theirs',
+  '%s lists an exact match first, however many names contain it',
   (what) => {
     const world = World.withTwo();
     for (const [at, name] of ['anna', 'hanna', 'nna'].entries()) {
@@ -97,7 +97,7 @@ test.each(['directory', 'room-directory'] as const)(
   },
 );
 
-test('a room is found once by its name and its earlier one, and not after it is deleted', () => {
+test('a renamed room is found once by its current or former name, and not after it is deleted', () => {
   const world = World.withTwo();
   const found = (name: string) =>
     runQuery(world.state, personOf(world, BOB), 'room-directory', name)?.map((row) => row.name);
@@ -112,7 +112,7 @@ test('a room is found once by its name and its earlier one, and not after it is 
   expect(world.state.roomsNamedWith('plan')).toEqual([]);
 });
 
-test('invitations are the open links for others: those of the asker, or all for an admin', () => {
+test("the invitations query lists a member's own unused links, and all of them for an admin", () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, invite('eve'), { type: 'invite', code: code('phone') });
   world.does(BOB, invite('tom'), invite('ida'), { type: 'invite', code: code('tablet') });
@@ -125,7 +125,7 @@ test('invitations are the open links for others: those of the asker, or all for 
   expect(open(ALICE)).toEqual([]);
 });
 
-test('the settings of a room say what the asker may do there', () => {
+test("a room's settings include the requester's permissions there", () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
   const settings = (session: string) => runQuery(world.state, personOf(world, session), 'settings', 'lobby')?.[0];

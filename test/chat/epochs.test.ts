@@ -35,9 +35,9 @@ test('a client continues after all servers restarted', () => {
 });
 
 test.each([
-  ['ends before what was seen', 0],
-  ['has grown past what was seen', 9],
-])('a copy that %s ends the session and tells its client', (_, messages) => {
+  ["ends before the client's position", 0],
+  ["has since grown past the client's position", 9],
+])('a rollback to a log that %s ends the session with `log-rolled-back`', (_, messages) => {
   const world = World.withTwo();
   const copy = copyOf(world);
   for (const text of ['one', 'two', 'three']) world.does(BOB, say('lobby', text));
@@ -50,7 +50,7 @@ test.each([
   expect(next.state.sessions.get(ALICE)).toBeUndefined();
 });
 
-test('a copy that lacks only commands without events, such as read markers, ends it too', () => {
+test('a rollback that loses only commands without events, such as read markers, also ends the session', () => {
   const world = World.withTwo();
   const copy = copyOf(world);
   world.does(ALICE, { type: 'read', room: 'lobby', index: 0 });
@@ -59,14 +59,14 @@ test('a copy that lacks only commands without events, such as read markers, ends
   expect(comeBack(restarted(world, copy), seen).opened[0]?.refusal?.code).toBe('log-rolled-back');
 });
 
-test('a client that has seen nothing after the copy continues', () => {
+test('a client resumes after a rollback if it saw none of the lost events', () => {
   const world = World.withTwo();
   const [copy, seen] = [copyOf(world), seenIn(world)];
   world.does(BOB, say('lobby', 'one'));
   expect(comeBack(restarted(world, copy), seen).opened[0]?.refusal).toBeUndefined();
 });
 
-test('a client whose epoch is unknown or was dropped continues', () => {
+test('a client can resume if its epoch is unknown or no longer stored', () => {
   const world = World.withTwo();
   const seen = seenIn(world);
   for (let start = 0; start < 300; start += 1)
@@ -75,7 +75,7 @@ test('a client whose epoch is unknown or was dropped continues', () => {
   for (const epoch of ['', seen.epoch]) expect(comeBack(world, { ...seen, epoch }).opened[0]?.refusal).toBeUndefined();
 });
 
-test('a wrong position does not end the session of somebody else', () => {
+test("resuming with a wrong position and another device's key does not end the session", () => {
   const world = World.withTwo();
   const refused = world.open(ALICE, 'alice', { resume: true, key: 'k'.repeat(43), position: 999 });
   expect(refused.opened[0]?.refusal?.code).toBe('log-rolled-back');

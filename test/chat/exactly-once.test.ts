@@ -35,8 +35,8 @@ function scene(limits = {}): World {
   return world;
 }
 
-describe('a key', () => {
-  test('gives the first position again, in any session and after a restart, and only to its person', () => {
+describe('an idempotency key', () => {
+  test("makes its person's retry return the original position, in any session and after a restart", () => {
     const world = scene();
     const [first] = world.does(BOB, once(say('deploy'))).events;
     expect(told(world.does(ALICE, once(say('mine'))))).toEqual(['message lobby alice: mine']);
@@ -61,7 +61,7 @@ describe('a key', () => {
     expect(world.state.roomNamed('garden')?.messages).toBe(1);
   });
 
-  test('counts for as long as was asked, and is swept later', () => {
+  test('deduplicates for the requested time, and is removed by a later sweep', () => {
     const world = scene({ sessionTtlMs: 1e9 });
     const postsAfter = (ms: number) => {
       world.timeMs += ms;
@@ -73,13 +73,13 @@ describe('a key', () => {
     expect(world.state.table(UsedKeys).size).toBe(0);
   });
 
-  test('is not for anonymous users, who would leave theirs behind', () => {
+  test('is refused for anonymous users, whose keys would outlive them', () => {
     const world = scene({ sessions: 20 }).governedBy(ALICE, { anonymousUsers: true });
     world.open(id(0xc), 'anonymous', { anonymous: true });
     expect(verdicts(world.does(id(0xc), once({ type: 'join', room: 'lobby' })))).toEqual(['not-allowed']);
   });
 
-  test('that has expired is swept from behind one that lasts longer, and at once near a limit', () => {
+  test('that has expired is swept even behind a longer-lived key, and at once near a limit', () => {
     const keys = new ChatMachine().table(UsedKeys);
     const use = (key: string, until: number) =>
       keys.add({ person: 'a', owner: 'a', key, request: '', position: 0, until }, undefined);
@@ -93,7 +93,7 @@ describe('a key', () => {
   });
 });
 
-describe('a consumer', () => {
+describe('an event consumer', () => {
   /** Bob's consumer is at position 2, and two messages of Alice follow. */
   function consuming(limits = {}): World {
     const world = scene(limits);
@@ -103,7 +103,7 @@ describe('a consumer', () => {
   }
   const positionIn = ({ state }: World) => runQuery(state, keyFor(BOB), 'consumers', 'main')?.[0]?.position;
 
-  test('moves with its answers, so of two copies only one answers', () => {
+  test('advances atomically with its replies, so only one of two instances replies', () => {
     const world = consuming();
     const both = world.apply(
       world.group(COPY, advance(2, 3, say('a'), say('b'))),
@@ -117,7 +117,7 @@ describe('a consumer', () => {
     expect(positionIn(Object.assign(world, { state: restored(world.state) }))).toBe(3);
   });
 
-  test('moves although an answer is refused; the others are posted, and the outcome is the refusal', () => {
+  test('advances when one reply is refused, posts the others, and reports the refusal', () => {
     const world = consuming();
     const done = world.does(BOB, advance(2, 4, say('a'), say('lost', 'garden'), say('b')));
     expect([verdicts(done), done.events.map(({ text }) => text), positionIn(world)]).toEqual([
@@ -127,7 +127,7 @@ describe('a consumer', () => {
     ]);
   });
 
-  test('answers a conversation by its number, whoever has the nick by then; nobody else can use that number', () => {
+  test('replies to a conversation by a number that survives nick changes and that outsiders cannot use', () => {
     const world = consuming();
     const key = conversationKey(keyFor(ALICE), keyFor(BOB));
     const room = numberedName(conversationNumber(key));
@@ -140,7 +140,7 @@ describe('a consumer', () => {
     expect(verdicts(world.does(id(0xc), answer, react))).toEqual(['no-such-nick', 'not-in-room']);
   });
 
-  test('goes neither back nor beyond the log, and is only its own person’s', () => {
+  test('cannot move backward or past the end of the log, or be moved by another person', () => {
     const world = consuming();
     const tried = world.apply(
       world.group(BOB, ...[1, 2, 5].map((to) => advance(2, to, say('x')))),
@@ -153,7 +153,7 @@ describe('a consumer', () => {
     expect(runQuery(world.state, keyFor(ALICE), 'consumers')).toEqual([]);
   });
 
-  test('a person has only so many, until they are removed', () => {
+  test('counts toward a limit per person, and is deleted when its person is removed', () => {
     const world = consuming({ sessionWindow: 64 }).governedBy(ALICE);
     const more = Array.from({ length: MAX_CONSUMERS }, (_, at) => ({ type: 'add-consumer', name: `c${at}` }) as const);
     expect(verdicts(world.does(BOB, ...more)).slice(-2)).toEqual(['ok', 'list-full']);
@@ -173,12 +173,12 @@ describe('a consumer', () => {
     expect(missedRanges(world.state, keyFor(BOB), 2)).toEqual([{ room: 'lobby', from: 2, to: 5 }]);
   });
 
-  test('each answer is paid for like a command', () => {
+  test('is charged for each reply as for a separate command', () => {
     const { work } = consuming().does(BOB, advance(2, 3, ...new Array(MAX_ANSWERS).fill(say('x', 'garden'))));
     expect(work.fanOut.get(keyFor(BOB))).toBe((MAX_ANSWERS - 1) * COMMAND_BYTES);
   });
 
-  test('the history keeps answers that have one sequence number', () => {
+  test('has all its replies stored in the history, although they share one sequence number', () => {
     const world = consuming();
     world.does(BOB, advance(2, 3, say('a'), say('b')), say('c'), say('d'));
     const writer = new BlockWriter();
@@ -192,7 +192,7 @@ describe('a consumer', () => {
   });
 });
 
-test('the deepest and the fullest entry that a server can make of them is decoded', () => {
+test('the largest and most deeply nested log entry with `once` and `advance` can be decoded', () => {
   const reply = { ...say('x'), tags: 'a=b', target: 1 };
   const share = {
     type: 'share',

@@ -1,4 +1,4 @@
-/** What follows from the description of a feature, for all of them. */
+/** Checks what is derived from each feature's description: names, encodings and JSON. */
 import fc from 'fast-check';
 import { GroupCommand, PUBLIC_COMMANDS } from '../../src/chat/commands';
 import { FEATURES } from '../../src/chat/features';
@@ -25,14 +25,14 @@ const COMMON = {
 };
 const RUNS = { numRuns: 10 };
 
-test('no two commands or kinds of events have one name', () => {
+test('command names and event kinds are unique', () => {
   const types = GroupCommand.members.map(({ type }) => type);
   expect(new Set(types).size).toBe(types.length);
   expect(KINDS.size).toBe(FEATURES.flatMap(({ events }): readonly unknown[] => events).length);
 });
 
 test.each([...KINDS.values()])(
-  '$kind passes history and wire, and reaches a client with its details',
+  'a $kind event keeps its details through history and wire encoding',
   ({ kind, details }) => {
     for (const name of Object.keys(details))
       expect([...Object.keys(COMMON), 'type', 'kind', 'event', 'text', 'target']).not.toContain(name);
@@ -62,7 +62,7 @@ test.each([...KINDS.values()])(
   },
 );
 
-test('a client skips what it does not know, and ignores details that it does not know', () => {
+test('a client skips unknown kinds of events, and ignores unknown details', () => {
   const event = { ...COMMON, text: '' };
   expect(eventOf({ ...event, kind: 'unknown' })).toBeUndefined();
   expect(eventOf({ ...event, kind: 'option', details: '{"rule":"new"}' })).toBeUndefined();

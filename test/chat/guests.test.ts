@@ -35,15 +35,15 @@ function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits:
   return { world, state: world.state, gus: world.state.personOf(keyFor(GUS)) };
 }
 
-describe("a member's unused link, which they could use themselves,", () => {
+describe('an unused invitation link that a member created', () => {
   const invite: Command = { type: 'invite-person', nick: 'dan', code: code('dan0') };
   const close = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
 
   test.each<[string, Command[]]>([
     ['a guest', [inviteGuest('dan')]],
-    ['somebody who was added', [invite, add('dan')]],
-    ['somebody who was invited', [invite, { type: 'invite-to-room', room: 'project', nick: 'dan' }]],
-  ])('opens a private room for %s only while the member may read it', (_, commands) => {
+    ['an invitee added to the room', [invite, add('dan')]],
+    ['an invitee invited to the room', [invite, { type: 'invite-to-room', room: 'project', nick: 'dan' }]],
+  ])('gives %s access to a private room only while the member may read it', (_, commands) => {
     const reads = [false, true].map((isKicked) => {
       const { world, state } = withGuest();
       world.does(BOB, close('project'), add('alice'), ...commands);
@@ -69,7 +69,7 @@ describe("a member's unused link, which they could use themselves,", () => {
     expect(verdicts(world.does(BOB, inviteGuest('dan', 3e12)))).toEqual(['missing-role']);
   });
 
-  test('is not counted as spent after a restore has ended it', () => {
+  test("does not use up the member's allowance after a restore has revoked it", () => {
     const { world, state } = withGuest();
     world.does(BOB, invite);
     state.endCode(state.editPerson(state.personNamed('dan')?.key ?? ''));
@@ -88,7 +88,7 @@ describe('a guest', () => {
     expect([verdicts(back), seen()]).toEqual([['ok', 'invite-only'], ['gus']]);
   });
 
-  test('may use only commands and queries that exist', () => {
+  test('has an allowlist that names only existing commands and queries', () => {
     expect(GroupCommand.members.map(({ type }) => type)).toEqual(expect.arrayContaining([...GUEST_COMMANDS]));
     expect([...GUEST_QUERIES].filter((what) => !isQueryKind(what))).toEqual([]);
   });
@@ -149,7 +149,7 @@ describe('a guest', () => {
     expect(observed.at(-1)).toEqual(['project']);
   });
 
-  test('writes to the people of one room, and answers whoever has written first', () => {
+  test('can send direct messages only to people who share a room or who wrote first', () => {
     const { world, state, gus } = withGuest();
     expect(verdicts(world.does(GUS, direct('bob'), direct('alice')))).toEqual(['ok', 'no-such-nick']);
     world.does(ALICE, direct('gus'));
@@ -191,7 +191,7 @@ describe('a guest', () => {
     expect(mayRead(state, gus, 'board')).toBe(true);
   });
 
-  test('who never joins keeps role and end date with a new link, and leaves nothing behind', () => {
+  test('who has not joined keeps role and end date on a new link, and leaves the room if uninvited', () => {
     const { world, state } = withGuest();
     world.timeMs = 10;
     const again: Command = { type: 'invite-person', nick: 'ivy', code: code('again') };
@@ -209,7 +209,7 @@ describe('a guest', () => {
     expect(restored(state).roomNamed('project')?.members).toHaveLength(2);
   });
 
-  test('who was a member keeps no way back in', () => {
+  test('who was a member may own no bots, and loses invitation links, moderation and other rooms', () => {
     const { world, state } = withGuest();
     world.does(
       CAROL,
@@ -229,10 +229,10 @@ describe('a guest', () => {
   });
 });
 
-describe('adding somebody to a room', () => {
+describe('adding a person to a room', () => {
   const kinds = (world: World, by: string, command: Command) => world.does(by, command).events.map(({ kind }) => kind);
 
-  test('needs no answer, and tells the room if they are offline', () => {
+  test('joins them without their consent, and tells the room if they are offline', () => {
     const { world } = withGuest();
     world.unassign(CAROL);
     const done = world.does(
@@ -259,7 +259,7 @@ describe('adding somebody to a room', () => {
     ['gus', 16, 8],
     ['carol', 256, 2 + 32],
     ['ivy', 256, 16],
-  ])('leaves %s, with a quota of %i rooms, in at most %i', (nick, roomsPerPerson, max) => {
+  ])('stops once %s, with a quota of %i rooms, is in %i rooms', (nick, roomsPerPerson, max) => {
     const { world } = withGuest({}, { roomsPerPerson });
     world.does(BOB, inviteGuest('ivy'));
     for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))

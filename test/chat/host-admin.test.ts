@@ -1,4 +1,4 @@
-/** What an operator does with the key of a server, without an account. */
+/** The host admin: an operator who uses a server's key instead of an account. */
 import type { Command, Entry } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { HOST_ADMIN } from '../../src/chat/ids';
@@ -21,7 +21,7 @@ function withHostAdmin(world = World.withTwo({ offlineAfterMs: 1e12 }).governedB
   return world;
 }
 
-test('manages accounts, and the audit room says so', () => {
+test('the host admin manages accounts, and the audit room records it', () => {
   const world = withHostAdmin();
   const commands: Command[] = [
     { type: 'invite-person', nick: 'carol', code: code('link') },
@@ -37,7 +37,7 @@ test('manages accounts, and the audit room says so', () => {
   expect(world.state.conversations(HOST_ADMIN)).toEqual([]);
 });
 
-test('is in no answer to any query, also after a snapshot', () => {
+test('the host admin appears in no query result, even after a snapshot', () => {
   const { state: first } = withHostAdmin();
   for (const state of [first, restored(first)])
     for (const what of QUERIES.keys())
@@ -47,7 +47,7 @@ test('is in no answer to any query, also after a snapshot', () => {
       }
 });
 
-test('cannot chat, and cannot be addressed or removed', () => {
+test('the host admin cannot chat, and cannot be addressed or removed', () => {
   const world = withHostAdmin();
   const own = world.does(HOST, { type: 'join', room: 'lobby' }, { type: 'nick', nick: 'ghost' }, say('@bob', 'boo'));
   expect(verdicts(own)).toEqual(['not-allowed', 'not-allowed', 'not-allowed']);
@@ -59,14 +59,14 @@ test('cannot chat, and cannot be addressed or removed', () => {
   expect(verdicts(world.does(BOB, { type: 'nick', nick: HOST_ADMIN_NICK }))).toEqual(['bad-nick']);
 });
 
-test('is neither the first nor the last admin', () => {
+test('the host admin counts neither as the first nor as the last admin', () => {
   const world = withHostAdmin(new World().governedBy(ALICE, { mode: 'closed' }));
   expect(world.knock(ALICE, 'alice')).toBe('in');
   expect([...world.state.admins]).toEqual([keyFor(ALICE)]);
   expect(verdicts(world.does(HOST, { type: 'remove-person', who: 'alice', text: '' }))).toEqual(['last-admin']);
 });
 
-test('a token lets one device in, beside others, and expires even while it is in use', () => {
+test('each host admin token admits one device, and expires even while it is in use', () => {
   const world = withHostAdmin();
   const late = grant(world, 'second');
   world.apply(late);
@@ -81,7 +81,7 @@ test('a token lets one device in, beside others, and expires even while it is in
   ]);
 });
 
-test('keeps a bounded number of tokens', () => {
+test('the host admin has a bounded number of tokens', () => {
   const world = withHostAdmin();
   for (let count = 0; count < 3 * MAX_DEVICES; count += 1) world.apply(grant(world, `token ${count}`));
   const { devices = [], revoked = [] } = restored(world.state).people.get(HOST_ADMIN) ?? {};

@@ -13,7 +13,7 @@ import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './worl
 const [GATEWAY, MARIA, PHONE, OTHER, BOT, WEBHOOK] = [id(0xd00), id(1), id(2), id(3), id(4), id(5)];
 const email = 'maria@example.org';
 
-/** Alice is the admin, and Bob a member from before. */
+/** Alice is the admin, and Bob a member who joined before single sign-on was set up. */
 class Chat extends World {
   constructor(rules: Partial<SignInRules> = {}) {
     super({ sessions: 30, people: 20 });
@@ -53,7 +53,7 @@ class Chat extends World {
   }
 }
 
-test('the first sign-in creates a person, who is known by subject from then on', () => {
+test("the first single sign-on creates a person, who is then identified by the provider's subject", () => {
   const chat = new Chat();
   expect(chat.signIn('Bob', MARIA)).toBe('bob-2');
   expect(chat.state.table(Profiles).of(keyFor(MARIA)).name).toBe('Bob Lopez');
@@ -81,7 +81,7 @@ test('a refused sign-in creates nothing', () => {
   expect(chat.signIn('eve', OTHER, { issuer: '' })).toMatch(/do not know/);
 });
 
-test('an address claims only an account that was never used, and is erased with its person', () => {
+test('an email address matches a sign-in only to an unused account, and is erased with its person', () => {
   const chat = new Chat();
   chat.ok(
     ALICE,
@@ -99,7 +99,7 @@ test('an address claims only an account that was never used, and is erased with 
   expect(JSON.stringify([chat.state.beginSnapshot().image.lists, audited(chat)])).not.toMatch(/maria|:"token"/i);
 });
 
-test("linking needs the member's consent, and is confirmed again after a recovery", () => {
+test("linking an identity to an account needs the member's consent, and again after a recovery", () => {
   const [chat, consent] = [new Chat(), code('consent')];
   expect(chat.signIn('robert', BOB)).toMatch(/link that account/);
   chat.ok(BOB, { type: 'invite', code: consent });
@@ -165,7 +165,7 @@ test("neither unlinking nor a recovery lets a suspended person in, but a server'
   expect(hasAccess(chat.state, keyFor(MARIA))).toBe(true);
 });
 
-test('the group of admins changes roles, except that of the last admin, and only if the servers allow it', () => {
+test("the provider's admin group, if configured, sets roles but never demotes the last admin", () => {
   const chat = new Chat({ hasAdminGroup: false });
   const isAdmin = () => chat.state.isAdmin(keyFor(MARIA));
   chat.signIn('maria', MARIA, { inAdminGroup: true });
@@ -185,7 +185,7 @@ test('the group of admins changes roles, except that of the last admin, and only
   expect(verdicts(chat.does(ALICE, { type: 'role', who: 'alice', role: 'member' }))).toEqual(['last-admin']);
 });
 
-test('as the only way in, it ends invitations and recovery codes, but a device still adds another', () => {
+test('required single sign-on disables member invitations and recovery codes, but not device codes', () => {
   const chat = new Chat();
   chat.ok(
     BOB,
@@ -229,7 +229,7 @@ test("taking over a suspended person's bot does not revive the token that they k
   expect(chat.knock(BOT, '', { code: code('renewed') })).toBe('in');
 });
 
-test('a sign-in without a refresh token does not end the checks, unless the earlier token has failed', () => {
+test('a sign-in without a refresh token keeps provider checks going, unless the earlier token was revoked', () => {
   const chat = new Chat();
   const signInAndGetRefused = () => {
     chat.signIn('maria', MARIA, { token: '' });
@@ -243,7 +243,7 @@ test('a sign-in without a refresh token does not end the checks, unless the earl
   expect(signInAndGetRefused()).toBe(true);
 });
 
-test('somebody who is both recovered and suspended is told a way back in', () => {
+test('a person who is both recovered and suspended is told to have their identity unlinked', () => {
   const [chat, consent] = [new Chat(), code('consent')];
   chat.ok(BOB, { type: 'invite', code: consent });
   chat.signIn('robert', BOB, { consent });
@@ -266,7 +266,7 @@ test('unlinking a suspended person tells the rooms that their webhooks stop', ()
   expect(events).toContainEqual(expect.objectContaining({ room: 'lobby', kind: 'notice' }));
 });
 
-test('as the only way in, it keeps an unlinked member from relying on a recovery code to sign out', () => {
+test('with required single sign-on, a recovery code does not let a member remove their last device', () => {
   const chat = new Chat();
   chat.ok(BOB, { type: 'add-recovery-code', code: code('recovery') });
   chat.configure({ isRequired: true });

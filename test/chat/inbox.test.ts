@@ -22,7 +22,7 @@ function post(world: World, session: string, text: string, target?: number) {
   return world.apply({ type: 'resolved', group, messages: [], erasedAt: 0, resolved });
 }
 
-test('a flood of mentions and threads displaces only itself', () => {
+test("one sender's flood of mentions and threads does not evict inbox items from other senders", () => {
   const world = World.withTwo(FIRST_LIMITS);
   const { state } = world;
   world.open(EVE, 'eve');
@@ -37,7 +37,7 @@ test('a flood of mentions and threads displaces only itself', () => {
   expect(fullDigest(restored(state))).toBe(fullDigest(state));
 });
 
-test('rows that a snapshot has seen do not hide later changes', () => {
+test('inbox and thread changes replace their rows, so a snapshot cannot reuse stale ones', () => {
   const item = { room: 'lobby', index: 1, position: 1, author: 1, root: 0, addressed: [] };
   const flags = { isOfBot: false, hasMentions: true, threadOnly: false };
   const steps: ((world: World, both: number[]) => unknown)[] = [
@@ -66,7 +66,7 @@ test('rows that a snapshot has seen do not hide later changes', () => {
   ]);
 });
 
-test('a long thread displaces no mention', () => {
+test('hundreds of replies in a thread evict no mention from the inbox', () => {
   const world = World.withTwo(FIRST_LIMITS);
   world.open(EVE, 'eve');
   world.join(EVE, 'lobby');
@@ -77,7 +77,7 @@ test('a long thread displaces no mention', () => {
   expect([mentions - replyMentions, replies]).toEqual([300, 300]);
 });
 
-test('a quiet thread leaves the state, unless it has unread replies', () => {
+test('an inactive thread is dropped from the state, unless it has unread replies', () => {
   const world = World.withTwo(FIRST_LIMITS);
   for (const target of [undefined, undefined, 1, 2]) post(world, ALICE, '@bob', target);
   world.does(BOB, { type: 'read-thread', room: 'lobby', root: 1, index: 3 });
@@ -85,7 +85,7 @@ test('a quiet thread leaves the state, unless it has unread replies', () => {
   expect(world.state.table(Threads).rows()).toMatchObject([{ root: 2 }]);
 });
 
-test('@channel in a room of 2,000 costs less than one command may', () => {
+test('@channel in a room of 2,000 stays within the work budget of one command', () => {
   const world = World.withTwo(FIRST_LIMITS);
   for (let at = 0; at < 2000; at += 1)
     world.apply(
@@ -107,7 +107,7 @@ test('a snapshot can store an edit that notifies thousands of people', () => {
   expect(read).toEqual(edit);
 });
 
-test('splitting a group does not repeat a long room name for each message', () => {
+test('splitting a command group into log entries does not repeat a long room name for each message', () => {
   const world = World.withTwo(FIRST_LIMITS);
   const group = world.group(ALICE, ...Array(128).fill(say('x'.repeat(60_000), '@bob '.repeat(40))));
   const entries = entriesOf({
@@ -140,7 +140,7 @@ test('a thread keeps no replies for a bot that never reads them', () => {
   expect(world.state.table(Threads).rows()).toMatchObject([{ replies: [] }]);
 });
 
-test("the runs into which a batch is split do not reveal somebody's keyword", () => {
+test("the way a batch of messages is split does not reveal another person's notification keyword", () => {
   const world = World.withTwo(FIRST_LIMITS);
   world.does(BOB, { type: 'keyword', text: 'merger', on: true });
   const resolvedOf = (word: string) => {

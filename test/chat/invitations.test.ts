@@ -10,7 +10,7 @@ const invite = (nick = 'eve', link = 'link'): Command => ({ type: 'invite-person
 const uninvite: Command = { type: 'uninvite', nick: 'eve' };
 const visit = (world: World, session: string, link = 'link') => world.knock(session, '', { code: code(link) });
 
-test('a link lets one device in, and holds the nick until then', () => {
+test('an invitation link admits one device, and reserves the nick until then', () => {
   const world = World.withTwo();
   expect(verdicts(world.does(ALICE, invite(), invite('bob', 'other'), invite('tom')))).toEqual([
     'ok',
@@ -24,7 +24,7 @@ test('a link lets one device in, and holds the nick until then', () => {
   ]);
   expect([visit(world, PHONE), visit(world, PHONE), visit(world, LAPTOP)]).toEqual(['in', 'in', 'bad-code']);
   expect(told(world.join(PHONE, 'lobby'))).toEqual(['join lobby eve']);
-  // Whoever invited her can neither become her nor remove her.
+  // Once Eve has joined, her inviter can neither get a new link to her account nor uninvite her.
   expect(verdicts(world.does(ALICE, invite('eve', 'again'), uninvite))).toEqual(['nick-in-use', 'bad-code']);
 });
 
@@ -43,7 +43,7 @@ test('of two devices that use a link in one round, the first gets in and the sec
   expect(audited(world)).toEqual(['alice invited eve', 'eve has joined, invited by alice']);
 });
 
-test('a new link replaces the old one, and after one was taken back the same nick is somebody else', () => {
+test('a new link replaces the old one, and inviting a nick again after a revocation creates a new person', () => {
   const world = World.withTwo();
   world.does(ALICE, invite(), invite('eve', 'second'));
   const first = world.state.nicks.holderOf('eve');
@@ -54,7 +54,7 @@ test('a new link replaces the old one, and after one was taken back the same nic
   expect(world.state.nicks.holderOf('eve')).not.toBe(first);
 });
 
-test('an admin cannot share an invited person with whoever invited them first', () => {
+test("an admin who re-invites a member's invitee takes the invitation over, and the old link stops working", () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(BOB, invite());
   const again = invite('eve', 'of alice');
@@ -63,7 +63,7 @@ test('an admin cannot share an invited person with whoever invited them first', 
   expect([visit(world, PHONE), visit(world, PHONE, 'of alice')]).toEqual(['bad-code', 'in']);
 });
 
-test('nobody becomes an admin while a member has their link', () => {
+test('an invitee cannot be made an admin while a member holds their link', () => {
   const world = World.withTwo().governedBy(ALICE);
   const promote: Command = { type: 'role', who: 'eve', role: 'admin' };
   world.does(BOB, invite());
@@ -93,7 +93,7 @@ test('an unused link works for a week', () => {
   expect(visit(world, LAPTOP, 'other')).toBe('bad-code');
 });
 
-test('an unused invitation ends with its link, and leaves nothing; whoever came stays', () => {
+test('an expired link deletes an invitee who never joined, and not one who did', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, invite(), invite('tom', 'other'));
   visit(world, PHONE);
@@ -104,7 +104,7 @@ test('an unused invitation ends with its link, and leaves nothing; whoever came 
   expect([world.state.nicks.size, world.state.inviteesOf(keyFor(ALICE)).size]).toEqual([3, 1]);
 });
 
-test('a member has a share of people to invite, which only an unused invitation gives back', () => {
+test('a member has a quota of invitations, and only unused ones are refunded', () => {
   const world = World.withTwo().governedBy(ALICE);
   const four = ['a', 'b', 'eve', 'd'].map((nick) => invite(nick, nick));
   expect(verdicts(world.does(BOB, ...four, invite('b', 'again')))).toEqual(['ok', 'ok', 'ok', 'too-many-people', 'ok']);
@@ -116,7 +116,7 @@ test.each<[string, Command]>([
   ['removed', { type: 'remove-person', who: 'bob', text: '' }],
   ['recovered', { type: 'recover', nick: 'bob', code: code('for bob') }],
   ['made a member', { type: 'role', who: 'bob', role: 'member' }],
-])('links end when their maker is %s; whoever has used one stays', (_, command) => {
+])('links are revoked when their creator is %s; people who already joined stay', (_, command) => {
   const world = World.withTwo().governedBy(ALICE);
   world.open(id(0xc), 'carol');
   world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
@@ -128,7 +128,7 @@ test.each<[string, Command]>([
   expect(world.state.sessions.has(PHONE)).toBe(true);
 });
 
-test('an imported person stays when a link for them is taken back or too old', () => {
+test('an imported person is kept when their link is revoked or expires', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, invite());
   world.state.editPerson(world.state.nicks.holderOf('eve') ?? '').until = 0;

@@ -21,7 +21,7 @@ const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 
 const listed = ({ state }: World) =>
   answerQuery('join-links', { state: restored(state), person: keyFor(ALICE), device: '', name: '' }).answer;
 
-test('a link admits as many people as it says, also within one round; retries, members and bad usernames use nothing', () => {
+test('a link admits only its number of people, even in one round; retries and refusals do not count', () => {
   const world = closed();
   world.does(ALICE, add());
   const tries = ['bob', 'a b', '', 'eve', 'eve'].map((nick) => world.knock(id(1), nick, LINK));
@@ -40,7 +40,7 @@ test.each<[string, (world: World) => unknown]>([
   ['its creator is demoted', (world) => world.does(BOB, { type: 'role', who: 'alice', role: 'member' })],
   ['its creator is removed', (world) => world.does(BOB, { type: 'remove-person', who: 'alice', text: '' })],
   ['its creator is recovered', (world) => world.does(BOB, { type: 'recover', nick: 'alice', code: code('new') })],
-])('a link creates nothing after %s', (_, end) => {
+])('a link creates no account after %s', (_, end) => {
   const world = closed();
   world.does(ALICE, add(), { type: 'role', who: 'bob', role: 'admin' });
   end(world);
@@ -48,9 +48,9 @@ test.each<[string, (world: World) => unknown]>([
 });
 
 test.each([
-  ['signs out', 'laptop', 'in'],
-  ['removes another device', 'stolen', 'bad-code'],
-])('links whose creator %s', (_, device, verdict) => {
+  ['signs out, links stay valid', 'laptop', 'in'],
+  ['removes another device, links are revoked', 'stolen', 'bad-code'],
+])('when their creator %s', (_, device, verdict) => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'tom', code: code('tom') });
   world.does(ALICE, { type: 'add-token', name: 'stolen', code: code('token') }, { type: 'invite', code: code('own') });
@@ -59,7 +59,7 @@ test.each([
   expect(tries).toEqual([verdict, verdict, 'bad-code']);
 });
 
-test("nobody can turn the link's code into one of their own, and so catch a newcomer", () => {
+test("a member cannot register a join link's code as their own credential to capture a newcomer", () => {
   const world = closed();
   world.does(ALICE, add());
   const traps: Command[] = [
@@ -71,7 +71,7 @@ test("nobody can turn the link's code into one of their own, and so catch a newc
   expect(verdicts(world.does(BOB, ...traps))).toEqual(traps.map(() => 'bad-code'));
 });
 
-test('a link neither takes over an invited account, nor restores a removed one, nor gives a device a second one', () => {
+test('a link cannot take over an invited account, restore a removed one, or give a device a second account', () => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'eve', code: code('eve') });
   expect(world.knock(id(1), 'eve', LINK)).toBe('nick-in-use');
@@ -80,7 +80,7 @@ test('a link neither takes over an invited account, nor restores a removed one, 
   expect(world.knock(BOB, 'bob', LINK)).toBe('bad-code');
 });
 
-test('newcomers start in its rooms, except those that were since deleted or made private', () => {
+test("newcomers start in the link's rooms, except those that were since deleted or made private", () => {
   const world = closed({ roomsPerPerson: 8, rooms: 20, foundedPerPerson: 20 });
   const hide = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
   const rooms = ['public', 'private', 'later', 'gone'];
@@ -95,7 +95,7 @@ test('newcomers start in its rooms, except those that were since deleted or made
   expect([...(world.state.personNamed('eve')?.rooms.keys() ?? [])]).toEqual(['public', 'private']);
 });
 
-test('those who came by one link have the usual allowance, even after its creator has stepped down', () => {
+test('people who joined by a link have the default invitation allowance, even after its creator steps down', () => {
   const world = closed({ invitationsPerMember: 1 });
   world.does(ALICE, add());
   expect([world.knock(id(1), 'eve', LINK), world.knock(id(2), 'tom', LINK)]).toEqual(['in', 'in']);
@@ -103,7 +103,7 @@ test('those who came by one link have the usual allowance, even after its creato
   expect(invitationsLeft(world.state, world.state.personNamed('eve') as Person)).toBe(1);
 });
 
-test('only a link that has ended gives way to a new one, and its number is not reused', () => {
+test('at the limit on links, a new link replaces only an ended one, and gets a new number', () => {
   const world = closed();
   const number = JOIN_LINKS.maxLinks;
   for (let at = 0; at < number; at += 1) world.does(ALICE, add({ code: code(`link ${at}`) }));

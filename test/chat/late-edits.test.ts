@@ -17,13 +17,13 @@ function afterErasure() {
   return { world, checked };
 }
 
-test('is looked up again if it was looked up before, and its text is erased as well', () => {
+test('an edit whose message was erased after the lookup needs a new lookup, and its text is queued for erasure', () => {
   const { world, checked } = afterErasure();
   const { events, outcomes, stale } = world.apply(checked(edit, false, 0));
   expect([events, outcomes, stale.size, world.state.unerased.isEmpty]).toEqual([[], [], 1, false]);
 });
 
-test('is refused if it was looked up afterwards, and its text is erased as well', () => {
+test('an edit of an already erased message is refused, and its text is queued for erasure', () => {
   const { world, checked } = afterErasure();
   expect(verdicts(world.apply(checked(edit, true, world.state.lastErasure.round)))).toEqual(['no-such-message']);
   expect(world.state.unerased.isEmpty).toBe(false);

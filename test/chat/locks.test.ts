@@ -40,7 +40,7 @@ const seen = ({ events }: Done) =>
     [room, JSON.parse(details).how ?? kind, nick, text].join(' ').trim(),
   );
 
-/** What a leader would propose now about the lease of this person. */
+/** The expiry entry that a leader would now propose for this person's lease. */
 function expiry({ state }: World, session: string): Entry {
   const person = keyFor(session);
   const { id: claim = '', round = 0 } =
@@ -51,8 +51,8 @@ function expiry({ state }: World, session: string): Entry {
   return { type: 'expire', lock: 'staging', person, claim, round };
 }
 
-describe('taking and giving up', () => {
-  test('the order of the log picks the holder, and each holder has a greater fence', () => {
+describe('acquiring and releasing a lock', () => {
+  test('log order decides the holder, and each new holder gets a greater fencing token', () => {
     const world = scene();
     const first = world.apply(
       world.group(CAROL, lock({ text: 'testing' })),
@@ -71,7 +71,7 @@ describe('taking and giving up', () => {
     expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b));
   });
 
-  test('asking again changes nothing, and whoever will not wait is refused', () => {
+  test('a repeated request changes nothing, and a request without waiting is refused if another holds it', () => {
     const world = scene();
     world.does(BOB, lock());
     world.does(CAROL, lock());
@@ -87,7 +87,7 @@ describe('taking and giving up', () => {
     ]);
   });
 
-  test("a person's lock outlasts their session, any time and a restart", () => {
+  test('a lock without a lease never expires, and survives its session and a restart', () => {
     const world = scene();
     world.does(BOB, lock(), { type: 'close' });
     world.sweep(30 * 86_400_000);
@@ -95,7 +95,7 @@ describe('taking and giving up', () => {
     expect(runQuery(restored(world.state), keyFor(ALICE), 'locks')).toMatchObject([{ nick: 'bob', holds: true }]);
   });
 
-  test('an anonymous user, a bad name, a long reason, a strange room and a bad lease are refused', () => {
+  test('an anonymous user, a bad name, a long reason, an unjoined room and a bad lease are refused', () => {
     const world = scene({ sessions: 20 });
     world.open(BOT, 'anonymous', { anonymous: true });
     expect(verdicts(world.does(BOT, { type: 'join', room: 'lobby' }, lock()))).toEqual(['ok', 'not-allowed']);
@@ -116,7 +116,7 @@ describe('taking and giving up', () => {
     expect(world.state.table(Locks).byName.size).toBe(0);
   });
 
-  test('a person and their bots have one share of a queue, and one of all locks', () => {
+  test('a person and their bots share one quota per queue, and one across all locks', () => {
     const world = withBot({ sessionWindow: 256 });
     world.does(BOT, ...many(SHARE_OF_QUEUE, (at) => lock({ claim: `job${at}` })));
     const tries = (name: string) => [BOB, BOT, CAROL].flatMap((who) => verdicts(world.does(who, lock({ name }))));
@@ -126,7 +126,7 @@ describe('taking and giving up', () => {
     expect(tries('one-more')).toEqual(['list-full', 'list-full', 'ok']);
   });
 
-  test('a queue and the locks of the cluster have their bounds', () => {
+  test("a lock's queue and the number of locks in the cluster are limited", () => {
     const world = scene({ sessions: 100, people: 100, sessionWindow: 256 });
     for (let number = 0x80; number < 0x80 + MAX_QUEUE / SHARE_OF_QUEUE; number += 1) {
       world.open(id(number), `n${number}`);
@@ -153,7 +153,7 @@ describe('taking and giving up', () => {
 });
 
 describe('a lease', () => {
-  test('ends when the leader says so, and the next in line holds the lock', () => {
+  test("ends with the leader's expiry entry, and the next waiter gets the lock", () => {
     const world = scene();
     world.does(BOB, lock(LEASE));
     world.does(CAROL, lock());
@@ -164,9 +164,9 @@ describe('a lease', () => {
 
   test.each<[string, readonly Command[]]>([
     ['renewed', [RENEW]],
-    ['asked for again', [lock(LEASE)]],
-    ['given up and taken again', [unlock('job'), lock(LEASE)]],
-  ])('stays if it was %s after the leader looked', (_, commands) => {
+    ['requested again', [lock(LEASE)]],
+    ['released and acquired again', [unlock('job'), lock(LEASE)]],
+  ])('survives an expiry entry if it was %s in the meantime', (_, commands) => {
     const world = scene();
     world.does(BOB, lock(LEASE));
     const end = expiry(world, BOB);
@@ -174,7 +174,7 @@ describe('a lease', () => {
     expect(queue(world)).toEqual(['bob']);
   });
 
-  test('is not confirmed to somebody who counts with another length', () => {
+  test('is refused if its holder requests it again with another duration', () => {
     const world = scene();
     expect(
       verdicts(world.does(BOB, lock(LEASE), lock({ ...LEASE, leaseMs: 60_000 }), lock({ ...LEASE, leaseMs: 0 }))),
@@ -185,7 +185,7 @@ describe('a lease', () => {
     ['its own person', BOB, unlockOf('bob')],
     ['an admin', ALICE, unlockOf('bob')],
     ['the removal of its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
-  ])('that is ended by %s stays until its time is over, as its program may still run', (_, who, command) => {
+  ])('that is revoked by %s blocks the lock until it expires, as its program may still run', (_, who, command) => {
     const world = scene();
     world.does(BOB, lock(LEASE));
     world.does(CAROL, lock());
@@ -196,7 +196,7 @@ describe('a lease', () => {
     expect(queue(world)).toEqual(['carol']);
   });
 
-  test('is not ended in a round that has no room left', () => {
+  test('does not expire in a round whose work budget is spent', () => {
     const world = scene({ roundWork: 1024 });
     world.does(BOB, lock(LEASE));
     const long: Command = { type: 'say', room: 'lobby', text: 'x'.repeat(100), kind: 'message' };
@@ -205,8 +205,8 @@ describe('a lease', () => {
   });
 });
 
-describe('the claims of others', () => {
-  test('are ended by moderators of their room, by admins, and by the owner of a bot', () => {
+describe("releasing another person's lock", () => {
+  test('is allowed for moderators of its room, admins, and the owner of a bot that holds it', () => {
     const world = scene();
     world.does(
       CAROL,
@@ -230,7 +230,7 @@ describe('the claims of others', () => {
     ]);
   });
 
-  test('two admins at once do not take the lock from the next in line', () => {
+  test('twice does not take the lock from the next waiter', () => {
     const world = scene();
     world.does(BOB, lock());
     world.does(CAROL, lock());
@@ -239,7 +239,7 @@ describe('the claims of others', () => {
     expect(verdicts(world.does(BOB, unlockOf('carol')))).toEqual(['missing-role']);
   });
 
-  test('an admin ends all claims of somebody and their bots at once, and another member none', () => {
+  test('with `*` releases all locks of a person and their bots for an admin, and none for a member', () => {
     const world = withBot();
     world.does(BOB, lock(), lock({ name: 'other' }));
     world.does(BOT, lock(LEASE), lock({ name: 'third' }));
@@ -251,7 +251,7 @@ describe('the claims of others', () => {
     expect([[...world.state.table(Locks).byName.keys()], queue(world)]).toEqual([['staging'], ['carol']]);
   });
 
-  test('somebody who is removed gets no lock on their way out', () => {
+  test('by removing the person passes it to the next waiter, not to their own queued claim', () => {
     const world = scene();
     world.does(BOB, lock(), lock({ claim: 'second' }));
     world.does(CAROL, lock());
@@ -260,7 +260,7 @@ describe('the claims of others', () => {
   });
 });
 
-describe('who sees what', () => {
+describe('lock visibility', () => {
   /** Bob holds the lock in his private room. */
   function hidden(): World {
     const world = scene();
@@ -273,7 +273,7 @@ describe('who sees what', () => {
     return world;
   }
 
-  test('everybody learns who holds a lock that they name, but where and why only who may read that room', () => {
+  test("anybody can look up a lock's holder, but only readers of its room see the room and the reason", () => {
     const world = hidden();
     expect(runQuery(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     for (const rows of [
@@ -293,8 +293,8 @@ describe('who sees what', () => {
     ['was kicked', { type: 'kick', room: 'lobby', who: 'carol', text: '' }],
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
     ['may not start messages', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true }],
-    ['finds it archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
-  ])("the holder's room hears of a claim only from somebody who may post there: one who %s", (_, barrier) => {
+    ['cannot post as it is archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
+  ])("the holder's room is told of a waiter only if they may post there: the waiter %s", (_, barrier) => {
     const world = scene();
     world.does(BOB, lock());
     world.join(CAROL, 'garden');
@@ -309,7 +309,7 @@ describe('who sees what', () => {
   test.each<Command>([
     { type: 'delete-room', room: 'staff', confirmed: true },
     { type: 'leave', room: 'staff', text: '' },
-  ])('a claim outlives its room after $type, and nothing else of that room does', (command) => {
+  ])('a lock outlives its room after $type, but forgets the room and the reason', (command) => {
     const world = hidden();
     world.does(BOB, command);
     world.timeMs += 30 * 86_400_000;

@@ -8,7 +8,7 @@ function addRooms(world: World): void {
   for (let at = 0; at < MAX_UNPACKED_ROOMS; at += 1) world.join(at % 2 ? ALICE : BOB, `r${at}`);
 }
 
-test('the retention marks of an idle room are packed, and stay the same', () => {
+test('packing the retention marks of an idle room does not change them', () => {
   const world = World.withTwo(FIRST_LIMITS);
   const marks = () => world.state.roomsByKey.get('lobby')?.marks ?? [];
   world.timeMs += 1;

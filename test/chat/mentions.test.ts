@@ -93,14 +93,14 @@ test.each([
   ['今deployします', true],
   ['redeployed, old', false],
   ['`deploy` /srv/deploy deploy.sh x.deploy deploy@a.org https://a.org?deploy\n> deploy', false],
-])('%j has a keyword: %s', (text, expected) => {
+])('whether %j matches a notification keyword: %s', (text, expected) => {
   const index = new KeywordIndex<string>();
   index.set('bob', ['old', 'deploy']);
   index.set('bob', ['deploy', 'c++', '障害']);
   expect(index.ownersIn(text)).toEqual(expected ? ['bob'] : []);
 });
 
-test('only recorded mentions are drawn as such', () => {
+test('only the mentions recorded in a message are highlighted', () => {
   const text = '_@bob_ @a_b_ @nobody';
   expect(blocksOf(text, find(text).mentions)).toMatchObject([
     {

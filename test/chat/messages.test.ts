@@ -20,7 +20,7 @@ interface Case {
   readonly texts: readonly string[];
   readonly room: string;
   readonly before: 'nothing' | 'muted' | 'short';
-  /** How many of them were applied before. */
+  /** How many of the messages were already applied. */
   readonly repeated: number;
 }
 
@@ -76,7 +76,7 @@ test('messages in one command have the same effect as one by one', () => {
   );
 });
 
-test('accepted messages in a row share one outcome; each refused one has its own', () => {
+test('consecutive accepted messages share one outcome; each refused one has its own', () => {
   const world = World.withTwo();
   const { outcomes, events } = bobs(world, ['a', 'b', '', 'c'], 'lobby', 2);
   expect(outcomes).toMatchObject([
@@ -114,7 +114,7 @@ test('events do not keep the bytes of refused or repeated messages in memory', (
   expect(kept).toEqual([1, 1]);
 });
 
-test('other commands and actions between messages keep their place', () => {
+test('batching messages keeps their order relative to other commands and actions', () => {
   const world = World.withTwo();
   const action = { type: 'say', room: 'lobby', text: 'waves', kind: 'action' } as const;
   const done = world.does(
@@ -134,7 +134,7 @@ test('other commands and actions between messages keep their place', () => {
   ]);
 });
 
-test('a message with tags is a command of its own, even if they are empty', () => {
+test('a message with tags is not batched with others, even if the tags are empty', () => {
   const messages = [undefined, '', '', undefined].map(
     (tags) => ({ type: 'say', room: 'lobby', text: 'x', kind: 'message', tags }) as const,
   );

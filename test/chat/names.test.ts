@@ -65,20 +65,20 @@ describe('a nick', () => {
     ['e\u0301va', 'éva'],
     ['ﺏ', 'ب'],
     ['\u212bsa', 'Åsa'],
-  ])('%s becomes %s', (text, expected) => {
+  ])('%s is normalized to %s', (text, expected) => {
     expect(nick(text)).toBe(expected);
   });
 
   test.each([
     ['the empty text', '', 'cannot be empty'],
     ['a space', 'a b', 'cannot contain a space;'],
-    ['a sign', 'a@b', 'cannot contain @;'],
-    ['a sign at the beginning', '_a', 'must begin with a letter or digit'],
-    ['a mark at the beginning', '\u0301a', 'must begin with a letter or digit'],
-    ['a picture', 'a😀', 'U+1F600'],
-    ['half a pair', 'a\ud83d', 'U+D83D'],
-    ['more than 32', 'a'.repeat(33), 'at most 32 characters'],
-    ['much more than 32', 'a'.repeat(1000), 'at most 32 characters'],
+    ['a symbol', 'a@b', 'cannot contain @;'],
+    ['a leading symbol', '_a', 'must begin with a letter or digit'],
+    ['a leading combining mark', '\u0301a', 'must begin with a letter or digit'],
+    ['an emoji', 'a😀', 'U+1F600'],
+    ['half a surrogate pair', 'a\ud83d', 'U+D83D'],
+    ['more than 32 characters', 'a'.repeat(33), 'at most 32 characters'],
+    ['far more than 32 characters', 'a'.repeat(1000), 'at most 32 characters'],
     ['a character that stands for several words', '\ufdfa', 'U+FDFA'],
     ['a character of a recent Unicode version', '\u{1ccd6}lice', 'U+1CCD6'],
     ['a script that is no longer used', '𓀀', 'U+13000'],
@@ -111,11 +111,11 @@ describe('a nick', () => {
   });
 
   test.each([
-    ['as many marks as some scripts need', 'q\u0307\u0323\u0304\u0301', true],
-    ['more marks than that', 'q\u0307\u0323\u0304\u0301\u0306', false],
-    ['a mark twice', 'z\u0304\u0304', false],
-    ['a mark on a dash', 'a-\u0304', false],
-  ])('with %s: %s', (_, text, expected) => {
+    ['four combining marks', 'q\u0307\u0323\u0304\u0301', true],
+    ['five combining marks', 'q\u0307\u0323\u0304\u0301\u0306', false],
+    ['a repeated combining mark', 'z\u0304\u0304', false],
+    ['a combining mark on a dash', 'a-\u0304', false],
+  ])('with %s is valid: %s', (_, text, expected) => {
     expect([nick(text) !== undefined, room(text) !== undefined]).toEqual([expected, expected]);
   });
 
@@ -128,8 +128,8 @@ describe('a nick', () => {
     ['kana and hangul', 'さ김'],
     ['Bopomofo and kana', 'ㄅさ'],
     ['Cyrillic and Han', 'во中'],
-    ['an Arabic digit', 'alice\u0661'],
-    ['a mark of another script', 'alice\u064b'],
+    ['letters with an Arabic digit', 'alice\u0661'],
+    ["a letter with another script's mark", 'alice\u064b'],
   ])('cannot mix %s; the name of a room can', (_, text) => {
     expect(nick(text)).toBeUndefined();
     expect(why(text)).toContain('cannot mix scripts');
@@ -162,7 +162,7 @@ test('the name of a room can be written with or without #', () => {
   });
 });
 
-describe('case', () => {
+describe('case folding', () => {
   test.each([
     ['Alice', 'aLICE'],
     ['ВОВА', 'вова'],
@@ -178,13 +178,13 @@ describe('case', () => {
     expect(new Set(names.map(fold)).size).toBe(1);
   });
 
-  test('is kept in texts that are not names, because versions of Node may fold them differently', () => {
+  test('leaves invalid names unchanged, because Node versions may fold them differently', () => {
     for (const text of ['\u{1ccd6}LICE', 'A😀', '\ua7dc', '\ud83dÄ']) expect(fold(text)).toBe(text);
     expect(fold('Ä'.repeat(2000))).toBe('Ä'.repeat(2000));
   });
 });
 
-describe('looks', () => {
+describe('lookalike detection', () => {
   test.each([
     ['alice', 'Alice', 'a1ice', 'aIice', 'AIICE', 'аlісе', 'ａlice'],
     ['modern', 'rnodern', 'MODERN', 'm0dern', 'modem', 'rnodem'],
@@ -242,7 +242,7 @@ describe('for any text', () => {
     check((text) => expect(fold(fold(text))).toBe(fold(text)));
   });
 
-  test('the skeleton of a skeleton is the same, and does not depend on case', () => {
+  test('computing the lookalike skeleton is idempotent and ignores case', () => {
     check((text) => {
       const skeleton = skeletonOf(text);
       assert.deepEqual([skeletonOf(skeleton), skeletonOf(fold(text))], [skeleton, skeleton]);

@@ -1,4 +1,4 @@
-/** Conversations of three to eight, levels, and who will not read a mention. */
+/** Group conversations, notification levels, and the query for absent people. */
 
 import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
@@ -17,8 +17,8 @@ function withThree(): World {
   return world;
 }
 
-describe('a conversation of several', () => {
-  test('is one, whoever names whom in which order, and nobody else reads it', () => {
+describe('a group conversation', () => {
+  test('is the same for any order of its participants, and nobody else can read it', () => {
     const world = withThree();
     world.open(id(2), 'dora');
     const said = [world.does(ALICE, direct('Carol,bob')), world.does(BOB, direct('carol,bob,alice'))];
@@ -38,7 +38,7 @@ describe('a conversation of several', () => {
     expect(world.state.resolveRoom(keyFor(id(2)), '@alice,bob,carol')).toBeUndefined();
   });
 
-  test('has at most eight people, all of whom exist; or else there is none', () => {
+  test('is not created with more than eight people or with an unknown nick', () => {
     const world = World.withTwo({ people: 20, sessions: 20 });
     const nicks = ['bob', ...[1, 2, 3, 4, 5, 6, 7].map((number) => `p${'abcdefgh'[number]}`)];
     for (const [at, nick] of nicks.slice(1).entries()) world.open(id(100 + at), nick);
@@ -52,7 +52,7 @@ describe('a conversation of several', () => {
     expect(world.does(ALICE, direct(nicks.slice(1).join())).audiences[0]).toHaveLength(8);
   });
 
-  test('is not for anonymous users, and goes on when somebody in it is removed', () => {
+  test('cannot include anonymous users, and continues when a participant is removed', () => {
     const world = withThree().governedBy(ALICE, { anonymousUsers: true });
     world.open(id(2), 'gus', { anonymous: true });
     expect(verdicts(world.does(ALICE, direct('bob,gus'), direct('bob,carol')))).toEqual(['no-anonymous-users', 'ok']);
@@ -61,7 +61,7 @@ describe('a conversation of several', () => {
   });
 });
 
-test('a level belongs to one person, is told to their devices, and lasts', () => {
+test("a room's notification level is per person, is sent to their devices, and survives a snapshot", () => {
   const world = World.withTwo();
   const done = world.does(ALICE, { type: 'level', room: 'lobby', level: 'muted' });
   expect([done.events, [...done.newLevels]]).toEqual([[], [keyFor(ALICE)]]);
@@ -73,7 +73,7 @@ test('a level belongs to one person, is told to their devices, and lasts', () =>
   expect(world.state.people.get(keyFor(ALICE))?.levels).toEqual([]);
 });
 
-test('a writer can find out who will not read a mention', () => {
+test('the `absent` query tells a writer which mentioned people are away or not in the room', () => {
   const world = withThree();
   world.does(BOB, { type: 'away', text: 'lunch' });
   expect(

@@ -13,7 +13,7 @@ function seqsOf(list: Iterable<Outcome>): readonly number[] {
   return [...list].flatMap(({ firstSeq, count }) => Array.from({ length: count }, (_, at) => firstSeq + at));
 }
 
-test('outcomes in a row of one round are one run; a refusal is a run of its own', () => {
+test('consecutive outcomes of a round are merged into one run, and a refusal gets its own', () => {
   const list = new OutcomeList();
   const refusal = refuse('not-in-room', 'lobby');
   for (const seq of [1, 2, 3, 4]) {
@@ -26,13 +26,13 @@ test('outcomes in a row of one round are one run; a refusal is a run of its own'
   ]);
 });
 
-test('a run that is partly dropped still gives the rest', () => {
+test('dropping part of a run of outcomes keeps the rest', () => {
   const list = new OutcomeList([outcome(1, { count: 5 })]);
   list.drop(3);
   expect(list.of(1, 9)).toEqual([outcome(4, { count: 2, round: 1, firstPosition: 13 })]);
 });
 
-test('only the next outcome can be recorded', () => {
+test('recording an outcome out of sequence order throws', () => {
   expect(() => new OutcomeList([outcome(1)]).add(outcome(3))).toThrow('in sequence order');
 });
 
@@ -41,7 +41,7 @@ const steps = fc.array(fc.oneof(fc.record({ drop: fc.nat(60) }), fc.record({ fir
   size: 'max',
 });
 
-test('gives the outcomes that were added and not dropped, like a plain list', () => {
+test('OutcomeList behaves like a plain list when outcomes are added and dropped', () => {
   fc.assert(
     fc.property(steps, fc.infiniteStream(fc.boolean()), (all, newRounds) => {
       const list = new OutcomeList();
@@ -74,7 +74,7 @@ test('gives the outcomes that were added and not dropped, like a plain list', ()
   );
 });
 
-test('dropping takes the same time however many are kept', () => {
+test('OutcomeList frees the memory of dropped outcomes', () => {
   const list = new OutcomeList();
   for (let seq = 1; seq <= 100_000; seq += 1) {
     list.add(outcome(seq));

@@ -53,7 +53,7 @@ describe('a nick', () => {
     expect(refused(world, ALICE, keyFor(BOB))).toBe('bad-nick');
   });
 
-  test('of an author is known as it is now, whoever has the old one', () => {
+  test("of a message's author resolves to their current nick, even if another person took the old one", () => {
     const world = World.withTwo().governedBy(ALICE, { anonymousUsers: true });
     world.open(CAROL, 'carol', { anonymous: true });
     world.join(CAROL, 'lobby');
@@ -77,7 +77,7 @@ describe('a session', () => {
     expect(refused(world, BOB, 'bob', { resume: true })).toBe('');
   });
 
-  test('has a limit for each person, unless the configuration exempts that person', () => {
+  test('counts toward a limit per person, unless the configuration exempts that person', () => {
     const world = new World({ sessions: 100 });
     const key = keyFor(ALICE);
     for (const number of [1, 2, 3]) expect(refused(world, id(number), `n${number}`, { key })).toBe('');
@@ -123,7 +123,7 @@ describe('a closed cluster', () => {
     expect([world.state.isAdmin(keyFor(ALICE)), audited(world)]).toEqual([true, ['alice is the first admin']]);
   });
 
-  test('is not opened by a late log ID, and is closed to those who only have no limits', () => {
+  test('is not opened by a second log ID entry, and refuses a key that is merely exempt from limits', () => {
     const world = new World().governedBy(ALICE, { mode: 'closed', unlimited: [keyFor(BOB)] });
     world.apply({ type: 'log-id', id: id(1), version: PROTOCOL_VERSION, access: OPEN_TO_ALL });
     expect(refused(world, BOB, 'bob')).toBe('not-invited');
@@ -138,14 +138,14 @@ describe('a closed cluster', () => {
     expect(again).toEqual(['', 'not-invited', 'no-anonymous-users']);
   });
 
-  test('has a first admin only while it has no other', () => {
+  test('ignores the configured first admin once it has an admin', () => {
     const world = governed().governedBy(BOB, { mode: 'closed' }).governedBy(CAROL, { mode: 'closed' });
     expect([world.state.isAdmin(keyFor(BOB)), refused(world, CAROL, 'carol')]).toEqual([false, 'not-invited']);
   });
 });
 
-describe('a visit', () => {
-  test.each(['reading', 'command'] as const)('for %s makes nobody, and the device can join later', (visit) => {
+describe('a visit (a short-lived session)', () => {
+  test.each(['reading', 'command'] as const)('for %s creates no account, and the device can join later', (visit) => {
     const world = governed({ sessions: 100 });
     expect(world.open(CAROL, 'root', { visit })).toMatchObject({ events: [], opened: [{ session: CAROL }] });
     const done = world.does(CAROL, { type: 'join', room: 'lobby' }, say('lobby', 'x'), { type: 'close' });
@@ -155,13 +155,13 @@ describe('a visit', () => {
     expect(world.state.personOf(keyFor(CAROL))).toBe(keyFor(BOB));
   });
 
-  test('of a known device is one of its person', () => {
+  test("from a known device belongs to that device's person", () => {
     const world = governed();
     world.open(id(1), 'root', { key: keyFor(BOB), visit: 'reading' });
     expect(world.state.sessions.get(id(1))?.person).toBe(keyFor(BOB));
   });
 
-  test('of a passer-by leaves no member behind', () => {
+  test('by a passer-by leaves no room member behind', () => {
     const world = governed({ offlineAfterMs: 1e9 });
     world.open(CAROL, 'sender', { visit: 'passer-by' });
     world.does(CAROL, { type: 'join', room: 'lobby' }, say('lobby', 'x'), { type: 'close' });
@@ -169,7 +169,7 @@ describe('a visit', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test('for a command makes the first admin, who may still choose a nick, once', () => {
+  test('for a command creates the first admin, who can later choose a nick once', () => {
     const world = new World({ sessions: 100 }).governedBy(ALICE, { mode: 'closed' });
     const own = { key: keyFor(ALICE), named: true };
     world.open(id(1), 'root', { key: keyFor(ALICE), visit: 'reading' });
@@ -182,7 +182,7 @@ describe('a visit', () => {
 });
 
 describe('an anonymous user', () => {
-  test('is refused where the configuration has none, and let in elsewhere, even if others need an invitation', () => {
+  test('is admitted only if the configuration allows it, and then needs no invitation', () => {
     const world = governed();
     expect(refused(world, CAROL, 'carol', { anonymous: true })).toBe('no-anonymous-users');
     const rules = { ...OPEN_TO_ALL, mode: 'closed', anonymousUsers: true } as const;
@@ -227,7 +227,7 @@ describe('admins', () => {
     expect(JSON.stringify(facts())).toBe(before);
   });
 
-  test('cannot be muted, and are no longer muted once they are made one', () => {
+  test('cannot be muted, and a muted member is unmuted on promotion', () => {
     const world = governed();
     const done = world.does(ALICE, mute('bob'), { type: 'role', who: 'bob', role: 'admin' }, mute('bob'));
     expect(verdicts(done)).toEqual(['ok', 'ok', 'is-admin']);
@@ -265,7 +265,7 @@ describe('admins', () => {
     expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['ok']);
   });
 
-  test('find all their commands, numbered, in a room that nobody else can read', () => {
+  test('have their commands recorded in an audit room that only admins can read', () => {
     const world = governed();
     world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' }, mute('bob'), mute('nobody'));
     expect(audited(world)).toEqual([
@@ -297,7 +297,7 @@ test('a nick finds only the person who has exactly it, not one with a similar ni
   expect(verdicts(world.does(ALICE, mute('Bob')))).toEqual(['ok']);
 });
 
-test('ending thousands of sessions in one room takes no event for each', () => {
+test('ending thousands of sessions in one room does not create an event for each', () => {
   const many = { sessions: 10_000, people: 10_000, roomsPerPerson: 3 };
   const world = new World(many).governedBy(ALICE, { anonymousUsers: true });
   world.open(ALICE, 'alice');
@@ -310,7 +310,7 @@ test('ending thousands of sessions in one room takes no event for each', () => {
   expect(done.events.map(({ kind }) => kind)).toEqual(['audit']);
 });
 
-test('anybody can look up who has a nick, and admins who is who', () => {
+test("`whois`, `accounts` and `account` report a person's key, status, invitees and former nicks", () => {
   const world = governed();
   world.timeMs = 5;
   world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'invite-person', nick: 'eve', code: code('x') });
@@ -331,17 +331,17 @@ test('anybody can look up who has a nick, and admins who is who', () => {
   ]);
 });
 
-describe('the author of an event', () => {
+describe("an event's author ID", () => {
   const authorsIn = (world: World) => world.history.filter(({ room }) => room !== AUDIT).map(({ author }) => author);
 
-  test('is a number that stays with the person, and is that of the admin in a kick', () => {
+  test('survives a nick change, and for a kick is that of the person who kicks', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'nick', nick: 'alicia' }, say('lobby', 'hi'));
     world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' });
     expect(authorsIn(world)).toEqual([1, 2, 1, 1, 1]);
   });
 
-  test('is not given out again: not after an anonymous user has left, and not by an older copy of the log', () => {
+  test('is not reused after an anonymous user leaves, or after the log is rolled back', () => {
     const [world, older] = [World.withTwo(), World.withTwo()];
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     for (const anonymous of [CAROL, id(0xd)]) {

@@ -49,7 +49,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
   return fc.tuple(fields, other).map(([open, key]) => ({ ...open, key: key ?? keyFor(open.session) }));
 }
 
-/** @param key those that people have at first */
+/** @param key generates the keys of people's first devices */
 export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Command> {
   const nick = fc.constantFrom('eve', 'bob');
   const device = fc.oneof(fc.constantFrom(...NAMES, ...SPARE_KEYS), key);
@@ -261,7 +261,10 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   return { ...command, from: position + command.from, to: position + command.to };
 }
 
-/** What whoever runs the servers does. Here `audited` says by how many messages a rescue is late, and `round` the same of an `expire`: see `timed`. */
+/**
+ * Entries that servers propose. `audited` in a rescue and `round` in an `expire` say how stale the entry is, until
+ * `timed` makes them absolute.
+ */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({

@@ -85,11 +85,11 @@ test.each<[string, Command, readonly number[]]>([
   ['retention deletes its message', { type: 'retain', room: 'lobby', ageMs: 10, confirmed: true }, [3]],
   ['its room is deleted', { type: 'delete-room', room: 'lobby', confirmed: true }, []],
   [
-    'one of those happens, but not when its pinner is removed',
+    'its message is gone, but not when its pinner is removed',
     { type: 'remove-person', who: 'bob', text: '' },
     [1, 2, 3],
   ],
-])('a pin goes when %s', (_, command, left) => {
+])('a pin is dropped when %s', (_, command, left) => {
   const world = withMessages();
   does(world, ALICE, pin(1), pin(2));
   does(world, BOB, pin(3));
@@ -99,7 +99,7 @@ test.each<[string, Command, readonly number[]]>([
   expect([table.rows().map(({ index }) => index), table.size]).toEqual([left, left.length]);
 });
 
-test('a conversation has pins, which go when it is removed', () => {
+test('a conversation can have pins, which are deleted with it', () => {
   const world = withMessages();
   world.open(id(3), 'anon', { anonymous: true });
   expect(listed(world, '@anon')).toEqual([]);
@@ -110,7 +110,7 @@ test('a conversation has pins, which go when it is removed', () => {
   expect(world.state.table(Pins).rows()).toEqual([]);
 });
 
-test('a room has a limit, and so has a person together with their bots', () => {
+test('pins are limited per room, and per person together with their bots', () => {
   const world = withMessages();
   const indexes = Array.from({ length: MAX_PINS_IN_ROOM + 1 }, (_, at) => at + 1);
   world.does(BOB, ...indexes.map(() => say('lobby', 'text')));

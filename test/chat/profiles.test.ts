@@ -26,14 +26,14 @@ test.each([
   ...['ann lee', 'Аnn Lее', 'Ann Lée', 'AnnLee.', 'Ann Le\u200de', '𝐀nn Lee', 'Ꭺnn Lee', 'A1ice', '\u200d'].map(
     (name) => [name, `${name} (@bob)`],
   ),
-])('beside alice, who is Ann Lee, the name %j is shown as %j', (name, shown) => {
+])("when alice is named Ann Lee, bob's display name %j is shown as %j", (name, shown) => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
   expect(world.does(BOB, set({ name })).events).toEqual([]);
   expect([world.state, restored(world.state)].map((state) => rowOf(state, 'bob').displayName)).toEqual([shown, shown]);
 });
 
-test('gaining or losing a lookalike, by name or by username, is a change of the profile', () => {
+test('a profile is reported as changed when another name or username starts or stops looking like it', () => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
   const steps: Command[] = [
@@ -80,7 +80,7 @@ test('an inviter can name an invitee only until they have joined', () => {
   expect(verdicts(world.does(BOB, name))).toEqual(['missing-role']);
 });
 
-test('any text yields a free username', () => {
+test('an available username can be derived from any text', () => {
   const { state } = World.withTwo();
   const names = ['María López', 'BOB', '山田 太郎', 'NickServ', '🙂'];
   expect(names.map((name) => freeUsername(state, name))).toEqual([
@@ -98,7 +98,7 @@ test('any text yields a free username', () => {
   );
 });
 
-test('a name comes with messages, finds its person, and its changes go to those who have asked for profiles', async () => {
+test('a display name is sent with messages, is searchable, and its changes reach profile subscribers', async () => {
   const server = new ServerHarness();
   for (const [at, nick] of ['ann', 'bob'].entries()) server.enter(at + 1, at + 1, nick);
   server.pass(1000);
@@ -118,7 +118,7 @@ test('a name comes with messages, finds its person, and its changes go to those 
     expect(eventsOf(server.toldTo(1, type).at(-1)?.runs ?? []).map(eventOf)).toMatchObject([bob]);
 });
 
-test('a name whose end is pushed out of sight is shown with the username', () => {
+test('a display name padded with blanks to hide its end is shown with the username', () => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
   world.does(BOB, set({ name: `Ann Lee${' \u200c'.repeat(30)}x` }));

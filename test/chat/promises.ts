@@ -1,4 +1,4 @@
-/** What holds after each round of any log that began with an admin. Found from people and rooms, not from the tables of the state. */
+/** Invariants of any log that began with an admin, computed from people and rooms and not from the indexes. */
 
 import { Locks } from '../../src/chat/features/locks';
 import { Pushes } from '../../src/chat/features/push';
@@ -7,7 +7,7 @@ import { AUDIT_ROOM, fold, isConversation, skeletonsOf } from '../../src/chat/na
 import { isBot } from '../../src/chat/people/people';
 import type { ChatState } from '../../src/chat/state/state';
 
-/** What does not hold, a line each. */
+/** One line for each violated invariant. */
 export function brokenPromises(state: ChatState): readonly string[] {
   const broken: string[] = [];
   const promise = (holds: unknown, what: string) => holds || broken.push(what);

@@ -1,4 +1,4 @@
-/** What the log keeps for Web Push: who may be the sender, and the bounds and ends of subscriptions. */
+/** Web Push in the replicated state: which gateway sends, and how subscriptions are limited and deleted. */
 
 import type { Command } from '../../src/chat/commands';
 import { GroupCommand } from '../../src/chat/commands';
@@ -34,15 +34,15 @@ const subscriptionsOf = ({ state }: World, session: string) =>
   state.table(Pushes).get(keyFor(session))?.subscriptions ?? [];
 const endpoints = (world: World, session = BOB) => subscriptionsOf(world, session).map(({ endpoint }) => endpoint);
 
-describe('the sender', () => {
-  test('gets into a closed cluster by its key, and stays nobody', () => {
+describe('the gateway that sends push notifications', () => {
+  test('connects to a closed cluster with its key, but gets no account and cannot join rooms', () => {
     const world = withSender();
     expect(world.knock(id(0x51), '', { visit: 'reading' })).toBe('not-invited');
     expect(world.knock(id(0x52), 'gateway', { key: keyFor(GATEWAY) })).toBe('not-invited');
     expect(verdicts(world.does(GATEWAY, { type: 'join', room: 'lobby' }))).toEqual(['not-invited']);
   });
 
-  test('is one at a time, and the next one takes over when it is gone', () => {
+  test('is unique, and another gateway takes over when it disconnects', () => {
     const world = withSender();
     world.open(OTHER_GATEWAY, '', AS_GATEWAY);
     expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['not-allowed']);
@@ -52,7 +52,7 @@ describe('the sender', () => {
     expect(verdicts(world.does(GATEWAY, SEND, late))).toEqual(['not-allowed', 'not-allowed']);
   });
 
-  test('with a new secret ends all subscriptions, and the old one can do nothing more', () => {
+  test('drops all subscriptions when its secret changes, and the old key is refused', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
     world.governedBy(ALICE, { gatewayKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
@@ -65,13 +65,13 @@ describe('the sender', () => {
   });
 });
 
-describe('a subscription', () => {
+describe('a push subscription', () => {
   test.each([{ endpoint: 'http://push.example/' }, { endpoint: 'https://a b' }, { p256dh: 'B' }, { auth: '' }])(
     'is refused with %j',
     (wrong) => expect(verdicts(withSender().does(BOB, subscribing('one', wrong)))).toEqual(['bad-text']),
   );
 
-  test('replaces the one with its endpoint, that of the same page, or the oldest; never that of another person', () => {
+  test("replaces its person's subscription with the same endpoint or web app, or at the limit their oldest", () => {
     const world = withSender();
     world.does(ALICE, subscribing('irc'));
     const web = (name: string) => subscribing(name, { form: 'web' });
@@ -86,7 +86,7 @@ describe('a subscription', () => {
     [BOB, { type: 'remove-device', device: 'phone' }, ['laptop']],
     [ALICE, { type: 'remove-person', who: 'bob', text: '' }, []],
     [ALICE, { type: 'recover', nick: 'bob', code: code('new') }, []],
-  ])('ends with its device: %s %j', (by, command, left) => {
+  ])('is deleted with its device when session %s sends %j', (by, command, left) => {
     const world = withSender();
     world.does(BOB, { type: 'invite', code: code('phone') }, subscribing('laptop'));
     world.open(PHONE, '', { code: code('phone'), device: 'phone' });
@@ -95,7 +95,7 @@ describe('a subscription', () => {
     expect([endpoints(world), restored(world.state).table(Pushes).size]).toEqual([left.map(endpointOf), left.length]);
   });
 
-  test('keeps the latest notifications of a busy room beside those of others, and takes none twice', () => {
+  test('keeps a bounded number of notifications per room and in total, without duplicates', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
@@ -109,7 +109,7 @@ describe('a subscription', () => {
     expect(positions()).toHaveLength(MAX_NOTIFICATIONS);
   });
 
-  test('beyond the most of a cluster is only for admins', () => {
+  test("beyond the cluster's limit is accepted only from admins", () => {
     const world = withSender();
     const subscribe = (session: string, count: number) =>
       verdicts(world.does(session, ...Array.from({ length: count }, (_, at) => subscribing(`n${at}`))));

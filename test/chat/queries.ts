@@ -1,4 +1,4 @@
-/** Asks a state what clients can ask. */
+/** Runs client queries directly against a state. */
 
 import { invitedTo } from '../../src/chat/access/preconditions';
 import type { PersonKey } from '../../src/chat/ids';

@@ -19,7 +19,7 @@ function withMessage(): World {
   return world;
 }
 
-/** The first message, as a page has it. */
+/** The first message, as a history page returns it. */
 function messageOf({ history }: World): MessageEvent {
   const [message] = history.filter(({ kind }) => kind === 'message').map(eventOf);
   return withLater(message as MessageEvent, history);
@@ -27,7 +27,7 @@ function messageOf({ history }: World): MessageEvent {
 
 const titles = (world: World, ...ignored: Ignored) => badgesFor(messageOf(world), ignored).map(({ title }) => title);
 
-test('a person counts once for each emoji, whatever they are called, and takes back only their own', () => {
+test('a person counts once per emoji, even after a nick change, and can remove only their own reaction', () => {
   const world = withMessage();
   world.does(BOB, react('❤️'), react('👍'), { type: 'nick', nick: 'rob' }, react('👍'));
   world.does(ALICE, react('❤'), react('👍', { on: false }));
@@ -48,7 +48,7 @@ test('a ninth reaction of one person replaces one of theirs, and those of others
   expect(titles(world)).toEqual(['a alice', ...[...'bcdefghi'].map((emoji) => `${emoji} bob`)]);
 });
 
-test('it is no message, and the index 0 names the last one', () => {
+test('a reaction takes no message index, and target 0 means the latest message', () => {
   const world = withMessage();
   world.say(BOB, 'lobby', 'two');
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
@@ -60,7 +60,7 @@ test('it is no message, and the index 0 names the last one', () => {
   expect(audiences.map(({ length }) => length)).toEqual([2, 2]);
 });
 
-test('it needs a message that is kept, in a room in which one may post', () => {
+test('a reaction needs a retained message in a room where the sender may post', () => {
   const world = withMessage();
   world.open(id(3), 'carol');
   expect(verdicts(world.does(id(3), react('x'), react('x', { room: '@bob' })))).toEqual(['not-in-room', 'not-in-room']);

@@ -80,7 +80,7 @@ test('a marker beyond the last message, or in a room that one is not in, is refu
   expect(known(world.state)).toEqual([]);
 });
 
-test('a repeated sequence does not move the marker', () => {
+test('a command with a repeated sequence number does not move the marker', () => {
   const world = talked();
   world.does(ALICE, read('lobby', 1));
   const commands = toGroupCommands([read('lobby', 3)]);
@@ -106,24 +106,28 @@ test('markers are in the digests and in a snapshot', () => {
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
-  ['of a person twice', (row) => row.push(keyFor(ALICE), []), 'the snapshot has a person with read markers twice'],
   [
-    'two in one room',
+    "a person's markers twice",
+    (row) => row.push(keyFor(ALICE), []),
+    'the snapshot has a person with read markers twice',
+  ],
+  [
+    'two markers for one room',
     ([, own]) => own.push('lobby', 2),
     `the snapshot has a read marker of ${keyFor(ALICE)} in a room twice`,
   ],
   [
-    'of what was never said',
+    'a marker past the last message',
     ([, own]) => own.splice(1, 1, 4),
     `the snapshot has a read marker of ${keyFor(ALICE)} beyond the last message of its room`,
   ],
   [
-    'in no room',
+    'a marker for an unknown room',
     ([, own]) => own.splice(0, 1, 'attic'),
     `the snapshot has a read marker of ${keyFor(ALICE)} beyond the last message of its room`,
   ],
-  ['half of one', ([, own]) => own.push('attic'), 'markers: not a list of at most 262144'],
-])('a snapshot with markers %s is refused', (_, spoil, reason) => {
+  ['a truncated marker', ([, own]) => own.push('attic'), 'markers: not a list of at most 262144'],
+])('a snapshot with %s is refused', (_, spoil, reason) => {
   const world = talked();
   world.does(ALICE, read('lobby', 1));
   const chunks = structuredClone(chunksOf(world.state)) as unknown as [number, unknown, unknown, number[]][];
@@ -135,7 +139,7 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
 });
 
 describe('bounds', () => {
-  test('a marker lives as long as its membership, however many one has', () => {
+  test('a marker is kept until its person leaves the room, however many markers they have', () => {
     const world = talked();
     world.apply({ type: 'limits', limits: FIRST_LIMITS });
     const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);

@@ -55,7 +55,7 @@ test('every reason in the catalogue is used by some code', () => {
   expect(GROUPS.flatMap(Object.keys).filter((reason) => !code.includes(`'${reason}'`))).toEqual([]);
 });
 
-test('no reason belongs to two codes', () => {
+test('each refusal reason belongs to only one error code', () => {
   const reasons = GROUPS.flatMap(Object.keys);
   expect(reasons).toEqual([...new Set(reasons)]);
 });
@@ -68,7 +68,7 @@ test('a refusal with long names and lists is cut, and is read back as it was sto
   expect(fromRow(Refusal, toRow(Refusal, refusal), 'refusal')).toEqual(refusal);
 });
 
-test("a muted person is told the admin's words, and the stored outcome does not keep them", () => {
+test("a muted person is told the admin's reason, which is not kept in the stored outcome", () => {
   const world = World.withTwo();
   const session = () => world.state.sessions.get(BOB);
   world.state.editPerson(session()?.person ?? '').muted = 'alice: too loud';

@@ -43,7 +43,7 @@ function talk(world: World, messages: number, everyMs = 1000): void {
   }
 }
 
-describe('the command', () => {
+describe("setting a room's retention", () => {
   test.each<[number, string]>([
     [0, 'for ever'],
     [30 * 24 * HOUR, '30 days'],
@@ -51,14 +51,14 @@ describe('the command', () => {
     [36 * HOUR, '36 hours'],
     [60_000, '1 minute'],
     [1500, '1500 milliseconds'],
-  ])('%j appears in the room as "%s"', (ageMs, text) => {
+  ])('to %j ms is announced in the room as "%s"', (ageMs, text) => {
     const world = governed();
     const [shown] = told(world.does(ALICE, retain('#Lobby', ageMs)));
     expect(shown).toBe(`retain lobby alice: ${text}`);
     expect(roomOf(world).retentionMs).toBe(ageMs);
   });
 
-  test('is refused if the room has moderators and one is none of them', () => {
+  test('is refused for a non-moderator if the room has moderators', () => {
     const world = governed(LIMITS);
     const before = roomOf(world).retentionMs;
     const applied = world.does(BOB, retain('lobby', 10_000), retain('lobby', 0));
@@ -66,7 +66,7 @@ describe('the command', () => {
     expect(roomOf(world).retentionMs).toEqual(before);
   });
 
-  test('is recorded in the audit room if less is kept', () => {
+  test('is recorded in the audit room only if it gets shorter', () => {
     const world = governed();
     const done = world.does(ALICE, retain('lobby', 5000), retain('lobby', 9000));
     expect(told(done)).toEqual([
@@ -96,7 +96,7 @@ describe('the command', () => {
     expect(roomOf(world).floor.index).toBe(45);
   });
 
-  test.each([1, -1])('counts correctly by age after clocks jumped %d days', (days) => {
+  test.each([1, -1])('judges the age of messages correctly after clocks jumped %d days', (days) => {
     const world = governed(LIMITS);
     talk(world, 20);
     world.timeMs += 30 * 60_000;
@@ -151,11 +151,11 @@ describe('the command', () => {
   });
 });
 
-describe('what the command says', () => {
+describe('the warning about messages to be deleted', () => {
   const sendRequest = (world: World, ageMs: number) =>
     world.does(ALICE, { ...retain('lobby', ageMs), confirmed: false } as Command).outcomes[0]?.refusal?.message;
 
-  test('one message of eight is the last one', () => {
+  test('announces 7 of 8 messages when only the newest will be kept', () => {
     const world = governed(LIMITS);
     talk(world, 8);
     expect(sendRequest(world, 1000)).toBe(
@@ -183,7 +183,7 @@ describe('what the command says', () => {
   test.each([
     ['small', 4, 10],
     ['large', 4, 400],
-  ])('is what happens in a %s room, now and at later sweeps', (what, maxEntries, maxLength) => {
+  ])('matches what is deleted in a %s room, now and at later sweeps', (what, maxEntries, maxLength) => {
     const bursts = (max: number) => fc.array(burst(maxEntries), { maxLength: max, size: 'max' });
     const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
       const world = governed(LIMITS);
@@ -217,7 +217,7 @@ describe('what the command says', () => {
   });
 });
 
-test('without a limit nothing is deleted, and the number of marks stays bounded', () => {
+test('without a retention limit nothing is deleted, and the number of retention marks stays bounded', () => {
   const world = governed(LIMITS);
   talk(world, 6000, 60_000);
   expect(world.state.sweepDue(world.timeMs + 1e11)).toBe(false);
@@ -226,7 +226,7 @@ test('without a limit nothing is deleted, and the number of marks stays bounded'
   expect(unpackMarks(roomOf(world).marks)).toHaveLength(MAX_MARKS);
 });
 
-test('a limit that is set late soon keeps little more than it says', () => {
+test('a retention limit set on a long history soon keeps at most about 3% too many messages', () => {
   for (const wanted of [200, 2000]) {
     const world = governed(LIMITS);
     talk(world, 4000, 60_000);
@@ -284,7 +284,7 @@ test('nobody can read deleted events', () => {
 });
 
 describe('readable ranges', () => {
-  test('cover present and past rooms and conversations that have something new', () => {
+  test('cover current rooms, former rooms and conversations with events after the given position', () => {
     const world = governed();
     world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
     const left = world.state.position;
@@ -303,7 +303,7 @@ describe('readable ranges', () => {
   });
 });
 
-describe('a limit keeps what it says and hardly more', () => {
+describe('a retention limit', () => {
   const steps = fc.array(
     fc.record({
       ms: fc.constantFrom(0, 0, 1, 50, 3000),
@@ -334,7 +334,7 @@ describe('a limit keeps what it says and hardly more', () => {
     );
   }
 
-  test.each([100, 20_000])('%d ms', (ageMs) => {
+  test.each([100, 20_000])('of %d ms keeps all newer events, and none that is over 1/30 older', (ageMs) => {
     play(ageMs, (world, events) => {
       const young = events.filter(({ time }) => time >= world.timeMs - ageMs);
       const still = kept(world);

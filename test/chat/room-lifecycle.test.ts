@@ -1,4 +1,4 @@
-/** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
+/** Creating, renaming, archiving and deleting rooms, and the rooms that new people join automatically. */
 
 import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
@@ -20,7 +20,7 @@ const option = (room: string, name: RoomOption, on = true): Command => ({
 });
 const namesOf = (rows: readonly { readonly name: string }[] = []) => rows.map(({ name }) => name);
 
-test('a join can insist on a room that is there, or on a new one', () => {
+test('a join can require that the room exists, or that it is new', () => {
   const done = World.withTwo().does(
     BOB,
     join('carol', false),
@@ -39,7 +39,7 @@ test.each([
   ['lo', []],
   ['bob', []],
   ['staf', []],
-])('whoever asks for the room %s may have meant %j', (name, meant) => {
+])('the suggestions for the unknown room %s are %j', (name, meant) => {
   const world = World.withTwo();
   world.does(ALICE, join('staff'), option('staff', 'invite-only'));
   expect(namesOf(runQuery(world.state, keyFor(BOB), 'similar', name))).toEqual(meant);
@@ -93,7 +93,7 @@ describe('a renamed room', () => {
   test.each([
     ['a new room', join('lobby', true)],
     ['another renamed one', rename('attic', 'lobby')],
-  ])('gives its old name to %s only if somebody who runs it says so', (_, takeOver) => {
+  ])('gives up its old name to %s only at the request of one of its moderators', (_, takeOver) => {
     const world = World.withTwo();
     world.does(BOB, join('attic'), { type: 'set-moderator', room: 'attic', who: 'alice', on: true });
     world.does(ALICE, join('attic'), say('lobby', 'old'), rename('lobby', 'hall'));
@@ -104,7 +104,7 @@ describe('a renamed room', () => {
     expect(world.state.roomNamed('hall')?.messages).toBe(1);
   });
 
-  test('holds only its last few names', () => {
+  test('reserves only its last few former names', () => {
     const world = World.withTwo();
     for (let at = 0; at <= MAX_FORMER_NAMES; at += 1) world.does(ALICE, rename('lobby', `name${at}`));
     expect([world.state.roomNamed('lobby'), world.state.roomNamed('name0')?.key]).toEqual([undefined, 'lobby']);
@@ -139,7 +139,7 @@ test('in a room without moderators, nobody makes themselves one, or deletes its 
 });
 
 describe('a deleted room', () => {
-  test('that was private is made again only on purpose, as a script would make it public', () => {
+  test('that was private is not recreated by a plain join, which would make it public', () => {
     const world = World.withTwo();
     world.does(
       BOB,
@@ -153,7 +153,7 @@ describe('a deleted room', () => {
     expect(verdicts(done)).toEqual(['no-such-room', 'no-such-room', 'ok', 'ok']);
   });
 
-  test('needs a confirmation if it has messages, and then leaves only the news of it', () => {
+  test('needs a confirmation if it has messages, and leaves only a room-deleted event', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
     const requested = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
@@ -174,7 +174,7 @@ describe('a deleted room', () => {
     expect(verdicts(world.does(BOB, say('lobby', 'x'), join('lobby', false)))).toEqual(['not-in-room', 'no-such-room']);
   });
 
-  test('frees all its names, for rooms that have nothing of it', () => {
+  test('frees its current and former names, and new rooms with them inherit nothing', () => {
     const world = World.withTwo();
     world.does(ALICE, say('lobby', 'secret'), rename('lobby', 'hall'), erase('hall'));
     expect(verdicts(world.does(BOB, join('lobby', true), join('hall', true)))).toEqual(['ok', 'ok']);

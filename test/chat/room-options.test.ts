@@ -40,7 +40,7 @@ test('whoever creates a room is its moderator, and others may not change or mode
   expect(verdicts(world.does(ALICE, topic, keep))).toEqual(['ok', 'ok']);
 });
 
-test('a moderator names others, and takes that back', () => {
+test('a moderator can grant and revoke the moderator role', () => {
   const world = three();
   expect(told(world.does(ALICE, op('BOB')))).toEqual(['moderator lobby bob: alice']);
   expect(told(world.does(ALICE, op('bob')))).toEqual([]);
@@ -50,7 +50,7 @@ test('a moderator names others, and takes that back', () => {
   expect(verdicts(world.does(BOB, op('nobody')))).toEqual(['no-such-person']);
 });
 
-test('a moderator mutes and removes people there, and nowhere else', () => {
+test('a moderator can mute and kick people only in their own room', () => {
   const world = three();
   world.does(ALICE, { type: 'join', room: 'attic' });
   world.join(BOB, 'attic');
@@ -68,11 +68,11 @@ test('a moderator mutes and removes people there, and nowhere else', () => {
     'not-in-room',
     'ok',
   ]);
-  // Only what admins do is on record.
+  // Only the actions of admins are audited.
   expect(world.history.some(({ kind }) => kind === 'audit')).toBe(false);
 });
 
-test('a room has so many moderators, and mutes so many people, and nobody drops off these lists', () => {
+test("a room's full list of moderators or muted people refuses additions, and evicts nobody", () => {
   const world = World.withTwo({ sessions: 100, people: 100 });
   const others = Array.from({ length: 64 }, (_, at) => `anonymous-${at}`);
   for (const [at, nick] of others.entries()) world.open(id(1000 + at), nick);
@@ -89,7 +89,7 @@ test('admins are moderators everywhere', () => {
   expect(verdicts(world.does(CAROL, topic, op('bob'), quiet('alice')))).toEqual(['ok', 'ok', 'ok']);
 });
 
-test('if all moderators of a room are gone, everybody in it may do what can be undone, until the cluster names one', () => {
+test('in a room without moderators any member may set the topic, until an admin names a moderator', () => {
   const world = three().governedBy(ALICE);
   world.does(ALICE, op('alice', false));
   expect(verdicts(world.does(BOB, topic, op('bob')))).toEqual(['ok', 'missing-role']);
@@ -199,7 +199,7 @@ test('anybody in an open room may invite others, but not set the topic', () => {
   expect(verdicts(world.does(CAROL, inviteToRoom('bob')))).toEqual(['not-in-room']);
 });
 
-test('an anonymous user who departs is gone at once, and everybody else only closes the session', () => {
+test("`depart` deletes an anonymous user at once, but only closes a member's session", () => {
   const world = World.withTwo();
   world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
   world.open(CAROL, 'carol', { anonymous: true });
@@ -213,7 +213,7 @@ test('an anonymous user who departs is gone at once, and everybody else only clo
   expect([world.state.sessions.has(BOB), listMembers(world.state, 'lobby').length]).toEqual([false, 2]);
 });
 
-test('tags are events and no messages, in rooms and in conversations', () => {
+test('IRC tags are validated, and take no message index when sent without a text', () => {
   const world = World.withTwo();
   const tags = (room: string): Command => ({ type: 'tags', room, text: '+x=1' });
   const tagged = (text: string, written = '+x=1'): Command => ({
@@ -233,7 +233,7 @@ test('tags are events and no messages, in rooms and in conversations', () => {
   expect(verdicts(world.does(ALICE, tags('attic'), tags('@nobody')))).toEqual(['not-in-room', 'no-such-nick']);
 });
 
-test('people are found by a mask of their nicks while they are here', () => {
+test('a wildcard mask finds online people by nick', () => {
   const world = World.withTwo();
   world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
   world.open(CAROL, 'carol', { anonymous: true });
@@ -252,4 +252,4 @@ test.each([
   ['*ab', 'aab', true],
   ['a?', 'a', false],
   ['a', 'ab', false],
-])('the mask %j and the text %j: %s', (mask, text, fits) => expect(matches(mask, text)).toBe(fits));
+])('whether the wildcard mask %j matches %j: %s', (mask, text, fits) => expect(matches(mask, text)).toBe(fits));

@@ -62,9 +62,9 @@ describe('a room', () => {
   });
 
   test.each([
-    ['a message from outside', say('garden', 'x'), 'not-in-room'],
-    ['a topic from outside', topic('garden', 'x'), 'not-in-room'],
-    ['leaving from outside', leave('garden'), 'not-in-room'],
+    ['a message from a non-member', say('garden', 'x'), 'not-in-room'],
+    ['a topic from a non-member', topic('garden', 'x'), 'not-in-room'],
+    ['a leave by a non-member', leave('garden'), 'not-in-room'],
     ['an invalid room name', { type: 'join', room: '@bob' }, 'bad-room'],
     ['an empty room name', { type: 'join', room: '#' }, 'bad-room'],
     ['a text that is too long', say('lobby', 'x'.repeat(LIMITS.textBytes + 1)), 'text-too-long'],
@@ -74,10 +74,10 @@ describe('a room', () => {
     ['a topic that is too long', topic('lobby', 'x'.repeat(LIMITS.topicBytes + 1)), 'text-too-long'],
     ['a reason that is too long', leave('lobby', 'x'.repeat(LIMITS.topicBytes + 1)), 'text-too-long'],
     ['an away text that is too long', { type: 'away', text: 'x'.repeat(LIMITS.topicBytes + 1) }, 'text-too-long'],
-    ['a nick that somebody has', { type: 'nick', nick: 'BOB' }, 'nick-in-use'],
+    ['a nick that is taken', { type: 'nick', nick: 'BOB' }, 'nick-in-use'],
     ['an invalid nick', { type: 'nick', nick: '' }, 'bad-nick'],
-    ['a message to nobody', direct('carol', 'x'), 'no-such-nick'],
-  ] as const)('refuses %s and changes only the sequence', (_, command, code) => {
+    ['a message to an unknown nick', direct('carol', 'x'), 'no-such-nick'],
+  ] as const)("refuses %s, and only advances the session's sequence number", (_, command, code) => {
     const world = World.withTwo();
     const { position } = world.state;
     const applied = world.does(ALICE, command);
@@ -118,7 +118,7 @@ describe('a room', () => {
 });
 
 describe('a person', () => {
-  test('who changes nick does so in each of their rooms, in the order of joining, then in their conversations', () => {
+  test('who changes nick causes an event in each of their rooms, in join order, then in their conversations', () => {
     const world = World.withTwo();
     world.does(ALICE, direct('bob', 'hi'));
     world.join(ALICE, 'garden');
@@ -151,7 +151,7 @@ describe('a person', () => {
     expect(world.open(id(1), 'alice').opened[0]?.refusal?.code).toBe('nick-in-use');
   });
 
-  test('have one nick: the old one is free at once', () => {
+  test('who changes nick frees the old one at once', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'nick', nick: 'al' });
     expect(verdicts(world.does(BOB, { type: 'nick', nick: 'alice' }))).toEqual(['ok']);
@@ -225,7 +225,7 @@ describe('people can look up', () => {
     expect(listMembers(world.state, 'nowhere')).toEqual([]);
   });
 
-  test('somebody whose away text is "offline" is not taken for somebody who is', () => {
+  test('a person whose away text is "offline", and see that they are online', () => {
     const world = World.withTwo();
     world.unassign(ALICE);
     world.does(BOB, { type: 'away', text: 'offline' });
@@ -253,7 +253,7 @@ describe('people can look up', () => {
   });
 });
 
-test('a list of members is complete or refused', () => {
+test('a member list is returned in full or refused, never truncated', () => {
   const world = World.withTwo({ topicBytes: 512 });
   const listOf = (count: number) => {
     Object.assign(world.state.editRoom('lobby'), { members: new Array(count).fill(keyFor(BOB)) });

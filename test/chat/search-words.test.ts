@@ -43,17 +43,17 @@ test.each([
   expect(marked(typed, text)).toBeUndefined();
 });
 
-test('a word has nothing that SQLite takes for the end of one, or for a mark', () => {
+test('an indexed word contains no character that SQLite treats as a separator or as syntax', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.string(), (any, ascii) => {
       for (const word of wordsOf(`${any}℀ ½ ${ascii}`)) expect(word).toMatch(/^([a-z\d]|[^\0-\x7f])+$/u);
-      // The way for ASCII is only faster.
+      // The fast path for ASCII must give the same words.
       expect(wordsOf(`${ascii} é`)).toEqual([...wordsOf(ascii), 'e']);
     }),
   );
 });
 
-test('only the first places of a word are looked for', () => {
+test('only the first 32 occurrences of a word in a text are located', () => {
   expect(placesOf(termsOf('a'), 'a '.repeat(33))[0]).toHaveLength(32);
 });
 

@@ -4,7 +4,7 @@ import { keyFor } from '../people';
 import { listMembers } from './queries';
 import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, told, verdicts, World } from './world';
 
-/** Which of Alice and Bob came or went. */
+/** Which of Alice and Bob went online or offline. */
 function goers({ changed }: Done): readonly string[] {
   return [ALICE, BOB].filter((session) => changed.has(keyFor(session)));
 }
@@ -39,7 +39,7 @@ describe('opening a session', () => {
     expect(world.state.sessions.get(ALICE)).toBeUndefined();
   });
 
-  test('only the first log ID counts', () => {
+  test('uses the first log ID, and later ones are ignored', () => {
     const world = new World();
     world.apply({ type: 'log-id', id: id(0x123), version: PROTOCOL_VERSION });
     expect(world.state.logId).toBe(id(0xfff));
@@ -67,7 +67,7 @@ describe('opening a session', () => {
     expect(world.open(ALICE, 'alice', { resume: true }).opened[0]?.refusal?.code).toBe('session-gone');
   });
 
-  test('as a known person gives another client of that person, whatever nick it asks for', () => {
+  test('from a known device adds a session to its person, whichever nick it requests', () => {
     const world = World.withTwo();
     const { opened, events, changed } = world.open(id(1), 'alice', { key: keyFor(BOB) });
     expect([opened[0]?.refusal, events, changed.size]).toEqual([undefined, [], 0]);
@@ -75,7 +75,7 @@ describe('opening a session', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test('under a nick that must be theirs is refused, unless they had it and nobody has taken it since', () => {
+  test("with a required nick is refused unless it is the person's, or their former one and still free", () => {
     const world = World.withTwo();
     const own = { key: keyFor(BOB), named: true };
     expect(world.open(id(1), 'robert', own).opened[0]?.refusal).toEqual({
@@ -89,7 +89,7 @@ describe('opening a session', () => {
     expect(world.knock(id(3), 'bob', own)).toBe('other-person');
   });
 
-  test('again never changes a nick, which may be that of somebody else by now', () => {
+  test('again does not restore an old nick, which another person may have taken', () => {
     const world = World.withTwo();
     world.does(BOB, { type: 'nick', nick: 'robert' });
     world.open(id(1), 'bob');
@@ -97,7 +97,7 @@ describe('opening a session', () => {
     expect(world.state.nicks.holderOf('bob')).toBe(keyFor(id(1)));
   });
 
-  test('again assigns it elsewhere, brings its person online, and keeps its state', () => {
+  test('again moves it to the new assignment, brings its person online, and keeps its state', () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'one');
     world.unassign(ALICE);
@@ -113,7 +113,7 @@ describe('opening a session', () => {
     });
   });
 
-  test('forgets rooms that the person left before the position that all their clients have seen', () => {
+  test("forgets a former membership once all of the person's clients have read past its end", () => {
     const world = World.withTwo();
     world.open(id(1), '', { key: keyFor(ALICE) });
     const leave = (room: string) => ({ type: 'leave', room, text: '' }) as const;
@@ -133,7 +133,7 @@ describe('opening a session', () => {
     expect(past()).toEqual([['garden', 5]]);
   });
 
-  test('unassigning an earlier assignment changes nothing', () => {
+  test('on a new assignment keeps it online when the old assignment ends', () => {
     const world = World.withTwo();
     world.open(ALICE, 'alice', { resume: true, assignment: 'other' });
     expect(goers(world.unassign(ALICE))).toEqual([]);
@@ -141,7 +141,7 @@ describe('opening a session', () => {
     expect(goers(world.unassign(ALICE, 'other'))).toEqual([]);
   });
 
-  test('a person goes when the last of their clients does', () => {
+  test('brings a person online, until the last of their clients disconnects', () => {
     const world = World.withTwo();
     world.open(id(1), '', { key: keyFor(ALICE) });
     expect(goers(world.unassign(ALICE))).toEqual([]);
@@ -170,7 +170,7 @@ describe('commands of a session', () => {
     expect(again.outcomes).toEqual(first.outcomes);
   });
 
-  test('are applied as far as they are new', () => {
+  test('that are partly repeats have only the new ones applied', () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'a');
     const group = {
@@ -183,7 +183,7 @@ describe('commands of a session', () => {
     expect(told(world.apply(group))).toEqual(['message lobby alice: b']);
   });
 
-  test('that overtook others are refused as a gap', () => {
+  test('that arrive ahead of their sequence are reported as a gap, and not applied', () => {
     const world = World.withTwo();
     const early = world.apply({
       type: 'group',
@@ -197,7 +197,7 @@ describe('commands of a session', () => {
     expect(world.state.sessions.get(ALICE)?.lastSeq).toBe(1);
   });
 
-  test('in a row share one outcome; each refused one has its own', () => {
+  test('share one outcome if consecutive and accepted; each refused one has its own', () => {
     const world = World.withTwo();
     const applied = world.does(
       ALICE,
@@ -215,12 +215,12 @@ describe('commands of a session', () => {
     ]);
   });
 
-  test('of an unknown session are refused one by one', () => {
+  test('are each refused if the session is unknown', () => {
     const world = new World();
     expect(verdicts(world.does(ALICE, say('lobby', 'a'), say('lobby', 'b')))).toEqual(['session-gone', 'session-gone']);
   });
 
-  test('keep outcomes for as many as a client may repeat', () => {
+  test('keep their outcomes for the length of the retry window', () => {
     const world = World.withTwo();
     for (let count = 0; count < 3 * LIMITS.sessionWindow; count += 1) world.say(ALICE, 'lobby', `${count}`);
     const { lastSeq } = world.state.sessions.get(ALICE) ?? { lastSeq: 0 };
@@ -238,7 +238,7 @@ describe('commands of a session', () => {
     expect(world.state.sessions.get(ALICE)?.outcomes.size).toBe(LIMITS.sessionWindow);
   });
 
-  test('lose their outcome once the client has it', () => {
+  test('have their outcomes dropped once the client confirms them', () => {
     const world = World.withTwo();
     for (const text of ['a', 'b', 'c']) world.say(ALICE, 'lobby', text);
     const repeat = {
@@ -260,7 +260,7 @@ describe('commands of a session', () => {
     expect([again.events, again.outcomes.map(({ firstSeq, count }) => [firstSeq, count])]).toEqual([[], [[4, 1]]]);
   });
 
-  test('cannot be settled before they are applied', () => {
+  test('are still applied if the client confirms their outcomes in advance', () => {
     const world = World.withTwo();
     const group = {
       type: 'group',
@@ -275,7 +275,7 @@ describe('commands of a session', () => {
     expect(told(world.does(ALICE, say('lobby', 'a'), say('lobby', 'c')))).toEqual(['message lobby alice: c']);
   });
 
-  test('settle nothing if refused as a gap', () => {
+  test('drop no stored outcome if they arrive after a sequence gap', () => {
     const world = World.withTwo();
     world.apply({
       type: 'group',
@@ -307,7 +307,7 @@ describe('commands of a session', () => {
     expect(again.outcomes).toEqual(first.outcomes);
   });
 
-  test('after the end of the session are refused', () => {
+  test('are refused after the session has closed', () => {
     const world = World.withTwo();
     const applied = world.does(ALICE, { type: 'close' }, say('lobby', 'late'));
     expect([verdicts(applied), applied.events]).toEqual([['ok', 'session-gone'], []]);
@@ -321,7 +321,7 @@ describe('commands of a session', () => {
 });
 
 describe('time', () => {
-  test('does not go back by less than a second', () => {
+  test('event timestamps do not follow a clock that goes back by less than a second', () => {
     const world = World.withTwo();
     world.timeMs = 500;
     world.say(ALICE, 'lobby', 'a');
@@ -332,7 +332,7 @@ describe('time', () => {
   const unassign = (world: World, session: string) =>
     world.apply({ type: 'unassign', session, assignment: world.state.sessions.get(session)?.assignment ?? '' });
 
-  test('a silent session stays online, and one that is offline ends much later', () => {
+  test('a silent session stays online, and an offline one ends after the session TTL', () => {
     const world = World.withTwo();
     expect(goers(unassign(world, ALICE))).toEqual([ALICE]);
     expect(world.sweep(LIMITS.sessionTtlMs).closed).toEqual([]);
@@ -340,7 +340,7 @@ describe('time', () => {
     expect([swept.closed.map(({ session }) => session), swept.events, goers(swept)]).toEqual([[ALICE], [], []]);
   });
 
-  test('a server can confirm only its own sessions, and any sign of life brings one back online', () => {
+  test('an offline session is brought online by a command, or by a `touch` from its own server only', () => {
     const world = World.withTwo();
     for (const session of [ALICE, BOB]) unassign(world, session);
     expect(goers(world.apply({ type: 'touch', server: 2, sessions: [ALICE] }))).toEqual([]);
@@ -352,14 +352,14 @@ describe('time', () => {
   test.each([
     [0, false],
     [1, true],
-  ])('a sweep is due if it would change something: %d ms after the end of a session %s', (ms, due) => {
+  ])("whether a sweep is due %d ms after a session's TTL: %s", (ms, due) => {
     const world = World.withTwo();
     unassign(world, ALICE);
     expect(world.state.sweepDue(world.state.monotonicTime + LIMITS.sessionTtlMs + ms)).toBe(due);
   });
 });
 
-test('a late copy of its opening does not bring an ended session back, whose commands would be applied again', () => {
+test('a late duplicate `open` does not revive an ended session, which would repeat its commands', () => {
   const world = new World();
   const group = groupOf(ALICE, 1, 0, [{ type: 'join', room: 'lobby' }, say('lobby', 'once'), { type: 'close' }]);
   for (let time = 0; time < 2; time += 1) {
@@ -369,7 +369,7 @@ test('a late copy of its opening does not bring an ended session back, whose com
   expect(world.history.filter(({ text }) => text === 'once')).toHaveLength(1);
 });
 
-test('nor does one come back that ended by its very first command', () => {
+test('a late duplicate `open` does not revive a session whose first command closed it', () => {
   const world = new World();
   world.open(ALICE, 'alice');
   world.does(ALICE, { type: 'close' });

@@ -72,7 +72,7 @@ test.each([
   ['00:00', '02:30', '27T22:59', false],
   ['00:00', '02:30', '27T23:10', true],
   ['00:00', '02:30', '28T01:00', false],
-])('quiet hours from %s to %s in Paris, at %s UTC: %s', (from, to, time, expected) => {
+])('whether quiet hours from %s to %s in Paris apply at %s UTC: %s', (from, to, time, expected) => {
   const settings = { pausedUntil: 0, quietHours: { from, to }, timeZone: 'Europe/Paris' };
   expect(isPaused(settings, Date.parse(`2027-03-${time}Z`))).toBe(expected);
 });

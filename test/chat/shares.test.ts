@@ -1,4 +1,4 @@
-/** What one person may take of a round and of the state, and what gives it back. */
+/** Per-person quotas of a round's work and of the state, and when they are refunded. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command, Entry } from '../../src/chat/commands';
@@ -14,10 +14,10 @@ const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst',
 const TEN_MINUTES = 10 * 60_000;
 const LASTING = { sessionTtlMs: 86_400_000 };
 
-describe('a round', () => {
+describe('a log round', () => {
   const nicks = ['ann', 'alice', 'ann', 'alice'].map((nick): Command => ({ type: 'nick', nick }));
 
-  test("takes only a share of one person's fan-out; the rest comes later, once and in order", () => {
+  test("defers a person's commands beyond their share of the work budget, and later applies them once", () => {
     const world = World.withTwo({ roundWork: 64 * 300 });
     world.does(ALICE, join('attic'), join('yard'));
     const group = groupOf(ALICE, 4, 0, nicks);
@@ -29,14 +29,14 @@ describe('a round', () => {
     expect([verdicts(second).length, second.events.length, second.deferred.size]).toEqual([4, 6, 0]);
   });
 
-  test('defers everybody once its budget is spent, also if all commands were refused', () => {
+  test('defers all sessions once its work budget is spent, even if spent on refused commands', () => {
     const world = World.withTwo({ roundWork: 1024 });
     const refused = Array.from({ length: 20 }, () => leave('nowhere'));
     const done = world.apply(groupOf(ALICE, 2, 0, refused), groupOf(BOB, 2, 0, [say('lobby', 'hello')]));
     expect([done.outcomes.length, [...done.deferred], done.events]).toEqual([16, [ALICE, BOB], []]);
   });
 
-  test('counts the rooms that an opening joins, too', () => {
+  test("counts a new person's automatic joins toward its work budget", () => {
     const world = World.withTwo({ roundWork: 6400 }).governedBy(ALICE);
     const start = (room: string): Command => ({ type: 'set-room-option', room, option: 'auto-join', on: true });
     for (const room of ['lobby', 'attic', 'yard']) world.does(ALICE, join(room), start(room));
@@ -44,7 +44,7 @@ describe('a round', () => {
     expect(world.apply(...opens).opened.map(({ nick }) => nick)).toEqual(['carol1']);
   });
 
-  test('answers an opening with a refusal if it also ends the session', () => {
+  test('that both opens and ends a session reports the opening as refused', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'invite', code: code('x') });
     const phone = opening(id(1), { key: keyFor(id(1)), code: code('x'), device: 'phone' });
@@ -59,7 +59,7 @@ describe('a round', () => {
 });
 
 describe('rooms and conversations', () => {
-  test('count against the share of whoever began them', () => {
+  test("count against their creator's quota", () => {
     const world = World.withTwo({ foundedPerPerson: 2 });
     const done = world.does(ALICE, direct('bob'), join('attic'), direct('alice'), direct('bob'));
     expect(verdicts(done)).toEqual(['ok', 'too-many-rooms', 'too-many-rooms', 'ok']);
@@ -67,7 +67,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'attic'))).toEqual(['ok']);
   });
 
-  test('are begun by anonymous users only while the cluster is half empty, and by admins even when it is full', () => {
+  test("can be created by anonymous users only below half the cluster's limit, and by admins beyond it", () => {
     const world = World.withTwo({ rooms: 4, sessions: 100 });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(ALICE), anonymousUsers: true } });
     world.open(id(1), 'anonymous', { anonymous: true });
@@ -76,7 +76,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.does(ALICE, direct('bob')))).toEqual(['ok']);
   });
 
-  test('end if they have neither people nor messages, and give the share back', () => {
+  test('are removed when they have no members and no messages, which refunds the quota', () => {
     const world = World.withTwo({ ...LASTING, foundedPerPerson: 4 });
     world.does(ALICE, join('empty'), leave('empty'), join('used'), say('used', 'stays'), leave('used'));
     world.does(ALICE, { type: 'tags', room: '@bob', text: '+typing=active' });
@@ -92,7 +92,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'more'))).toEqual(['ok']);
   });
 
-  test('stay while new people start in them', () => {
+  test('are kept while empty if new people join them automatically', () => {
     const world = World.withTwo(LASTING).governedBy(ALICE);
     world.does(
       ALICE,
@@ -115,7 +115,7 @@ describe('rooms and conversations', () => {
   });
 });
 
-test('if a person keeps too many outcomes, the session with the most ends', () => {
+test('when a person has too many unconfirmed command outcomes, the session with the most is closed', () => {
   const world = World.withTwo({ sessionWindow: 100, outcomesPerPerson: 30 });
   world.open(id(1), '', { key: keyFor(ALICE) });
   const refused = (count: number) => Array.from({ length: count }, () => leave('nowhere'));
@@ -126,26 +126,29 @@ test('if a person keeps too many outcomes, the session with the most ends', () =
   ]);
 });
 
-test.each(['x'.repeat(32), 'a'.repeat(33), 'a'.repeat(31), 'A'.repeat(32)])('%s is no hash of a code', (hash) => {
-  const world = World.withTwo().governedBy(ALICE);
-  const done = world.does(
-    ALICE,
-    { type: 'invite', code: hash },
-    { type: 'add-password', name: '', code: hash },
-    { type: 'invite-person', nick: 'carol', code: hash },
-    { type: 'recover', nick: 'bob', code: hash },
-  );
-  expect(verdicts(done)).toEqual(Array(4).fill('bad-code'));
-});
+test.each(['x'.repeat(32), 'a'.repeat(33), 'a'.repeat(31), 'A'.repeat(32)])(
+  'the invalid hash %s is refused',
+  (hash) => {
+    const world = World.withTwo().governedBy(ALICE);
+    const done = world.does(
+      ALICE,
+      { type: 'invite', code: hash },
+      { type: 'add-password', name: '', code: hash },
+      { type: 'invite-person', nick: 'carol', code: hash },
+      { type: 'recover', nick: 'bob', code: hash },
+    );
+    expect(verdicts(done)).toEqual(Array(4).fill('bad-code'));
+  },
+);
 
-describe('anonymous users, of whom anybody can be many,', () => {
+describe('anonymous users', () => {
   const withAnonymousUsers = (limits: Partial<ChatLimits>) => {
     const world = World.withTwo({ people: 100, ...limits });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     return world;
   };
 
-  test('have one share of rooms together', () => {
+  test('share one quota for creating rooms', () => {
     const world = withAnonymousUsers({ foundedPerPerson: 2, sessions: 100 });
     const joins = [1, 2, 3].map((number) => {
       world.open(id(number), `anonymous${number}`, { anonymous: true });
@@ -163,7 +166,7 @@ describe('anonymous users, of whom anybody can be many,', () => {
     expect(opens.map((opened) => opened?.refusal?.code)).toEqual([undefined, 'too-many-sessions', undefined]);
   });
 
-  test('cannot be pretended by a device of somebody who was removed', () => {
+  test('are refused if they use the device or code of a removed person', () => {
     const world = World.withTwo().governedBy(ALICE, { anonymousUsers: true });
     world.does(BOB, { type: 'invite', code: code('x') });
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
@@ -172,7 +175,7 @@ describe('anonymous users, of whom anybody can be many,', () => {
   });
 });
 
-test('an invitation never replaces a person who has its key from an earlier log', () => {
+test('an invitation is refused if its generated key belongs to a person from an earlier log', () => {
   const world = World.withTwo();
   const key = syntheticKey('link', ALICE, world.round, 2);
   world.state.addPerson(newPerson(key, 'carol'));
@@ -180,7 +183,7 @@ test('an invitation never replaces a person who has its key from an earlier log'
   expect([verdicts(world.does(ALICE, invite)), world.state.nickOf(key)]).toEqual([['bad-code'], 'carol']);
 });
 
-test('people whom one session invited have different names when they are forgotten', () => {
+test('two deleted invitees of the same session get different placeholder names', () => {
   const { state } = new World();
   expect(state.nickOf(syntheticKey('link', ALICE, 1, 1))).not.toBe(state.nickOf(syntheticKey('link', ALICE, 1, 2)));
 });

@@ -41,7 +41,7 @@ test.each([
   ['chat.example.org', true],
   ['new.example.org', false],
   ['example.org', false],
-])('if the chat is at %s, a passkey from chat.example.org counts as a way back in: %s', (webHost, counts) => {
+])('with the chat at %s, a chat.example.org passkey is a usable credential: %s', (webHost, counts) => {
   const world = World.withTwo().governedBy(ALICE, { webHost });
   world.does(BOB, { ...addPasskey(1), origin: 'https://chat.example.org:8443' });
   expect(methods(world)).toMatchObject({ rows: [{ passkey: counts }] });
@@ -80,13 +80,13 @@ test.each(
     'a recovery of the account': (world) => world.does(ALICE, { type: 'recover', nick: 'bob', code: code('link') }),
     'the removal of the person': (world) => world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' }),
   }),
-)('both end with %s', (_, revoke) => {
+)('passkeys and recovery codes stop working after %s', (_, revoke) => {
   const world = prepared();
   revoke(world);
   expect([...tryBoth(world), ...world.state.table(Passkeys).rows()]).toEqual(['bad-code', 'bad-code']);
 });
 
-test('while single sign-on is the only way in, they are not accepted, created or offered', () => {
+test('while single sign-on is required, passkeys and recovery codes are not accepted, created or offered', () => {
   const world = prepared();
   world.state.table(IdentityProvider).update({ rules: { ...signInRules(world.state), isRequired: true } });
   const created = world.does(BOB, addPasskey(2), { type: 'add-recovery-code', code: code('new') });
@@ -94,7 +94,7 @@ test('while single sign-on is the only way in, they are not accepted, created or
   expect(methods(world)).toMatchObject({ rows: [] });
 });
 
-test('passkeys are limited', () => {
+test('the number of passkeys per person is limited', () => {
   const world = World.withTwo();
   const all = Array.from({ length: MAX_PASSKEYS + 1 }, (_, at) => verdicts(world.does(BOB, addPasskey(at)))[0]);
   expect(all.slice(-2)).toEqual(['ok', 'too-many-devices']);
@@ -103,7 +103,7 @@ test('passkeys are limited', () => {
 test.each([
   ['one name', 5 * 365, () => 'browser', 3 + MAX_NAMESAKES],
   ['many names', 2 * MAX_DEVICES, (day: number) => `browser-${day}`, MAX_DEVICES],
-])('daily sign-ins on devices of %s do not fill the account', (_, days, nameOf, kept) => {
+])('daily sign-ins on devices with %s do not exhaust the device limit', (_, days, nameOf, kept) => {
   const world = prepared();
   for (let day = 0; day < days; day += 1) {
     const session = id(0x100 + day);
@@ -130,7 +130,7 @@ test("a thief's sign-ins and recovery codes neither push a revoked key out nor p
   expect(withLink).toEqual(['bad-code', 'bad-code', 'in']);
 });
 
-test('an account that has had the most devices ever can be locked out, but gets no new device', () => {
+test('at the lifetime limit on devices, a recovery still revokes the old ones but admits no new one', () => {
   const world = prepared();
   world.state.editPerson(keyFor(BOB)).revoked = Array.from({ length: MAX_DEVICES_EVER - 3 }, (_, at) =>
     passkeyKey(code(`${at}`)),

@@ -164,7 +164,7 @@ const made: fc.Arbitrary<Made> = fc.oneof(
     weight: 10,
     arbitrary: fc.record({
       type: fc.constant('does' as const),
-      // Mostly those who are there from the beginning.
+      // Favours the sessions that are open from the start.
       session: fc.oneof(session, fc.constantFrom(id(1), id(1), id(2))),
       back: fc.constantFrom(-1, 0, 0, 0, 0, 1, 3),
       unknown: fc.constantFrom(0, 2, 99),
@@ -293,7 +293,7 @@ function wayBack(state: ChatMachine, round: number): readonly Entry[] {
   return [timed(state, { type: 'rescue', rescue, audited: 0 }), open(0x100 + round, '', rescue.code)];
 }
 
-/** Once the first session has ended, one of an admin stands in for it; and the latest one for the second. */
+/** Replaces an ended session: the first with an admin's, and the second with the newest. */
 function standIn(state: ChatMachine, who: SessionId): SessionId {
   const all = state.sessions.has(who) ? [] : [...state.sessions.values()];
   if (who === id(1)) return all.find(({ person }) => state.isAdmin(person))?.id ?? who;
@@ -392,7 +392,7 @@ export function everything(state: ChatMachine) {
   };
 }
 
-/** What is found by tables that a snapshot does not have. */
+/** Lookups through the indexes, which are rebuilt and not stored in a snapshot. */
 export function lookedUp(state: ChatMachine) {
   const keys = [...SESSIONS.map(keyFor), ...SPARE_KEYS, ...state.people.keys()];
   return {

@@ -17,7 +17,7 @@ function chunksOf(walk: SnapshotWalk, items: number): Chunk[] {
   return chunks;
 }
 
-/** A world of one session with much to tell, and one with little. */
+/** A state in which one session has thousands of stored outcomes, and the other few. */
 function busy(): World {
   const world = World.withTwo({ sessionWindow: 4096 });
   world.does(BOB, say('nowhere', 'x'), direct('alice'), direct('bob'));
@@ -26,7 +26,7 @@ function busy(): World {
 }
 
 describe('the chunks of a snapshot', () => {
-  test('are the head, then items up to the given number, then the end', () => {
+  test('are a header, then chunks with at most the given number of items, then an end marker', () => {
     const world = World.withTwo();
     for (let number = 1; number <= 3; number += 1) world.open(id(number), `n${number}`);
     world.governedBy(ALICE).does(ALICE, { type: 'mute', who: 'n1', on: true, text: '' });
@@ -81,7 +81,7 @@ describe('a restored state', () => {
     expect(outcomes.map(({ refusal }) => refusal?.code)).toEqual([undefined, 'not-in-room', undefined]);
   });
 
-  test('has the same refusals, because they quote only whole characters', () => {
+  test('has identical stored refusals, because their quotes never split a character', () => {
     const world = World.withTwo();
     const { outcomes } = world.does(
       ALICE,
@@ -139,32 +139,32 @@ describe('a snapshot is refused, with the reason, if it has', () => {
   const OUT = 'of the snapshot is missing or out of place';
   const NO_COUNT = 'not a whole number from 0 to 9007199254740991';
   test.each<[string, (chunks: unknown[]) => void, string]>([
-    ['nothing at all', (chunks) => chunks.splice(0), 'the snapshot is truncated: its end marker is missing'],
-    ['no end', (chunks) => chunks.pop(), 'the snapshot is truncated: its end marker is missing'],
-    ['no beginning', (chunks) => chunks.shift(), `chunk 0 ${OUT}`],
-    ['a chunk too few', (chunks) => chunks.splice(2, 1), `chunk 2 ${OUT}`],
+    ['no chunks', (chunks) => chunks.splice(0), 'the snapshot is truncated: its end marker is missing'],
+    ['no end marker', (chunks) => chunks.pop(), 'the snapshot is truncated: its end marker is missing'],
+    ['no header', (chunks) => chunks.shift(), `chunk 0 ${OUT}`],
+    ['a missing chunk', (chunks) => chunks.splice(2, 1), `chunk 2 ${OUT}`],
     ['a chunk twice', (chunks) => chunks.splice(2, 0, chunks[1]), `chunk 2 ${OUT}`],
     [
-      'the head twice',
+      'two headers',
       (chunks) => chunks.splice(1, 0, [1, ...(chunks[0] as []).slice(1)]),
       'chunk 1 of the snapshot is of an unknown kind',
     ],
-    ['more after the end', (chunks) => chunks.push([9, 'end']), `chunk 9 ${OUT}`],
+    ['data after the end', (chunks) => chunks.push([9, 'end']), `chunk 9 ${OUT}`],
     ['another version', field([0, 1], 3), 'the snapshot has version 3, not 16'],
-    ['fewer than it says', field([0, 3, 1], 3), 'the snapshot has 2 sessions, not 3'],
-    ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
-    ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],
-    ['no number', field([1, 0], 'one'), `chunk 1 ${OUT}`],
-    ['a field too many', field([0, 2, 49], 0), 'the head: 50 values, not 49'],
-    ['a count too few', field([0, 3, 3], undefined), `counts: ${NO_COUNT}`],
-    ['a limit that is none', field([0, 2, 5], ''), `textBytes: ${NO_COUNT}`],
+    ['a wrong row count', field([0, 3, 1], 3), 'the snapshot has 2 sessions, not 3'],
+    ['an unknown chunk kind', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
+    ['a malformed chunk', field([3], 'text'), `chunk 3 ${OUT}`],
+    ['an invalid chunk number', field([1, 0], 'one'), `chunk 1 ${OUT}`],
+    ['an extra field', field([0, 2, 49], 0), 'the head: 50 values, not 49'],
+    ['a missing row count', field([0, 3, 3], undefined), `counts: ${NO_COUNT}`],
+    ['a non-numeric limit', field([0, 2, 5], ''), `textBytes: ${NO_COUNT}`],
     ['a negative number', field([0, 2, 1], -1), `position: ${NO_COUNT}`],
-    ['half an epoch', field([0, 2, 25], ['a']), 'epochs: not a list of at most 262144'],
-    ['a mode that is none', field([0, 2, 26], 7), 'mode: unknown kind'],
-    ['keys that are none', field([0, 2, 28], 'alice'), 'unlimited: not a list of at most 2000'],
+    ['a truncated epoch', field([0, 2, 25], ['a']), 'epochs: not a list of at most 262144'],
+    ['an unknown access mode', field([0, 2, 26], 7), 'mode: unknown kind'],
+    ['a malformed key list', field([0, 2, 28], 'alice'), 'unlimited: not a list of at most 2000'],
     ['a person twice', field([2, 2, 0], keyFor(ALICE)), 'the snapshot has a person twice'],
     ['a nick twice', field([2, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
-    ['a nick that is none', field([1, 2, 1], 7), 'nick: not a text'],
+    ['a non-string nick', field([1, 2, 1], 7), 'nick: not a text'],
     ['a device twice', field([2, 2, 17], [keyFor(ALICE)]), 'the snapshot has a device twice'],
     [
       'a code twice',
@@ -173,24 +173,24 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       },
       'the snapshot has a code for a device twice',
     ],
-    ['half a membership', field([1, 2, 18], ['lobby']), 'rooms: not a list of at most 262144'],
-    ['a membership of a wrong kind', field([1, 2, 18], [1, 2]), 'room: not a text'],
-    ['a room that is nowhere', field([1, 2, 18], ['attic', 1]), 'alice is in attic, which does not exist'],
+    ['a truncated membership', field([1, 2, 18], ['lobby']), 'rooms: not a list of at most 262144'],
+    ['a mistyped membership', field([1, 2, 18], [1, 2]), 'room: not a text'],
+    ['an unknown room', field([1, 2, 18], ['attic', 1]), 'alice is in attic, which does not exist'],
     ['a session twice', field([4, 2, 0], ALICE), 'the snapshot has a session twice'],
     [
-      'a session of nobody',
+      'a session without a person',
       field([3, 2, 1], keyFor(id(7))),
       `session ${ALICE} in the snapshot belongs to a person who does not exist`,
     ],
     [
-      'a session of the future',
+      'a session with a future log position',
       field([3, 2, 3], 99_999),
       `session ${ALICE} refers to a log position after the snapshot`,
     ],
-    ['a flag that is none', field([3, 2, 7], 1), 'online: neither true nor false'],
-    ['a number that is no whole one', field([3, 2, 8], 1.5), `lastSeq: ${NO_COUNT}`],
+    ['a non-boolean flag', field([3, 2, 7], 1), 'online: neither true nor false'],
+    ['a fractional sequence number', field([3, 2, 8], 1.5), `lastSeq: ${NO_COUNT}`],
     [
-      'an outcome too few',
+      'a missing outcome',
       field([3, 2, 8], 4002),
       `the snapshot lacks the outcomes of some commands of session ${ALICE}`,
     ],
@@ -201,12 +201,12 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ],
     ['a room twice', field([6, 2, 0], 'lobby'), 'the snapshot has a room twice'],
     [
-      'a name of a room twice',
+      'a duplicate room name',
       (chunks) => ['Lobby', 'attic'].forEach((name, at) => void field([6, 2, 1 - at], name)(chunks)),
       'the snapshot has a name of a room twice',
     ],
-    ['a room of the future', field([5, 2, 4], 99_999), 'room lobby refers to a log position after the snapshot'],
-    ['no floor', field([5, 2, 7], []), `position: ${NO_COUNT}`],
+    ['a future room position', field([5, 2, 4], 99_999), 'room lobby refers to a log position after the snapshot'],
+    ['no retention floor', field([5, 2, 7], []), `position: ${NO_COUNT}`],
   ])('%s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(9);
@@ -215,7 +215,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
   });
 });
 
-describe('the digest changes even without an event, by', () => {
+describe('a change that causes no event', () => {
   const alone = () => {
     const world = new World();
     world.open(ALICE, 'alice');
@@ -223,11 +223,11 @@ describe('the digest changes even without an event, by', () => {
   };
 
   test.each<[string, Entry]>([
-    ['a sign of life', { type: 'touch', server: 1, sessions: [ALICE] }],
-    ['going offline in no room', { type: 'unassign', session: ALICE, assignment: `${ALICE}-1` }],
-    ['a nick in no room', does({ type: 'nick', nick: 'al' })],
-    ['being away in no room', does({ type: 'away', text: 'lunch' })],
-    ['ending in no room', does({ type: 'close' })],
+    ['a session keep-alive', { type: 'touch', server: 1, sessions: [ALICE] }],
+    ['going offline', { type: 'unassign', session: ALICE, assignment: `${ALICE}-1` }],
+    ['a nick change', does({ type: 'nick', nick: 'al' })],
+    ['an away status', does({ type: 'away', text: 'lunch' })],
+    ['closing a session', does({ type: 'close' })],
     ['a refusal', does(say('lobby', 'x'))],
     [
       'another assignment',
@@ -246,7 +246,7 @@ describe('the digest changes even without an event, by', () => {
         ...NOTHING_SEEN,
       },
     ],
-  ])('%s', (_, entry) => {
+  ])('still changes the digest: %s', (_, entry) => {
     const [one, other] = [alone(), alone()];
     expect(one.state.digest()).toBe(other.state.digest());
     one.timeMs = 5;
@@ -256,7 +256,7 @@ describe('the digest changes even without an event, by', () => {
     expect(one.state.digest()).not.toBe(other.state.digest());
   });
 
-  test.each(['nick', 'away'] as const)('one %s and another', (type) => {
+  test.each(['nick', 'away'] as const)('gives different digests for different %s values', (type) => {
     const [one, other] = [alone(), alone()];
     const command = (text: string): Command => (type === 'nick' ? { type, nick: text } : { type, text });
     expect(verdicts(one.does(ALICE, command('a')))).toEqual(verdicts(other.does(ALICE, command('b'))));

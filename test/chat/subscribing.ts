@@ -18,7 +18,7 @@ export const subscriberCommands: fc.Arbitrary<Command> = fc.oneof(
   name.map((name) => ({ type: 'unsubscribe' as const, endpoint: endpointOf(name) })),
 );
 
-/** Here positions count from that of the log, and subscriptions from the first one: see `fitted`. */
+/** Positions are relative to the log's, and subscription numbers to the first one, until `fitted` resolves them. */
 export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),

@@ -9,7 +9,7 @@ const texts = fc.oneof(
   fc.string({ unit: 'grapheme', minLength: 6000, maxLength: 6100 }),
 );
 
-test('the length of a text in UTF-8 is what Node says', () => {
+test("the UTF-8 length of a text matches Node's byte length", () => {
   fc.assert(
     fc.property(texts, (text) => {
       expect(utf8Length(text)).toBe(Buffer.byteLength(text));
@@ -32,14 +32,14 @@ test.each([
   ['x'.repeat(FIRST_LIMITS.textBytes + 1), 'text-too-long'],
   ['\u00fc'.repeat(FIRST_LIMITS.textBytes / 2), undefined],
   ['\u00fc'.repeat(FIRST_LIMITS.textBytes / 2 + 1), 'text-too-long'],
-])('%j gives %s', (text, code) => {
+])('validating the text %j gives the refusal %s', (text, code) => {
   expect(refuseText(text, FIRST_LIMITS)?.code).toBe(code);
 });
 
-describe('several texts as bytes', () => {
+describe('texts packed into one buffer', () => {
   const all = fc.array(fc.string({ unit: 'binary', maxLength: 12 }), { minLength: 1, maxLength: 9 });
 
-  test('give the same texts back, all and in part', () => {
+  test('unpack to the same texts, whole or sliced', () => {
     fc.assert(
       fc.property(all, fc.nat(8), fc.nat(8), (texts, one, other) => {
         const made = Texts.of(texts);

@@ -39,7 +39,7 @@ function send(world: World, who: SessionId, file: number, more = {}) {
   return world.does(who, share(file, more));
 }
 
-test('a file gets its message only when all its chunks have come, each once and in order', () => {
+test('a file is posted only after all its chunks have arrived, each once and in order', () => {
   const world = World.withTwo();
   world.does(ALICE, upload(1));
   chunk(world, 1, 2);
@@ -57,7 +57,7 @@ test('a file gets its message only when all its chunks have come, each once and 
   expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
 });
 
-test('the link of a file that has its message already is posted as a text', () => {
+test('a link to a file that was already posted becomes a plain text message', () => {
   const world = World.withTwo();
   send(world, ALICE, 1);
   expect(world.does(BOB, share(1, { text: 'see the link', isLink: true })).events).toMatchObject([
@@ -111,7 +111,7 @@ test.each<[string, (world: World) => unknown]>([
     },
   ],
   [
-    'its room keeps less',
+    "its room's retention deletes it",
     (world) => {
       world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 10, confirmed: true });
       world.timeMs += 10;
@@ -168,11 +168,11 @@ test.each([
   ['notes. ', 'notes'],
   ['Grüße (1).tar.gz', 'Grüße (1).tar.gz'],
   [`${'会'.repeat(99)}.pdf`, `${'会'.repeat(65)}.pdf`],
-])('the name %j becomes %j', (name, safe) => {
+])('the file name %j is sanitized to %j', (name, safe) => {
   expect(safeName(name)).toBe(safe);
 });
 
-test('any name becomes a short one without a path, and its link ends where it does', () => {
+test('any file name is sanitized to a short name without a path, and is fully escaped in its URL', () => {
   fc.assert(
     fc.property(fc.oneof(fc.string({ unit: 'binary', size: 'large' }), fc.string()), (wanted) => {
       const name = safeName(wanted);
@@ -185,7 +185,7 @@ test('any name becomes a short one without a path, and its link ends where it do
 });
 
 test.each(['<!doctype html>', '<svg xmlns="http://www.w3.org/2000/svg">', '%PDF-1.7', 'ID3 is a tag', ''])(
-  '%j is only downloaded',
+  'a file that starts with %j is served as a download, never inline',
   (start) => {
     expect(typeOf(Buffer.from(start))).toBe(DOWNLOAD);
   },

@@ -52,7 +52,7 @@ export function id(number: number): SessionId {
   return number.toString(16).padStart(16, '0');
 }
 
-/** What the log has of a code. */
+/** The log stores only the hash of a code. */
 export const code = hashOfCode;
 
 export const ALICE = id(0xa);
@@ -164,7 +164,7 @@ export class World {
     return this.open(session, nick, more).opened[0]?.refusal?.code ?? 'in';
   }
 
-  /** The entry of `open`, for a round with several. */
+  /** Builds the entry that `open` applies, for rounds with several entries. */
   opening(session: SessionId, nick: string, more: OpenFields = {}): Open {
     const isOver = !more.resume && this.state.hasEnded(this.latest(session));
     if (isOver) this.successors.set(session, id(0x1_0000_0000 + this.round));
@@ -184,7 +184,7 @@ export class World {
     return this.apply(this.group(first, ...commands));
   }
 
-  /** The entry of `does`, for a round with several. */
+  /** Builds the entry that `does` applies, for rounds with several entries. */
   group(first: SessionId, ...commands: readonly Command[]): Group {
     const session = this.latest(first);
     const firstSeq = (this.lastSeqs.get(session) ?? 0) + 1;

@@ -53,12 +53,12 @@ test.each<[string, Command]>([
   ['a file in a reply that is also sent to the room', { ...FILE, target: 1, inRoom: true }],
   ['a pin', { type: 'pin', room, index: 1 }],
   ['a lock', LOCK],
-])('refuses %s from a member, and accepts it from a moderator', (_, command) => {
+])('an announcements room refuses %s from a member, and accepts it from a moderator', (_, command) => {
   const scene = new Scene();
   expect([scene.does(BOB, command), scene.does(ANN, command)]).toEqual([['announcements'], []]);
 });
 
-test("refuses a member's batch of messages, and the answer of their program", () => {
+test("an announcements room refuses a member's batch of messages, and a post by their event consumer", () => {
   const scene = new Scene();
   const from = scene.core.status().position;
   scene.does(BOB, { type: 'add-consumer', name: 'main' });
@@ -86,7 +86,7 @@ test('a member reacts, replies with a text or a file, and edits the reply, unles
   expect(commands.flatMap((command) => scene.does(BOB, command))).toEqual(Array(4).fill('muted'));
 });
 
-test.each(['@channel', '@here'])("%s takes a moderator's reply into the room, but not a member's", (text) => {
+test.each(['@channel', '@here'])('%s in a reply reaches the whole room only from a moderator', (text) => {
   const scene = new Scene();
   const [member, moderator] = [BOB, ANN].map((who) => {
     scene.does(who, { ...REPLY, text });
@@ -96,7 +96,7 @@ test.each(['@channel', '@here'])("%s takes a moderator's reply into the room, bu
   expect([member, moderator]).toEqual([{ threadOnly: true }, { threadOnly: false, everyone: text.slice(1) }]);
 });
 
-test("a member's lock without a room is announced in another room, and their parting words are dropped", () => {
+test('a member cannot get text into an announcements room through a lock or a leave message', () => {
   const scene = new Scene();
   expect(scene.does(BOB, { type: 'join', room: 'dev' }, { ...LOCK, room: '' })).toEqual([]);
   expect(scene.lastEvent()?.text).toBe('news');
@@ -104,7 +104,7 @@ test("a member's lock without a room is announced in another room, and their par
   expect(scene.lastEvent()).toMatchObject({ kind: 'leave', text: '' });
 });
 
-test('members do not take over when the last moderator is gone', () => {
+test('members gain no rights in an announcements room when its last moderator is gone', () => {
   const scene = new Scene();
   scene.does(ANN, { type: 'set-moderator', room, who: 'ann', on: false });
   const commands: Command[] = [announcements(false), MESSAGE, { type: 'kick', room, who: 'ann', text: 'mine' }];

@@ -1,4 +1,4 @@
-/** The rates of a server count a bot with its owner. */
+/** A server's rate limits count a bot together with its owner. */
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command } from '../../src/chat/commands';
 import { encodeEntry } from '../../src/protocol/wire/batch';
@@ -55,7 +55,7 @@ class Crowd {
     this.server.submit(who, who, seq, [command]);
   }
 
-  /** Each posts and asks again as soon as it has its answer. @returns how many posts and queries each got through */
+  /** Each account posts and queries as fast as it is answered. @returns the completed posts and queries of each */
   race(racers: readonly number[]): ReadonlyMap<number, { posts: number; queries: number }> {
     const { server } = this;
     const done = new Map(racers.map((who) => [who, { posts: 0, queries: 0 }]));
@@ -78,7 +78,7 @@ class Crowd {
     return done;
   }
 
-  /** As how many people the greedy accounts have posted and asked together. */
+  /** The greedy accounts' total posts and queries, as multiples of one person's limit. */
   inPeople(done: ReturnType<Crowd['race']>): readonly number[] {
     const sum = (what: 'posts' | 'queries') => this.greedy.reduce((all, who) => all + (done.get(who)?.[what] ?? 0), 0);
     return [sum('posts') / POSTS_OF_ONE, sum('queries') / QUERIES_OF_ONE].map(Math.round);
@@ -87,7 +87,7 @@ class Crowd {
 
 const nickOf = (who: number) => `x${'abcdefghjkmnpqrstuvwxyz'[who]}`;
 
-test("bots together have their owner's rates, and do not slow somebody whom the owner has invited", () => {
+test("bots share their owner's rate limits, and do not slow down the owner's invitees", () => {
   const crowd = new Crowd();
   const done = crowd.race([...crowd.greedy, HONEST]);
   expect(crowd.inPeople(done)).toEqual([1, 1]);
@@ -100,7 +100,7 @@ test('a bot with a budget of its own has the full rate of a session', () => {
   expect(crowd.race(crowd.greedy).get(10)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);
 });
 
-test('what somebody sends to another server counts against their rate here', () => {
+test("a person's commands on another server count against their rate limit on this one", () => {
   const server = new ServerHarness({ postsPerSecond: 1, postBurst: 10 });
   server.enter(MAL, MAL, 'mal');
   const elsewhere = { session: sessionId(9), key: personKey(MAL), server: 2, assignment: 'elsewhere', resume: false };

@@ -46,7 +46,7 @@ class Scene extends ServerHarness {
     }
   }
 
-  /** All that a page, a search and a replay have now. */
+  /** The current responses to a history request, a search and a replay, as one text. */
   answers(): string {
     const before = this.told.length;
     this.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 });
@@ -84,7 +84,7 @@ class Scene extends ServerHarness {
   }
 }
 
-test('a deleted message and its versions are in no answer: at once, while it is erased, and after that', async () => {
+test('no response contains a deleted message or its edits, before, during or after erasure', async () => {
   const scene = new Scene().does(BOB, say('before'), say(SECRET), say('after'));
   scene.does(BOB, edit(2, `${SECRET} again`));
   expect(scene.answers()).toContain(`${SECRET} again`);
@@ -103,7 +103,7 @@ describe.each<[string, Command, (text: string) => Command]>([
   ['an edit', say(SECRET), (text) => edit(1, text)],
   ['a new topic', { type: 'topic', room: 'lobby', text: SECRET }, (text) => ({ type: 'topic', room: 'lobby', text })],
 ])('%s', (_, first, replace) => {
-  test('removes the earlier texts from all answers at once', () => {
+  test('removes the earlier texts from all responses at once', () => {
     const scene = new Scene().does(ANN, first, say('other')).does(ANN, replace(`${SECRET} again`), replace('harmless'));
     expect(scene.answers()).not.toContain(SECRET);
     expect(scene.answers()).toContain('harmless');
@@ -119,7 +119,7 @@ describe.each<[string, Command, (text: string) => Command]>([
     expect(await scene.inFiles()).toContain('harmless');
   });
 
-  test('causes at most one erasure in two pauses', async () => {
+  test('that is repeated causes at most one erasure per two `erasePauseMs`', async () => {
     const scene = new Scene().does(ANN, first);
     for (let turn = 0; turn < 7; turn += 1) {
       scene.does(ANN, replace(`text ${turn}`)).pass(LIMITS.server.erasePauseMs / 2, 1000);
@@ -146,7 +146,7 @@ test('a replayed message has the mentions of its latest edit, before and after t
   }
 });
 
-test('one person cannot use up the room for edits, and can still shorten and delete', async () => {
+test('a person at their quota of pending edits can still shorten and delete, and others can still edit', async () => {
   const scene = new Scene().does(BOB, ...Array.from({ length: 65 }, () => say('x'))).does(ANN, say('x'));
   const long = 'y'.repeat(MAX_EDIT_BYTES_OF_ONE / 64 - EDIT_BYTES);
   for (let index = 1; index <= 65; index += 1) scene.does(BOB, edit(index, long));
@@ -157,13 +157,13 @@ test('one person cannot use up the room for edits, and can still shorten and del
   ]);
 });
 
-test('a reading that began before an erasure does not bring the text back', async () => {
+test('a disk read that began before an erasure does not return the erased text', async () => {
   const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say(SECRET), say('x'.repeat(2000)));
   await scene.settle();
   scene.does(BOB, remove(1));
   await scene.work();
   scene.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 2, limit: 1 });
-  // The disk has read it, and the result is slow to arrive.
+  // The disk read finishes before the erasure, but its result arrives afterwards.
   const [{ id, task }] = scene.files.splice(0) as [Scene['files'][number]];
   const result = await executeTask(task, scene.storage);
   await scene.settle();
@@ -172,7 +172,7 @@ test('a reading that began before an erasure does not bring the text back', asyn
   expect(eventsOf(scene.toldTo(ANN, 'history')[0]?.runs ?? []).at(-1)).toMatchObject({ kind: 'deleted', text: '' });
 });
 
-test('each gets a clear sentence', async () => {
+test('each invalid edit, deletion or reply is refused with a specific message', async () => {
   const scene = new Scene().does(ANN, say('of ann')).does(BOB, say('of bob'), say('more'));
   scene.does(
     BOB,
@@ -225,7 +225,7 @@ test('an admin cannot delete the notice that they have recovered an account', ()
   expect(scene.refusals(ANN)).toEqual(['you can only delete your own messages, and message 1 is not yours']);
 });
 
-test('erasures come at most once in a pause, and leave no small segments behind', async () => {
+test('erasures run at most once per `erasePauseMs`, and leave no small segments behind', async () => {
   const scene = new Scene();
   for (let index = 1; index <= 12; index += 1) {
     scene
@@ -245,7 +245,7 @@ test('erasures come at most once in a pause, and leave no small segments behind'
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('one person cannot use up the room for deletions', async () => {
+test('a person at their quota of pending deletions does not block deletions by others', async () => {
   const scene = new Scene();
   for (let from = 1; from <= MAX_UNERASED_OF_ONE + 1; from += 128) {
     const indexes = Array.from({ length: 128 }, (_, at) => from + at);
@@ -261,7 +261,7 @@ test('one person cannot use up the room for deletions', async () => {
 
 test.each<[string, Command]>([
   ['a retention limit', { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true }],
-  ['the end of the room', { type: 'delete-room', room: 'lobby', confirmed: true }],
+  ['deleting the room', { type: 'delete-room', room: 'lobby', confirmed: true }],
   ['erasing its author', { type: 'erase-person', who: 'bob', confirmed: true }],
 ])('a text and its edits are erased after %s', async (_, command) => {
   const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say(SECRET)).does(ANN, say('x'.repeat(2000)));
@@ -273,7 +273,7 @@ test.each<[string, Command]>([
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
-test('erasing somebody names the number of their messages first, also of sessions that have ended', async () => {
+test("an unconfirmed erase-person reports the person's message count, including ended sessions", async () => {
   const scene = new Scene().does(ANN, say('stays'));
   scene.does(
     BOB,
@@ -291,7 +291,7 @@ test('erasing somebody names the number of their messages first, also of session
   expect(await scene.page()).toEqual(['stays', '-', '-']);
 });
 
-test('a late copy of a post that was erased causes another erasure', async () => {
+test('a late duplicate of an erased post triggers another erasure', async () => {
   const scene = new Scene().does(BOB, say(SECRET)).does(BOB, remove(1));
   await scene.settle();
   scene.forward(BOB, 2, [say(SECRET)]);
@@ -319,7 +319,7 @@ describe('a deleted text that a program sends again is erased again', () => {
   test.each([
     ['once', () => once],
     ['advance', advance],
-  ])('in `%s`', async (_, carrier) => {
+  ])('when it is wrapped in `%s`', async (_, carrier) => {
     const scene = new Scene({ erasePauseMs: 0 }).does(BOB, { type: 'add-consumer', name: 'main' });
     const command = carrier(scene.core.status().position);
     scene.does(ANN, say('before')).does(BOB, command);
@@ -334,7 +334,7 @@ describe('a deleted text that a program sends again is erased again', () => {
   });
 });
 
-test('why somebody wanted a lock is erased with them', async () => {
+test('erasing a person erases the reasons that they gave for locks', async () => {
   const lock = { type: 'lock', name: 'staging', room: 'lobby', text: SECRET, leaseMs: 60_000, wait: true } as const;
   const scene = new Scene().does(BOB, { ...lock, claim: 'holds' }, { ...lock, claim: 'waits' }).does(ANN, say('after'));
   expect(scene.answers()).toContain(SECRET);

@@ -59,7 +59,7 @@ describe('three servers', () => {
     for (const { id, silentMs } of alone.servers) if (id !== requested) expect(silentMs).toBeGreaterThanOrEqual(4900);
   });
 
-  test('a server that lost its memory does not count until it votes again', async () => {
+  test('a wiped server is reported as recovering until it can vote again', async () => {
     let forgetful = 0;
     const loses = (_from: number, to: number, { type }: { readonly type: string }) =>
       to === forgetful && type === 'RecoverReply';

@@ -50,7 +50,7 @@ test('the servers agree even if a third of all published messages is lost and a 
   expect(cluster.transports.reduce((sum, { lost }) => sum + lost, 0)).toBeGreaterThan(20);
 });
 
-test('a server that receives no published messages gets everything by asking', async () => {
+test('a server that receives no broadcasts catches up through requests', async () => {
   const policy = (id: number) => ({ random: seededRandom(id), loss: id === 3 ? 1 : 0, reorder: 0, late: 1 });
   cluster = await LocalCluster.start(3, policy);
   await converse(cluster);

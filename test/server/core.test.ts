@@ -32,7 +32,7 @@ test('a client whose session was refused can neither read nor post', () => {
   expect(server.toldTo(8, 'welcome')).toMatchObject([{ nick: 'bob' }]);
 });
 
-test('a client that gets a message in the very round that opened its session reads from there on', () => {
+test('a client receives a message that was committed in the same round that opened its session', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.assign(8);
@@ -76,7 +76,7 @@ test('nothing is confirmed or delivered before it is durable', () => {
   ).toEqual(['', 'hello']);
 });
 
-test('the messages of a group arrive as one message in the room, and that confirms them to their author', () => {
+test('a group of posts reaches the room in one delivery, which also acknowledges them to their author', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.enter(8, 2, 'bob');
@@ -88,7 +88,7 @@ test('the messages of a group arrive as one message in the room, and that confir
   expect(deliveries.map(({ assignments }) => assignments)).toEqual([[7, 8]]);
 });
 
-test('a client that is not live yet is told the outcome of its commands', () => {
+test('a client that is still catching up is told the outcomes of its commands', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.assign(9);
@@ -105,7 +105,7 @@ test('repeated commands have the same outcome, and are posted once', () => {
   server.submit(7, 1, 2, [say('once')]);
   const { committed } = server.core.status();
   server.submit(7, 1, 2, [say('once')]);
-  // What this server knows needs no round.
+  // The server answers from its stored outcomes, without a new round.
   expect(server.core.status().committed).toBe(committed);
   const acks = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
   expect(acks).toHaveLength(2);
@@ -162,7 +162,7 @@ test('a client gets no events until it has read up to the end, and misses none a
   ).toEqual(['and now']);
 });
 
-test('a live client stays live when it reads old pages, because a query may come twice or late', () => {
+test('a caught-up client keeps getting live events after a late or duplicate read of old pages', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= LIMITS.server.pageEvents + 2; seq += 1) server.submit(7, 1, seq, [say(`line ${seq}`)]);
@@ -173,7 +173,7 @@ test('a live client stays live when it reads old pages, because a query may come
   expect(server.toldTo(7, 'deliver')).toHaveLength(length + 1);
 });
 
-test('a live client stays live when its open comes again', () => {
+test('a caught-up client keeps getting live events after a duplicate `open`', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.open(7, 1, 'alice');
@@ -331,7 +331,7 @@ test('a client that opens its session on another assignment is counted once', ()
   expect(server.core.status().clients).toBe(1);
 });
 
-test('a page is never larger than a message may be', () => {
+test('a page of events never exceeds the size limit of a wire message', () => {
   const server = new ServerHarness({ pageBytes: 4000 });
   server.enter(7, 1, 'alice');
   for (let seq = 2; seq <= 21; seq += 1) server.submit(7, 1, seq, [say(`${seq} ${'x'.repeat(1000)}`)]);
@@ -403,7 +403,7 @@ test('a group with more commands than clients may send at once is refused', () =
 describe('many queries of one client', () => {
   const history = (id: number) => ({ type: 'history', id, room: 'lobby', before: 0, limit: 100 }) as const;
 
-  test('are answered in order, up to a limit; the others are refused by number', () => {
+  test('are answered in order up to a limit, and the rest are refused with their request IDs', () => {
     const server = new ServerHarness({ queriesOfClient: 3, answerBytesAtOnce: 40_000, answerBytesPerSec: 40_000 });
     server.enter(7, 1, 'alice');
     server.enter(8, 2, 'bob');
@@ -424,7 +424,7 @@ describe('many queries of one client', () => {
     expect(server.toldTo(7, 'history').map(({ id }) => id)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  test('are forgotten with its assignment if they wait', () => {
+  test("are dropped from the queue when the client's assignment ends", () => {
     const server = new ServerHarness({ answerBytesAtOnce: 20_000, answerBytesPerSec: 10_000 });
     server.enter(7, 1, 'alice');
     server.pass(5000);
@@ -498,7 +498,7 @@ test('a server that does not hear the balancer says that it cannot serve, until 
   expect(says()).toBe(true);
 });
 
-test('newcomers with another log cannot make a member give up its own', () => {
+test('messages from non-member servers with another log ID are only logged', () => {
   const { core } = new ServerHarness();
   const effects = [4, 5].flatMap((id) => core.onPeer(id, '00'.repeat(8), { type: 'RequestValue', from: 0 }));
   expect(effects.map(({ type }) => type)).toEqual(['log', 'log']);

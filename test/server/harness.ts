@@ -106,7 +106,7 @@ export class ServerHarness {
     this.pass(10);
   }
 
-  /** As `synod people recover --server-key` asks for. */
+  /** Proposes a rescue, as `synod people recover --server-key` does. */
   rescue(rescue: Rescue): void {
     this.perform(this.core.proposeRescue(rescue));
   }
@@ -162,7 +162,7 @@ export class ServerHarness {
     for (const { then } of this.waiting.splice(0)) this.perform(this.core.onDurable(then));
   }
 
-  /** Reads and writes files until the core asks for nothing more. @param most at most so many tasks */
+  /** Runs the core's file tasks until none is left, or `max` are done. */
   async work(max = Number.POSITIVE_INFINITY): Promise<void> {
     for (let done = 0; done < max; done += 1) {
       const next = this.files.shift();

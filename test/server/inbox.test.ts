@@ -51,7 +51,7 @@ class Story {
 }
 
 test.each(['deliver', 'history'] as const)(
-  'with %s, each reader learns only why a message notifies themselves',
+  'with %s, each reader sees only their own reason for being notified',
   (how) => {
     const story = new Story().does(BOB, { type: 'keyword', text: 'deploy', on: true }, say('may I?'));
     story.does(ANN, say('bob'), say('Deploy!')).does(ANN, say('@bob @all'), reply(1), say('@here'));
@@ -72,14 +72,14 @@ test('somebody outside the room is not mentioned, and gets no earlier @channel o
   expect([story.details(ANN)[1], story.unread(BOB)]).toEqual([{}, []]);
 });
 
-test('an edit notifies only those who are new in it, even if they had read the message', () => {
+test('an edit notifies only newly mentioned people, even if they had read the message', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, read(1)).does(EVE, read(1)).does(ANN, edit('@bob @eve'));
   expect([story.unread(BOB), story.unread(EVE), story.does(EVE, read(1)).unread(EVE)]).toEqual([[], [1], []]);
   expect(story.does(ANN, edit('no, @eve')).rows(BOB, 'notifications')).toEqual([]);
   expect(story.details(EVE, 'history')).toMatchObject([{ mentions: [{ from: 4, to: 8 }], notifies: 'mention' }]);
 });
 
-test('a thread is followed by its writers, and read apart from its room', () => {
+test('people who write in a thread follow it, and it is marked read separately from its room', () => {
   const story = new Story().does(BOB, say('may I?')).does(ANN, reply(1), reply(2), reply(3)).does(BOB, read(4));
   expect(story.details(EVE).map(({ root }) => root)).toEqual([undefined, undefined, 1, 1]);
   story.does(ANN, { type: 'delete', room, index: 4 }).does(BOB, { type: 'read-thread', room, root: 1, index: 2 });
@@ -117,7 +117,7 @@ test('a group with very many mentions is applied whole', () => {
 
 const withKeyword = () => new Story().does(BOB, { type: 'keyword', text: 'outage', on: true });
 
-test("a message with somebody's keyword looks like any other to its sender", () => {
+test("a sender cannot tell that their message matched another person's keyword", () => {
   const { server } = withKeyword().does(ANN, say('outage')).does(ANN, say('other'));
   const runs = server.toldTo(ANN, 'deliver').flatMap((one) => one.runs);
   expect(runs.slice(-2).map(({ details }) => details)).toEqual([undefined, undefined]);
@@ -137,7 +137,7 @@ test('a keyword notifies in the post of a webhook, which names no room', () => {
   expect(story.unread(BOB)).toEqual([1]);
 });
 
-test('nobody can have long texts parsed without paying for them', () => {
+test('the texts of duplicate, out-of-order or forbidden commands are not parsed for keywords', () => {
   const long = say('@a'.repeat(30_000));
   const story = withKeyword().does(ANN, long);
   const parse = jest.spyOn(KeywordIndex.prototype, 'ownersIn');

@@ -23,12 +23,12 @@ async function copiedAfter(groups: readonly (readonly Command[])[]): Promise<num
   return tasks.flatMap((task) => (task.type === 'add' ? blocksIn(task.blocks).flatMap(runsOf) : [])).length;
 }
 
-test('nick changes between the messages are not copied', async () => {
+test('search indexing does not copy the nick changes between messages', async () => {
   const changes = Array.from({ length: 50 }, (_, at) => [{ type: 'nick', nick: `ann${at % 2}` } as const]);
   expect(await copiedAfter([...changes, IN_EACH_ROOM])).toBeLessThan(2 * ROOMS.length);
 });
 
-test('messages that alternate between many rooms are not copied again for each step', async () => {
+test('search indexing does not copy messages of many interleaved rooms again at each step', async () => {
   const groups = Array.from({ length: 100 }, () => IN_EACH_ROOM);
   expect(await copiedAfter(groups)).toBeLessThan(2 * groups.flat().length);
 });

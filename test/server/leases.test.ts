@@ -1,4 +1,4 @@
-/** The leader ends a lease that was not renewed, and never before its holder has counted to its end. */
+/** The leader expires a lease that was not renewed, but never before the holder's own timer would. */
 import type { Command } from '../../src/chat/commands';
 import { ServerHarness } from './harness';
 import { VirtualCluster } from './virtual';
@@ -38,13 +38,13 @@ describe('on one server', () => {
     expect([claimsAfter(LEASE_MS), claimsAfter(300)]).toEqual([1, 0]);
   });
 
-  test('a time of day that jumps does not end it', () => {
+  test('a jump of the wall clock does not end a lease', () => {
     const { server, claimsAfter } = holding();
     server.aheadMs = 3_600_000;
     expect([claimsAfter(LEASE_MS), claimsAfter(300)]).toEqual([1, 0]);
   });
 
-  test('a renewal that is on its way when the leader looks saves it', () => {
+  test('a renewal that is in flight when the leader proposes the expiry keeps the lease', () => {
     const { server, claimsAfter } = holding();
     server.pass(LEASE_MS - 100);
     server.inOneRound(
@@ -54,7 +54,7 @@ describe('on one server', () => {
     expect([claimsAfter(LEASE_MS - 500), claimsAfter(1000)]).toEqual([1, 0]);
   });
 
-  test("a person's lock costs no round", () => {
+  test('a lock without a lease causes no further log rounds', () => {
     const { server, claimsAfter } = holding();
     server.submit(1, 1, 3, [
       { type: 'unlock', name: 'staging', claim: 'job', nick: '' },
@@ -85,13 +85,13 @@ describe('in a cluster', () => {
     return { cluster, leader, server, sentMs, endMs };
   }
 
-  test('the next leader ends a lease, and not before its time', async () => {
+  test('a new leader expires a lease, but not early', async () => {
     const { cluster, leader, sentMs, endMs } = await holding();
     cluster.kill(leader);
     expect((await endMs()) - sentMs).toBeGreaterThanOrEqual(LEASE_MS);
   });
 
-  test('a leader that was cut off, and has missed the renewals, does not end it when it is back', async () => {
+  test('a partitioned leader that missed the renewals does not expire the lease when it returns', async () => {
     let cutOff = 0;
     const { cluster, leader, server, endMs } = await holding((from, to) => from === cutOff || to === cutOff);
     cutOff = leader;

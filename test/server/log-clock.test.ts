@@ -62,7 +62,7 @@ class Cluster {
     for (const { clock } of this.up) clock.onLeader(this.server(id).clock === clock);
   }
 
-  /** It starts with nothing but the log, and soon hears the others. */
+  /** Restarts a server with only the log. It soon hears the other servers' clocks. */
   restart(id: number): void {
     const server = this.server(id);
     server.isUp = true;
@@ -108,8 +108,8 @@ class Cluster {
 describe.each([
   ['the leader', 1],
   ['a follower', 2],
-])('one wrong clock of three, that of %s, changes nothing', (_, id) => {
-  test.each([60 * DAY_MS, -60 * DAY_MS])('%d ms ahead', (aheadMs) => {
+])("the log's time ignores one wrong clock of three, that of %s", (_, id) => {
+  test.each([60 * DAY_MS, -60 * DAY_MS])('when the clock is %d ms ahead', (aheadMs) => {
     const cluster = new Cluster(3);
     cluster.server(id).aheadMs = aheadMs;
     for (let minute = 0; minute < 90; minute += 1) {
@@ -121,7 +121,7 @@ describe.each([
     expect(cluster.error).toEqual([0, 0]);
   });
 
-  test('while it drifts', () => {
+  test('while the clock drifts', () => {
     const cluster = new Cluster(3);
     cluster.server(id).drift = 0.5;
     cluster.pass(3 * HOUR_MS);
@@ -143,8 +143,8 @@ describe.each([
   });
 });
 
-describe.each([1, 3])('most clocks of %d are wrong', (count) => {
-  test.each([60 * DAY_MS, -60 * DAY_MS])('%d ms ahead: new messages get the new time, but nothing ages', (aheadMs) => {
+describe.each([1, 3])('when most clocks of %d servers jump', (count) => {
+  test.each([60 * DAY_MS, -60 * DAY_MS])('by %d ms, timestamps follow but monotonic time does not', (aheadMs) => {
     const cluster = new Cluster(count);
     const set = (ms: number) => {
       for (const server of cluster.servers.slice(0, 2)) server.aheadMs = ms;
@@ -168,7 +168,7 @@ describe.each([1, 3])('most clocks of %d are wrong', (count) => {
   });
 });
 
-test('if clocks are set while nobody posts, nothing ages under the next leader', () => {
+test('a clock jump in an idle cluster does not advance the monotonic time under the next leader', () => {
   const cluster = new Cluster(3);
   cluster.isIdle = true;
   cluster.pass(MINUTE_MS);
@@ -180,7 +180,7 @@ test('if clocks are set while nobody posts, nothing ages under the next leader',
   expect(cluster.error).toEqual([(60 * DAY_MS) / 1000, 0]);
 });
 
-describe('time in which no server ran', () => {
+describe('downtime of the whole cluster', () => {
   function back(count: number, aheadMs: number): Cluster {
     const cluster = new Cluster(count);
     cluster.timeMs += 10 * DAY_MS;
@@ -192,7 +192,7 @@ describe('time in which no server ran', () => {
     return cluster;
   }
 
-  test.each([1, 3])('counts an hour later, with %d servers', (count) => {
+  test.each([1, 3])('is added to the monotonic time an hour after %d servers start', (count) => {
     const cluster = back(count, 0);
     cluster.pass(59 * MINUTE_MS);
     expect(cluster.error).toEqual([0, (-10 * DAY_MS) / 1000]);
@@ -203,7 +203,7 @@ describe('time in which no server ran', () => {
     expect(cluster.error).toEqual([0, 0]);
   });
 
-  test('does not include what clocks showed that were wrong at the start and corrected within the hour', () => {
+  test('excludes a clock error at startup that is corrected within the hour', () => {
     const cluster = back(1, 60 * DAY_MS);
     cluster.pass(30 * MINUTE_MS);
     cluster.server(1).aheadMs = 0;
@@ -241,7 +241,7 @@ test('every server reports a wrong clock once, and again when it is right', () =
   expect(wrong.warnings).toEqual(texts('this server'));
 });
 
-test('a late message does not make a clock wrong', () => {
+test("one delayed message does not cause a warning about the sender's clock", () => {
   const cluster = new Cluster(3);
   cluster.server(2).aheadMs = -30_000;
   cluster.pass(1000);
@@ -250,7 +250,7 @@ test('a late message does not make a clock wrong', () => {
   expect(cluster.servers.flatMap(({ warnings }) => warnings)).toEqual([]);
 });
 
-test('a leader goes on from a later monotonic time in a value of the leader before it', () => {
+test('a new leader adopts a later monotonic time from a round of the previous leader', () => {
   const { clock } = new Server(1, [1, 2, 3], () => START_MS, new ChatMachine());
   clock.onLeader(true);
   const later = clock.now.monotonicTime + HOUR_MS;

@@ -27,8 +27,8 @@ const eventsIn = (messages: readonly { readonly runs: readonly WireRun[] }[]) =>
 describe.each([
   ['removed', REMOVE],
   ['device-removed', RECOVER],
-])('a client that is told %s', (code, command) => {
-  test('can read nothing more, even if it does not stop', () => {
+])('a client whose session is ended with %s', (code, command) => {
+  test('has all further requests refused', () => {
     const server = two();
     server.submit(1, 1, 2, [say('a secret'), command]);
     expect(server.toldTo(2, 'refused')).toMatchObject([{ code }]);
@@ -44,7 +44,7 @@ describe.each([
   test.each<[string, Command]>([
     ['posts', say('mine')],
     ['closes its session', { type: 'close' }],
-  ])('gets nothing that is said after that in the round in which it %s', (_, own) => {
+  ])('receives no later message of the same round, even if it %s in that round', (_, own) => {
     const server = two();
     server.inOneRound(
       () => {
@@ -60,7 +60,7 @@ describe.each([
     expect(eventsIn(server.toldTo(2, 'deliver')).map(({ text }) => text)).not.toContain('after');
   });
 
-  test('gets only a few tries into the log by coming back again and again', () => {
+  test('causes only a few log rounds by reconnecting repeatedly', () => {
     const server = two();
     server.submit(1, 1, 2, [command]);
     const { committed, position } = server.core.status();
@@ -80,14 +80,14 @@ test('the first client of a closed cluster is refused, unless it is the first ad
     [{ code: 'not-invited' }],
     [{ nick: 'alice' }],
   ]);
-  // The rules came with the log ID, and not after it.
+  // The access rules came with the log ID, so the audit room has no separate entry for them.
   server.request(1, { type: 'history', id: 1, room: '!audit', before: 0, limit: 10 });
   expect(eventsIn(server.toldTo(1, 'history')).map(({ text }) => text)).toEqual([
     expect.stringMatching(/^is the first /),
   ]);
 });
 
-test('a rescue is done once, however often it is asked for, or says why it cannot be', () => {
+test('a repeated admin rescue is applied once, and an invalid one reports the reason', () => {
   const server = two();
   const rescue = { nick: 'alice', code: hashOfCode('link') };
   expect(server.core.rescueReport(rescue)).toEqual({ isDone: false, refusal: undefined });
@@ -102,7 +102,7 @@ test('a rescue is done once, however often it is asked for, or says why it canno
   expect(server.core.rescueReport({ ...rescue, nick: 'b0b' }).refusal).toEqual(refuse('nick-lookalike', 'b0b', 'bob'));
 });
 
-test('who catches up sees a renamed room as those who were there; its history has the names of today', () => {
+test('catching up shows room names and nicks as they were at the time, and history shows the current ones', () => {
   const server = two();
   const { position } = server.core.status();
   server.told.length = 0;
@@ -127,7 +127,7 @@ test('who catches up sees a renamed room as those who were there; its history ha
   ]);
 });
 
-test('of a deleted room a server gives out only that it was deleted, also when its name is taken again', () => {
+test('a deleted room yields only its room-deleted event, and no old messages when its name is reused', () => {
   const server = two();
   server.submit(1, 1, 2, [say('secret'), { type: 'delete-room', room: 'lobby', confirmed: true }]);
   server.told.length = 0;

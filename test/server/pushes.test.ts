@@ -1,4 +1,4 @@
-/** Who gets a push, when, and when it goes away: what a server tells the sender. */
+/** Which push notifications a server hands to the gateway, when, and when they are dismissed. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
@@ -55,7 +55,7 @@ class Story {
     return this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
   }
 
-  /** Does what a sender does, until nothing is due. It never moves the position, and so is like a new one each time. */
+  /** Acts as the push gateway until nothing is due. It never saves its position, like a newly started gateway. */
   pushes(result: CommandOf<'pushed'>['result'] = 'done'): readonly string[] {
     const told: string[] = [];
     for (;;) {
@@ -86,19 +86,19 @@ describe('a message is pushed', () => {
     ['mentions', ['lobby: Bob: look', '@ann: psst']],
     ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
     ['muted', ['@ann: psst']],
-  ] as const)('by the level %s, once', (to, pushed) => {
+  ] as const)('once, if it matches the notification level %s', (to, pushed) => {
     const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...MESSAGES);
     expect([story.pushes(), story.pushes()]).toEqual([pushed, []]);
   });
 
-  test('not in a muted conversation, of somebody who is ignored, or from before the subscription', () => {
+  test('unless its conversation is muted, its author is ignored, or it predates the subscription', () => {
     const muted = new Story().does(ANN, direct('one')).does(BOB, level('muted', '@ann')).does(ANN, direct('bob!'));
     const ignoring = new Story().does(BOB, { type: 'ignore', nick: 'ann', on: true }).does(ANN, ...MESSAGES);
     const late = new Story('none').does(ANN, ...MESSAGES).does(BOB, subscribing('phone'));
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });
 
-  test('once for an edit that adds the person, and for replies only in followed threads', () => {
+  test('once for an edit that adds a mention, and for replies only in followed threads', () => {
     const edit = (text: string): Command => ({ type: 'edit', room: 'lobby', index: 1, text });
     const reply = { ...say('yes'), target: 1, inRoom: false };
     const story = new Story().does(BOB, level('all')).does(ANN, say('hi'), reply);
@@ -125,7 +125,7 @@ describe('a message is pushed', () => {
     expect(story.active(false).pushes()).toEqual(['other 1', 'other 3']);
   });
 
-  test('only when a pause is over, or is ended', () => {
+  test('only after a notification pause has expired or was cancelled', () => {
     const story = new Story().does(BOB, { type: 'pause', minutes: 1 }).does(ANN, direct('one'));
     expect(story.pushes()).toEqual([]);
     expect(
@@ -148,7 +148,7 @@ describe('a message is pushed', () => {
   });
 });
 
-describe('who may read', () => {
+describe('access control for push notifications', () => {
   const secret = (story: Story) => story.does(ANN, { type: 'join', room: 'den', create: true }, PRIVATE);
   const PRIVATE: Command = { type: 'set-room-option', room: 'den', option: 'invite-only', on: true };
   const KICK: Command = { type: 'kick', room: 'den', who: 'bob', text: '' };
@@ -165,7 +165,7 @@ describe('who may read', () => {
   test.each<[string, Command]>([
     ['is kicked', KICK],
     ['loses the room as it is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
-  ])('a message leaves the screen of somebody who %s, without their doing anything', (_, command) => {
+  ])('a shown notification is withdrawn when its recipient %s', (_, command) => {
     const story = withBob(secret(new Story())).does(ANN, say('@bob', 'den'));
     story.pushes();
     expect(story.does(ANN, command).pushes()).toEqual(['other 1']);
@@ -174,7 +174,7 @@ describe('who may read', () => {
   test.each<[string, number, Command]>([
     ['is kicked', ANN, KICK],
     ['unsubscribes', BOB, { type: 'unsubscribe', endpoint: endpointOf('phone') }],
-  ])('a message that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
+  ])('a message being read from disk is not pushed to a person who %s meanwhile', (_, who, command) => {
     const story = withBob(secret(new Story()));
     story.pushes();
     for (const notification of story.does(ANN, say('@bob', 'den')).sendQuery().notifications)
@@ -187,7 +187,7 @@ describe('who may read', () => {
     expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
   });
 
-  test('a notification that a gateway makes up gets it no message', () => {
+  test('a gateway cannot obtain a private message by forging a notification', () => {
     const story = secret(new Story()).does(ANN, say('@bob'), say('for nobody', 'den'));
     const { notifications } = story.sendQuery();
     const { position } = story.server.core.status();
@@ -197,7 +197,7 @@ describe('who may read', () => {
     expect(story.pushes()).toEqual([]);
   });
 
-  test('the key of gateways opens nothing else', () => {
+  test("the gateway's key may not query the room list", () => {
     const { server } = new Story().does(ANN, say('hello'));
     server.request(GATEWAY, { type: 'query', id: 7, what: 'rooms', name: '' });
     expect(server.toldTo(GATEWAY, 'error')).toMatchObject([{ id: 7, code: 'not-allowed' }]);
@@ -229,19 +229,19 @@ describe('while the person is active, a push waits', () => {
   });
 });
 
-describe('a notification goes away', () => {
+describe('a notification is dismissed', () => {
   const shown = (subscription = {}) => {
     const story = new Story(subscription).does(ANN, say('@bob 1'), say('@bob 2'));
     story.pushes();
     return story;
   };
 
-  test('when a person has read its message, and not only a program', () => {
+  test('when its message is marked read and the person is active, not by the read marker alone', () => {
     const story = shown().does(BOB, read(1));
     expect([story.pushes(), story.active().pushes(), story.pushes()]).toEqual([[], ['read 1'], []]);
   });
 
-  test('without a push if that was in the web app that shows it', () => {
+  test('without a push if the message was read in the web app that shows the notification', () => {
     expect(shown({ form: 'web' }).active().does(BOB, read(2)).pushes()).toEqual([]);
   });
 
@@ -250,15 +250,15 @@ describe('a notification goes away', () => {
   });
 });
 
-describe('what it costs', () => {
-  test('without a subscription: no message to the gateway, and no round for being active', () => {
+describe('the cost of push notifications', () => {
+  test('without a subscription, the gateway is not signalled and activity reports cause no log round', () => {
     const story = new Story('none');
     story.sendQuery();
     const { rounds } = story.does(ANN, ...MESSAGES);
     expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 
-  test('with one: a gateway is told once until it asks, and being active takes a round now and then', () => {
+  test('with a subscription, the gateway is signalled once per query and activity reports are throttled', () => {
     const story = new Story();
     story.sendQuery();
     const { rounds } = story.does(ANN, say('one')).does(ANN, say('two'));

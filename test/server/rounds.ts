@@ -1,4 +1,4 @@
-/** Rounds of a log in which somebody posts, and what they lead to. */
+/** Log rounds with posts, and the state that results from them. */
 
 import { toGroupCommands } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';

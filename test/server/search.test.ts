@@ -92,7 +92,7 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
   await fc.assert(property, { numRuns: 15 });
 });
 
-test('a server looks through little text for one answer, and says where to go on', () => {
+test('a search scans a bounded amount of text per response, and returns a cursor to continue from', () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'ann');
   for (const seq of [2, 3]) server.submit(1, 1, seq, [say('tea '.repeat(9000))]);
@@ -101,7 +101,7 @@ test('a server looks through little text for one answer, and says where to go on
   expect(server.toldTo(1, 'found')).toMatchObject([{ runs: [{ index: 2 }], before: server.core.status().position }]);
 });
 
-test('a search keeps to its days', () => {
+test('a search returns only messages between `since` and `until`', () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'ann');
   for (const seq of [2, 3, 4]) {
@@ -137,7 +137,7 @@ describe('in a cluster', () => {
     return { cluster, leader, other: (leader % 3) + 1 };
   }
 
-  test('a server that has missed an erasure builds its index again before it says that it has erased', async () => {
+  test('a server that missed an erasure rebuilds its index before it reports the erasure as done', async () => {
     const { cluster, leader, other } = await withMessages();
     cluster.kill(other);
     await cluster.do(leader, 1, 302, { type: 'delete', room: 'lobby', index: 76 });
@@ -158,7 +158,7 @@ describe('in a cluster', () => {
     });
   });
 
-  test('a few messages give the index no work until somebody searches', async () => {
+  test('a few new messages are not indexed until the next search', async () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     const tasks = jest.spyOn(cluster.index(leader), 'run');

@@ -92,12 +92,12 @@ export class VirtualCluster {
     return node.core;
   }
 
-  /** What a server that stopped now would find. */
+  /** The storage as the server would find it after a restart. */
   storage(id: number): Promise<Storage> {
     return storageOn(this.disk(id));
   }
 
-  /** It stays when the disk is wiped. */
+  /** A server's search index, which survives `wipe`. */
   index(id: number): IndexDatabase {
     const index = this.indexes.get(id) ?? memoryDatabase();
     this.indexes.set(id, index);
@@ -157,7 +157,7 @@ export class VirtualCluster {
     this.disks.delete(id);
   }
 
-  /** Copies the folder of a server that does not run. @returns what rolls back to the copy */
+  /** Copies the folder of a stopped server. @returns a function that rolls back to the copy */
   async save(id: number): Promise<() => void> {
     const [from, copy] = [this.disk(id), new MemoryDisk()];
     const folders = [JOURNAL, ...KINDS];
@@ -220,7 +220,7 @@ export class VirtualCluster {
     await this.pass(500);
   }
 
-  /** A client opens its session on this server, and joins the lobby. */
+  /** Assigns a client to this server. */
   assign(server: number, client: number): void {
     this.perform(server, this.core(server).onBalancer({ type: 'assign', assignment: client }));
   }

@@ -143,7 +143,7 @@ interface Step {
 }
 type Act = (scene: Scene, step: Omit<Step, 'room'>, room: Room) => unknown;
 
-/** Each sends commands, and tells the model about those that are carried out. */
+/** Each action sends commands, and updates the model for those that are accepted. */
 const ACTS = {
   join: (s, { person }, room) => s.does(person, { type: 'join', room: room.name }) && room.members.add(person),
   leave: (s, { person }, room) =>
@@ -443,7 +443,7 @@ class Scene {
   private open(nick: string, secret: string): void {
     const { server, devices } = this;
     const device = { number: devices.length + 1, nick, sent: 0 };
-    // What earlier devices have got so far is judged while they are still current.
+    // Checks the messages to earlier devices before the new device replaces them.
     this.check(server.told.splice(0));
     devices.push(device);
     server.assign(device.number);
@@ -494,7 +494,7 @@ function secretsIn(value: unknown, found: string[] = []): readonly string[] {
   return found;
 }
 
-/** What ends and renews tokens comes more often, as leaks need several such steps in the right order. */
+/** Actions that revoke or renew tokens are more frequent, as a leak needs several of them in the right order. */
 const FREQUENT = (['privacy', 'recover', 'renew'] as const).flatMap((act) => new Array<Step['act']>(5).fill(act));
 const step: fc.Arbitrary<Step> = fc.record({
   act: fc.noBias(fc.constantFrom(...(Object.keys(ACTS) as Step['act'][]), ...FREQUENT)),

@@ -19,7 +19,7 @@ function withTwo() {
   return { server, core, beat, lastBeat, assigned: () => [0, 1].filter(isAssigned) };
 }
 
-test('each is told at once how many clients there are in all', () => {
+test("every balancer is told the server's total client count as soon as it changes", () => {
   const { server, core, lastBeat } = withTwo();
   server.pass(10);
   core.onBalancer({ type: 'assign', assignment: 8 }, 1);
@@ -27,14 +27,14 @@ test('each is told at once how many clients there are in all', () => {
   for (const at of [0, 1]) expect(lastBeat(at)).toMatchObject({ frame: { clients: 3 } });
 });
 
-test('one that restarts, or loses a client, ends only its own assignments', () => {
+test('a balancer that restarts, or loses a client, ends only its own assignments', () => {
   const [restarted, left] = [withTwo(), withTwo()];
   restarted.beat(0, 'second');
   left.core.onBalancer({ type: 'gone', assignment: 7 }, 1);
   expect([restarted.assigned(), left.assigned()]).toEqual([[1], [0]]);
 });
 
-test('the clients of a silent one are given up, and it is told if it returns', () => {
+test("a silent balancer's clients are unassigned, and it is told so when it returns", () => {
   const { server, beat, lastBeat, assigned } = withTwo();
   server.pass(11_000, 100);
   expect(assigned()).toEqual([0, 1]);
@@ -73,7 +73,7 @@ test('the end of an assignment is repeated in case it was lost, but not to a res
   expect(beat('second')).not.toContainEqual(unassign);
 });
 
-test('one that has never answered is told to send no clients, until it answers', () => {
+test('a balancer that has never answered is told to send no clients, until it answers', () => {
   const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
   const lastBeat = () => server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === 1);
   server.pass(3000, 100);
@@ -83,7 +83,7 @@ test('one that has never answered is told to send no clients, until it answers',
   expect(lastBeat()).toMatchObject({ frame: { serving: true } });
 });
 
-test('the server stops only when both refuse it at the same time', () => {
+test('the server stops only when both balancers refuse it at the same time', () => {
   const { core, beat } = withTwo();
   const refuse = (at: number) =>
     core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at).map(({ type }) => type);
@@ -92,12 +92,12 @@ test('the server stops only when both refuse it at the same time', () => {
   expect([refuse(1), refuse(0)]).toEqual([['log'], ['stop']]);
 });
 
-test('it stops when one knows another server with its id', () => {
+test('the server stops with status 77 when a balancer reports another server with its ID', () => {
   const effects = withTwo().core.onBalancer({ type: 'refused', reason: 'duplicate-server' }, 1);
   expect(effects).toMatchObject([{ type: 'stop', status: 77, reason: expect.stringMatching(/^balancer 2 refused/) }]);
 });
 
-test('it stops for good when none knows its id', () => {
+test('the server stops with status 79 when no balancer knows its ID', () => {
   const { core } = withTwo();
   const effects = [0, 1].flatMap((at) => core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at));
   expect(effects).toMatchObject([{ type: 'log' }, { type: 'stop', status: 79 }]);

@@ -61,7 +61,7 @@ test.each<[Command, string]>([
   [{ type: 'kick', room, who: 'bob', text: '' }, 'no-such-file'],
   [{ type: 'remove-person', who: 'bob', text: '' }, 'bad-token'],
   [{ type: 'recover', nick: 'bob', code: code('new') }, 'bad-token'],
-])('links and cookies end with %j', (command, error) => {
+])('download links and cookies stop working after %j', (command, error) => {
   const { does, get, link, file } = scene();
   const results = () => [link(BOB, file), cookie(BOB), link(ANN, file)].map((ticket) => get(file, ticket));
   expect(results()).toEqual(['salaries', 'salaries', 'salaries']);
@@ -69,7 +69,7 @@ test.each<[Command, string]>([
   expect(results()).toEqual([error, error, 'salaries']);
 });
 
-test('a ticket is of no use for another file, person or cluster', () => {
+test('a download ticket is invalid for another file, person or cluster', () => {
   const { upload, get, link, file } = scene();
   const other = link(BOB, upload(BOB, 'own'));
   const forged = [
@@ -80,13 +80,13 @@ test('a ticket is of no use for another file, person or cluster', () => {
   expect(new Set(forged.map((ticket) => get(file, ticket)))).toEqual(new Set(['bad-token']));
 });
 
-test('only its sender gets a file that has no message yet', () => {
+test('only the uploader can download a file that is not posted yet', () => {
   const { upload, get } = scene();
   const file = upload(BOB, 'draft');
   expect([BOB, ANN].map((who) => get(file, cookie(who)))).toEqual(['draft', 'no-such-file']);
 });
 
-test('a photo must be a picture, needs a login, and is deleted by the next one, by an admin and by erasure', () => {
+test('a profile photo must be an image, needs a login, and is deleted by replacement, an admin or erasure', () => {
   const { server, does, upload, get } = scene();
   const set = (file: string) => does(BOB, { type: 'set-picture', use: 'photo', file });
   expect([set(upload(BOB, '<svg/>')), set(upload(ANN, PNG))]).toEqual(['bad-file', 'no-such-file']);

@@ -58,14 +58,14 @@ test.each(
     'lacks user presence': proof({ flags: 0b100 }),
     'is no JSON': { ...proof(), clientData: Buffer.of(1) },
   }),
-)('a proof is refused if it %s', (_, bad) => expect(outcomeOf(bad)).toBe('bad-passkey'));
+)('a passkey assertion is refused if it %s', (_, bad) => expect(outcomeOf(bad)).toBe('bad-passkey'));
 
-test('the ID of a passkey is no code', () => {
+test("a passkey's ID is refused as a sign-in code", () => {
   const { id } = addPasskey(PASSKEY);
   expect([outcomeOf(id), outcomeOf(passkeyKey(id))]).toEqual(['bad-code', 'bad-code']);
 });
 
-test('after the chat has moved, a passkey of its old name works only while that name is configured', () => {
+test("a passkey for the chat's former host name works only while that name is configured", () => {
   const url = 'https://new.example.org';
   const outcomes = [{ url, formerHost: new URL(ORIGIN).hostname }, { url }].map((urls) =>
     outcomeOf(proof(), undefined, urls),

@@ -22,12 +22,12 @@ function bytes(text: string, length = 1): Uint8Array {
   return Uint8Array.from(Buffer.from(text.padEnd(length)));
 }
 
-/** What is proposed if there is room for this much. */
+/** The groups that are proposed within `maxBytes`. */
 function taken(pending: Pending, maxBytes = 1000, nowMs = 0): readonly string[] {
   return pending.take(maxBytes, nowMs).map((group) => Buffer.from(group).toString().trim());
 }
 
-test('keeps groups until the log has them', () => {
+test('command groups stay pending until they are in the log', () => {
   const pending = new Pending(LIMITS, unlimited());
   expect(pending.add('a', 0, 1, 2, bytes('one'))).toBe(true);
   expect(pending.add('a', 0, 3, 1, bytes('two'))).toBe(true);
@@ -82,7 +82,7 @@ test('commands are forgotten if the log needs earlier ones that only the client 
   expect(taken(pending)).toEqual([]);
 });
 
-test('has a limit for one session and for all', () => {
+test('pending commands are limited per session and in total', () => {
   const pending = new Pending(LIMITS, unlimited());
   expect(pending.add('a', 0, 1, 11, bytes('many'))).toBe(false);
   expect(pending.add('a', 0, 1, 1, bytes('long', 101))).toBe(false);
@@ -96,18 +96,18 @@ test('has a limit for one session and for all', () => {
   expect(pending.add('c', 0, 2, 1, bytes('c', 10))).toBe(true);
 });
 
-test('proposes as much as there is room for, one group of each session in turn', () => {
+test('groups are proposed up to the byte budget, round-robin across sessions', () => {
   const pending = new Pending(LIMITS, unlimited());
   for (let seq = 1; seq <= 4; seq += 1) pending.add('a', 0, seq, 1, bytes(`a${seq}`, 20));
   for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20));
   expect(taken(pending, 21)).toEqual(['a1', 'b1']);
   expect(taken(pending, 1)).toEqual(['a2']);
-  // Another server may have proposed what is committed now, so it has no turn any more.
+  // Groups that were committed through another server leave the queue.
   pending.settle('a', 3, 0);
   expect(taken(pending)).toEqual(['b2', 'a4']);
 });
 
-test('what has no result is proposed again, after twice the time at each attempt', () => {
+test('a group without an outcome is proposed again, with exponential backoff', () => {
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 0, 1, 1, bytes('one'));
   pending.add('a', 0, 2, 1, bytes('two'));
@@ -138,7 +138,7 @@ describe('a session that posts too fast', () => {
     return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), rateLimiter, slowed };
   }
 
-  /** Everything that is proposed now, with room for this many groups. */
+  /** All groups that the rate limit lets through at `nowMs`. */
   function proposed(pending: Pending, nowMs: number): readonly string[] {
     const groups: string[] = [];
     pending.proposeTo(
@@ -167,7 +167,7 @@ describe('a session that posts too fast', () => {
     expect([proposed(pending, 1000), proposed(pending, 1500), proposed(pending, 9000)]).toEqual([['a6'], ['a7'], []]);
   });
 
-  test('is not charged again for repeated proposals, and does not wait with them', () => {
+  test('is neither charged nor delayed when its commands are proposed again', () => {
     const { pending } = paced();
     say(pending, 'a', 1, 5);
     proposed(pending, 0);
@@ -176,7 +176,7 @@ describe('a session that posts too fast', () => {
     expect(proposed(pending, 500)).toEqual(['a5']);
   });
 
-  test('is forgotten only after it has been quiet for long enough', () => {
+  test('keeps its rate limit state until it has been quiet for long enough', () => {
     const { pending, rateLimiter } = paced();
     say(pending, 'a', 1, 4);
     proposed(pending, 0);
@@ -198,14 +198,14 @@ describe('a session that posts too fast', () => {
     expect([proposed(pending, 3499), proposed(pending, 3500)]).toEqual([[], ['next']]);
   });
 
-  test('takes no room from others while it waits, and not all the room for such sessions', () => {
+  test('queues in a separate buffer for throttled sessions, and can fill only part of it', () => {
     const { pending } = paced({});
     for (const session of ['a', 'b', 'c']) {
       say(pending, session, 1, 5);
       proposed(pending, 0);
       pending.settle(session, 4, 0);
     }
-    // Each session has two bytes waiting. One of them came before it had to wait, and does not count as such.
+    // Each session already has a two-byte group waiting, which was queued before it was throttled.
     const more = (session: string, from: number, length: number) =>
       pending.add(session, from - 1, from, 1, bytes(`${session}${from}`, length));
     expect([more('a', 6, 19), more('a', 6, 18), more('b', 6, 13), more('b', 6, 12)]).toEqual([
@@ -219,7 +219,7 @@ describe('a session that posts too fast', () => {
     expect(more('c', 6, 18)).toBe(true);
   });
 
-  test('gains little from more sessions of its person', () => {
+  test("cannot evade its person's rate limit by opening more sessions", () => {
     const { pending } = paced({ pendingBytes: 1000, pendingBytesOfAll: 1000 });
     for (let number = 0; number < 20; number += 1) say(pending, `a${number}.`, 1, 4);
     say(pending, 'b', 1, 4);
@@ -235,7 +235,7 @@ describe('a session that posts too fast', () => {
     expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
   });
 
-  test('waits with what was deferred until its person has paid for the fan-out, and pays only for its bytes again', () => {
+  test('retries deferred commands once their fan-out is paid for, and is charged again only for their bytes', () => {
     const { pending, rateLimiter } = paced();
     pending.add('a', 0, 1, 4, bytes('nicks'));
     expect(proposed(pending, 0)).toEqual(['nicks']);
@@ -253,7 +253,7 @@ describe('a session that posts too fast', () => {
     expect(proposed(pending, 0)).toEqual(['nick']);
   });
 
-  test('cannot take the room of all with more sessions of its person', () => {
+  test("cannot fill the server's pending buffer by opening more sessions", () => {
     const { pending } = paced({ pendingBytesOfAll: 300 });
     const add = (session: string) => pending.add(session, 0, 1, 1, bytes(session, 100));
     expect(['a1', 'a2', 'a3', 'b'].map(add)).toEqual([true, true, false, true]);
@@ -261,7 +261,7 @@ describe('a session that posts too fast', () => {
     expect(add('a3')).toBe(true);
   });
 
-  test('is forgotten if it leaves while it waits', () => {
+  test('has its waiting commands dropped when the queue is cleared', () => {
     const { pending } = paced();
     say(pending, 'a', 1, 6);
     proposed(pending, 0);

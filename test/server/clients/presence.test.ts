@@ -1,4 +1,4 @@
-/** Who is told that somebody comes or goes, and what a cluster does while nobody does. */
+/** Who receives presence changes, and how an idle cluster behaves. */
 
 import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
@@ -8,7 +8,7 @@ import { VirtualCluster } from '../virtual';
 
 const NICKS = ['ann', 'neighbour', 'partner', 'watcher', 'stranger'];
 
-/** Each has their number as their assignment. Only the neighbour is in a room with Ann. */
+/** Five people, each on the assignment with their number. Only the neighbour shares a room with Ann. */
 function withFive(): ServerHarness {
   const server = new ServerHarness();
   for (const [at, nick] of NICKS.entries()) server.enter(at + 1, at + 1, nick);
@@ -29,7 +29,7 @@ function toldOf(server: ServerHarness, nick: string): readonly string[] {
   return told;
 }
 
-test('presence goes to the person, their rooms and conversations, and who has asked for it', () => {
+test('a presence change reaches the person, their rooms and conversations, and explicit watchers', () => {
   const server = withFive();
   server.submit(1, 1, 2, [{ type: 'away', text: 'lunch' }]);
   expect(toldOf(server, 'ann')).toEqual(['ann', 'neighbour', 'partner', 'watcher']);
@@ -55,7 +55,7 @@ test('a room learns that somebody who joins it is away', () => {
   expect(toldOf(server, 'stranger')).toEqual(['ann', 'neighbour', 'stranger']);
 });
 
-test('with silent clients a server writes nothing, and ticks seldom until one of them speaks', () => {
+test('with idle clients a server writes nothing, and ticks slowly until a request arrives', () => {
   const server = withFive();
   server.pass(60_000);
   server.effects.length = 0;
@@ -67,7 +67,7 @@ test('with silent clients a server writes nothing, and ticks seldom until one of
   expect(server.toldTo(1, 'answer')).toMatchObject([{ rows: { length: 5 } }]);
 });
 
-test('whoever the log wrongly has as gone is put right', () => {
+test('a connected person whom the log marks as offline is set online again', () => {
   const server = withFive();
   server.propose(encodeEntry({ type: 'unassign', session: sessionId(1), assignment: 'abcd-1' }));
   server.pass(2 * LIMITS.server.touchMs);
@@ -88,7 +88,7 @@ describe('in a cluster', () => {
     return { cluster, leader, other, here };
   }
 
-  test('the servers rest, agree on no round, and a follower wakes when it misses a heartbeat', async () => {
+  test('idle servers tick slowly and commit nothing, and a follower speeds up when it misses a heartbeat', async () => {
     const { cluster, leader, other, here } = await withTwo();
     await cluster.pass(5000);
     const before = cluster.core(leader).status().committed;

@@ -74,7 +74,7 @@ test('a bot gets nothing of a room that it is not in', () => {
   expect(textsTo(server)).toEqual(['tulip before', 'tulip after', 'tulip after', 'tulip before']);
 });
 
-describe('the answers of a consumer', () => {
+describe("an event consumer's replies", () => {
   function consuming() {
     const server = scene('add-bot');
     server.submit(PROGRAM, PROGRAM, 1, [{ type: 'add-consumer', name: 'main' }]);
@@ -90,7 +90,7 @@ describe('the answers of a consumer', () => {
     return { server, step };
   }
 
-  test('do not stand for the outcome of the next command', () => {
+  test('are not mistaken for the acknowledgement of the next command', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b')), step(1)]);
     const confirmed = server
@@ -99,7 +99,7 @@ describe('the answers of a consumer', () => {
     expect(new Set(confirmed)).toEqual(new Set([1, 2, 3]));
   });
 
-  test('come after the refusal of one of them, which they would hide', () => {
+  test('are delivered after the refusal of one of them, so the client does not assume success', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b', 'garden'))]);
     expect(toProgram(server).slice(-2)).toMatchObject([
@@ -108,7 +108,7 @@ describe('the answers of a consumer', () => {
     ]);
   });
 
-  test('make a server look up no more messages than as many single commands', () => {
+  test('have the same limit on message lookups as separate commands', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, new Array(9).fill(say('mine')));
     const edits = (nth: number) => new Array(16).fill({ type: 'edit', room: 'lobby', index: 12 + nth, text: 'new' });

@@ -38,7 +38,7 @@ test('the queries of one session are answered one after the other, and do not de
   expect(started).toEqual(['a1', 'b1', 'a2']);
 });
 
-test('a session with too many queries is refused one, until another is answered', () => {
+test('a session at its limit of waiting queries is refused more until one is answered', () => {
   const { enqueue, end } = setUp();
   expect([1, 2, 3, 4, 5].map((number) => enqueue('a', `a${number}`))).toEqual([true, true, true, true, false]);
   expect(enqueue('b', 'b1')).toBe(true);
@@ -81,7 +81,7 @@ test('over a long time no session gets more than its bytes per second', () => {
   expect(answered * (100_000 + 16_384)).toBeLessThan(11 * LIMITS.answerBytesPerSec);
 });
 
-test('a session that asks nothing more is forgotten', () => {
+test('the queue drops its state for a session that sends no more queries', () => {
   const { queue, enqueue, end } = setUp();
   enqueue('a', 'a1');
   queue.tick(10_000);
@@ -93,7 +93,7 @@ test('a session that asks nothing more is forgotten', () => {
   expect(readers.size).toBe(0);
 });
 
-test('the sessions of a person share what they may get, and take turns', () => {
+test("a person's sessions share one byte budget, and take turns", () => {
   const queue = new QueryQueue({ ...LIMITS, answerBytesPerSec: 100_000, answerBytesAtOnce: 100_000 });
   const answered: string[] = [];
   const enqueue = (session: string, person: string) => {
@@ -111,7 +111,7 @@ test('the sessions of a person share what they may get, and take turns', () => {
   expect(answered.slice(2)).toEqual(['a1', 'a2', 'a1']);
 });
 
-test('connections that share a payer, as file links do, cannot pile up queues without bound', () => {
+test('connections that share a budget, as file links do, cannot create unbounded queues', () => {
   const queue = new QueryQueue(LIMITS);
   const enqueue = (connection: number, key: string) => queue.enqueue(`content ${connection}`, () => {}, key);
   for (let connection = 0; connection < MAX_QUEUES_PER_PERSON; connection += 1) enqueue(connection, 'links');
@@ -119,7 +119,7 @@ test('connections that share a payer, as file links do, cannot pile up queues wi
 });
 
 describe('many people at once', () => {
-  /** Each has a query that is answered synchronously. Four of those use up the server's budget for a tick. */
+  /** Each person has a query that is answered synchronously. Four queries use up the server's budget for a tick. */
   function crowd(people: number) {
     const queue = new QueryQueue({ ...LIMITS, answerBytesPerTick: 400_000 });
     const answered: number[] = [];

@@ -39,7 +39,7 @@ function messagesFor(server: ServerHarness, request: ClientRequest): readonly nu
   return events.filter(({ kind }) => kind === 'message').map(({ index }) => index);
 }
 
-test('whoever has left a private room, even if invited again, learns nothing new about it', () => {
+test('a person who left a private room learns nothing new about it, even if invited again', () => {
   const server = withTwo();
   server.submit(ALICE, ALICE, 2, [PRIVATE, say('line 1')]);
   server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: '' }]);
@@ -102,16 +102,13 @@ async function duringRead(query: ClientRequest, commands: readonly Command[]): P
   return server;
 }
 
-test.each([HISTORY, THREAD, SEARCH])(
-  'whoever is kicked while the disk is read gets no answer to $type',
-  async (query) => {
-    const server = await duringRead(query, [KICK]);
-    expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
-  },
-);
+test.each([HISTORY, THREAD, SEARCH])('a person kicked during the disk read gets no result for $type', async (query) => {
+  const server = await duringRead(query, [KICK]);
+  expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
+});
 
 test.each([HISTORY, THREAD, SEARCH, REPLAY])(
-  'whoever is kicked during a $type gets no message, even if a public room takes the name',
+  'a person kicked during a $type gets no message, even if a public room takes the name',
   async (query) => {
     const server = await duringRead(query, [KICK, RENAME, { type: 'join', room, create: true }]);
     const answers = (['history', 'thread', 'found', 'page'] as const).flatMap((type) => server.toldTo(BOB, type));
@@ -133,7 +130,7 @@ test('a guest finds a former member only by the username in their messages, and 
   expect(settings()).toMatchObject({ rows: [{ ignored: [] }] });
 });
 
-test('messages beyond a limit are gone for every query, also if other rooms had events between them', () => {
+test("no query returns messages past the retention limit, even if interleaved with other rooms' events", () => {
   const server = withTwo();
   server.submit(BOB, BOB, 2, [{ type: 'join', room: 'garden' }]);
   for (let index = 1; index <= 100; index += 1) {
@@ -150,7 +147,7 @@ test('messages beyond a limit are gone for every query, also if other rooms had 
   expect(answerTo(server, HISTORY)).toMatchObject({ more: false });
 });
 
-test('a room lists more members than a page has messages', () => {
+test("a room's member list is not cut to the page size for messages", () => {
   const server = withTwo({ pageEvents: 1 });
   const answer = answerTo(server, { type: 'query', id: 1, what: 'names', name: room });
   expect(answer).toMatchObject({ rows: [{ name: 'alice' }, { name: 'bob' }] });

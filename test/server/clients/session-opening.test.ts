@@ -23,7 +23,7 @@ test('a session belongs to its key, and cannot be opened with another key or wit
   server.pass(10);
   const nonce = server.nonce(8);
   const mallory = openRequest(2, nonce, { nick: 'alice', logId: server.core.logId, resume: true });
-  // She knows the other key, the salt and the id, but signs with her own key.
+  // Mallory knows the victim's key, salt and session ID, but signs with her own key.
   server.request(8, { ...mallory, key: openRequest(1, nonce, { nick: '' }).key, salt: salt(1) });
   server.request(8, { ...openRequest(1, nonce, { nick: 'alice' }), signature: new Uint8Array(64) });
   expect(codes(server, 8)).toEqual([`${sessionId(1)} bad-proof`, `${sessionId(1)} bad-proof`]);
@@ -49,7 +49,7 @@ test('a signature for one assignment is not valid on another one', () => {
   expect(server.toldTo(7, 'welcome')).toHaveLength(1);
 });
 
-test('an assignment keeps its challenge, and cannot be opened before it has asked for one', () => {
+test("opening a session fails before a challenge was requested, and an assignment's challenge is stable", () => {
   let made = 0;
   const server = new ServerHarness({}, (count) => {
     made += 1;
@@ -62,7 +62,7 @@ test('an assignment keeps its challenge, and cannot be opened before it has aske
   expect(server.nonce(7)).toEqual(server.nonce(7));
 });
 
-test('many openings are checked little by little, one for each assignment, in order of arrival', () => {
+test('a burst of session openings is verified gradually, one per assignment, in order of arrival', () => {
   const many = Array.from({ length: 50 }, (_, at) => at + 1);
   const server = assigned(...many);
   const requests = many.map((number) => openRequest(number, server.nonce(number), { nick: `n${number}` }));

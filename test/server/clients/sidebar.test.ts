@@ -37,7 +37,7 @@ test('own, deleted and ignored messages are not unread, nor are events and repli
   expect(row()).toMatchObject({ read: 4, unread: 2, mentions: 2 });
 });
 
-test('counting starts at the join, and says when it stops early', () => {
+test('the unread count starts at the join, and reports when it is incomplete', () => {
   const { does, row } = team();
   does(BOB, { type: 'join', room: 'dev' }, say('before', 'dev'));
   does(ALICE, { type: 'join', room: 'dev' });
@@ -47,7 +47,7 @@ test('counting starts at the join, and says when it stops early', () => {
   expect(row('dev')).toMatchObject({ firstUnread: 2, unread: MAX_COUNTED, capped: true });
 });
 
-test('pages miss no room when another one is left between them', () => {
+test('paging through the sidebar skips no room when the person leaves a room between pages', () => {
   const { does, page } = team({ pageEvents: 2 });
   does(ALICE, direct('bob'), { type: 'join', room: 'dev' }, direct('cleo'));
   expect(page('@')?.rows).toMatchObject([{ room: '@bob' }, { room: '@cleo' }]);

@@ -23,7 +23,7 @@ function send(server: ServerHarness, who: number, index: number): void {
   server.request(who, { type: 'chunk', id: index, file: idOfSecret(secretOf(who)), index, bytes });
 }
 
-test('the chunks of one file are on their way at a time, so a post overtakes those that wait', () => {
+test("only one file's chunks are in flight at a time, so a post overtakes waiting uploads", () => {
   const server = uploading([1, 2, 3, 4]);
   server.diskWorks = false;
   server.told.length = 0;
@@ -65,7 +65,7 @@ test('any part of a file can be read once it is whole', () => {
   }
 });
 
-test('a disk that is nearly full refuses a file before its first byte, and takes messages', () => {
+test('a server with a nearly full disk refuses an upload before its first byte, but accepts messages', () => {
   const server = uploading([1]);
   server.core.onDiskSpace(LIMITS.server.freeBytes + CONTENT.length - 1);
   send(server, 1, 0);
@@ -101,7 +101,7 @@ function longUploads({ chunkBytes = 64, limits = {} } = {}) {
       bytes: new Uint8Array(chunkBytes),
     });
   let sent = 0;
-  /** Keeps so many chunks of person 1 unanswered. */
+  /** Keeps `window` chunks of person 1 in flight. */
   const fill = (window: number) => {
     const last = stored(1) + window;
     while (sent < last) sendChunk(1, ++sent);

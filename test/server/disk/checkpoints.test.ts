@@ -35,7 +35,7 @@ class Server extends ServerHarness {
     this.seq += 1;
   }
 
-  /** Does so many tasks for its files. */
+  /** Runs at most `tasks` of the server's pending file tasks. */
   async write(tasks: number): Promise<void> {
     for (let done = 0; done < tasks && this.files.length > 0; done += 1) {
       await this.work(1);
@@ -62,7 +62,7 @@ const step = fc.record({
   tasks: fc.nat(12),
 });
 
-test('a server that writes its files late writes the same ones, though rooms have deleted more by then', async () => {
+test('a server with delayed disk writes produces the same snapshots, although retention has deleted more', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
       const [prompt, late] = [new Server(), new Server()];
@@ -70,7 +70,7 @@ test('a server that writes its files late writes the same ones, though rooms hav
         for (const server of [prompt, late]) {
           for (let index = 0; index < messages; index += 1) server.post(say('x'.repeat(100), ROOMS[room]));
           server.pass(200);
-          // A leader that is late would propose it later.
+          // The test proposes the erasure, because the delayed server would do so in a later round.
           if (messages % 3 === 0) server.propose(encodeEntry({ type: 'erase' }));
         }
         await prompt.write(Number.POSITIVE_INFINITY);
@@ -79,14 +79,14 @@ test('a server that writes its files late writes the same ones, though rooms hav
       await late.write(Number.POSITIVE_INFINITY);
       expect(late.core.status().digest).toBe(prompt.core.status().digest);
       expect(late.snapshots.size).toBeGreaterThan(0);
-      // It may leave some out.
+      // The delayed server may skip snapshots, so only those that it wrote are compared.
       for (const [round, name] of late.snapshots) expect(name).toBe(prompt.snapshots.get(round));
     }),
     { numRuns: 6, endOnFailure: true },
   );
 });
 
-test('a server that waits long for a damaged segment writes the same snapshots in the end, and no other ones before', async () => {
+test('a server pauses snapshots while a segment is damaged, and then writes the same ones as a healthy server', async () => {
   const [whole, damaged] = [new Server(), new Server()];
   const { context, requested, reading } = damageSegments(damaged);
   const talk = async (times: number) => {
@@ -109,7 +109,7 @@ test('a server that waits long for a damaged segment writes the same snapshots i
   for (const [round, name] of damaged.snapshots) expect(name).toBe(whole.snapshots.get(round));
 });
 
-test('posts wait while the files are far behind, and go on when these have caught up', async () => {
+test('posts wait while history writes are far behind, and resume when they catch up', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const { position } = server.core.status();
   const applied = () => server.core.status().position - position;
@@ -120,7 +120,7 @@ test('posts wait while the files are far behind, and go on when these have caugh
   expect(applied()).toBe(40);
 });
 
-test('a server stops leading if posts from elsewhere bring its files twice as far behind, until these have caught up', async () => {
+test('a leader steps down when its write backlog reaches twice the limit, and leads again once it clears', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const { position } = server.core.status();
   for (let index = 0; index < 60; index += 1) {
@@ -160,7 +160,7 @@ test('posts do not wait for a damaged segment', async () => {
   expect(requested).toHaveBeenCalled();
 });
 
-test('few bytes that cause many events bring a snapshot as soon as many bytes do', async () => {
+test('small commands that cause many events trigger a snapshot, as large commands do', async () => {
   const server = new Server({ snapshotBytes: 100_000 });
   for (let room = 0; room < 100; room += 1) server.post({ type: 'join', room: `room${room}` });
   for (let change = 0; change < 20; change += 1) server.post({ type: 'nick', nick: `alice${change % 2}` });
@@ -168,7 +168,7 @@ test('few bytes that cause many events bring a snapshot as soon as many bytes do
   expect(server.snapshots.size).toBe(1);
 });
 
-test('the log is not cut behind a snapshot that cannot be read back', async () => {
+test('the log is not truncated if the new snapshot cannot be read back', async () => {
   const server = new Server();
   const cuts = () => server.effects.filter((effect) => effect.type === 'persist' && effect.write.cut !== undefined);
   const talk = async () => {
@@ -188,7 +188,7 @@ test('the log is not cut behind a snapshot that cannot be read back', async () =
   expect(cuts()).not.toEqual([]);
 });
 
-test('what a round defers is proposed again until all of it is applied', () => {
+test('commands that a round defers are proposed again until all are applied', () => {
   const server = new Server();
   for (let room = 0; room < 200; room += 1) server.post({ type: 'join', room: `room${room}` });
   const { position, applied } = server.core.status();

@@ -25,7 +25,7 @@ async function served() {
   return { server, segments, sendQuery };
 }
 
-test.each([0, 1])('segment %d', async (number) => {
+test.each([0, 1])('a single server that lost segment %d refuses its messages and serves the rest', async (number) => {
   const { server, segments, sendQuery } = await served();
   await server.disk.remove(segments[number] as string);
   const all = await sendQuery(0, MESSAGES);
@@ -42,7 +42,7 @@ test.each([0, 1])('segment %d', async (number) => {
   expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(segments[number] as string) })]);
   if (number > 0)
     expect((await sendQuery(11, 10)).messages.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
-  // Whoever was away in the meantime gets all that there is, and goes on.
+  // A client that resumes from before the lost segment still catches up.
   server.gone(1);
   server.assign(2);
   server.open(2, CLIENT, 'alice', { resume: true, position: 1 });

@@ -1,4 +1,4 @@
-/** Work on files: only a few readings run at the same time, in order, and work waits for damaged files. */
+/** The queue of file reads: bounded concurrency, order, and waiting for the repair of damaged files. */
 import { FileWork } from '../../../src/server/disk/file-work';
 import { call, type Work } from '../../../src/store/journal/file-tasks';
 import { StorageError } from '../../../src/store/journal/storage';
@@ -15,7 +15,7 @@ function setUp() {
     { readings: 4, readingsAtOnce: 2 },
     (file) => damaged.push(file),
   );
-  /** Reads this often. */
+  /** Work that makes `times` file reads. */
   function* reading(times: number): Work<number> {
     for (let time = 0; time < times; time += 1) yield* call('readLast', 'a file');
     return times;
@@ -29,7 +29,7 @@ function setUp() {
   return { files, requested, done, damaged, reading, start };
 }
 
-test('a reading has to wait if enough others are running', () => {
+test('a read waits while the maximum number of reads is running', () => {
   const { files, requested, done, start } = setUp();
   expect(['one', 'two', 'three'].map((name) => start(name, 2))).toEqual([true, true, true]);
   expect(requested).toHaveLength(2);
@@ -38,13 +38,13 @@ test('a reading has to wait if enough others are running', () => {
   expect(requested).toHaveLength(6);
 });
 
-test('a reading that needs no file is finished at once, even if it had to wait', () => {
+test('a read that needs no file finishes at once', () => {
   const { done, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four', 'five']) expect(start(name, 0)).toBe(true);
   expect(done).toHaveLength(5);
 });
 
-test('too many readings are refused, until one is finished', () => {
+test('a read is refused while the queue is full, and accepted once another finishes', () => {
   const { files, requested, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) expect(start(name, 1)).toBe(true);
   expect(start('five', 1)).toBe(false);
@@ -52,13 +52,13 @@ test('too many readings are refused, until one is finished', () => {
   expect(start('five', 1)).toBe(true);
 });
 
-test('a reading starts again from the beginning once its damaged file was replaced, and holds up no others', () => {
+test('a read of a damaged file restarts after the repair, and blocks no other reads', () => {
   const { files, requested, done, damaged, start } = setUp();
   for (const name of ['one', 'two', 'three']) start(name, 2);
   files.onResult(requested[0] as number, NOTHING);
   files.onDamagedFile(requested[2] as number, DAMAGE);
   expect(damaged).toEqual(['a file']);
-  // The third one takes its place.
+  // The third read takes the slot of the one that waits for the repair.
   expect(requested).toHaveLength(4);
   for (const id of requested.slice(1)) files.onResult(id, NOTHING);
   files.onRepaired('a file');
@@ -67,7 +67,7 @@ test('a reading starts again from the beginning once its damaged file was replac
   expect(requested).toHaveLength(8);
 });
 
-test('work that must not wait gets no result if its file is damaged', () => {
+test('`runOnce` returns no result for a damaged file, instead of waiting for the repair', () => {
   const { files, requested, reading } = setUp();
   const results: unknown[] = [];
   files.runOnce(reading(1), (result) => results.push(result));
@@ -77,7 +77,7 @@ test('work that must not wait gets no result if its file is damaged', () => {
   expect(requested).toHaveLength(1);
 });
 
-test('readings that waited for the same file start again a few at a time', () => {
+test('reads that waited for the same file restart a few at a time', () => {
   const { files, requested, done, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) start(name, 1);
   for (let read = 0; read < 4; read += 1) files.onDamagedFile(requested[read] as number, DAMAGE);
@@ -87,7 +87,7 @@ test('readings that waited for the same file start again a few at a time', () =>
   expect(done).toEqual(['one', 'two', 'three', 'four']);
 });
 
-test('nothing waits for a file that nobody has, until it is there after all', () => {
+test('reads of a file that no server has fail without waiting, until the file is repaired', () => {
   const { files, requested, done, damaged, start } = setUp();
   for (const name of ['one', 'two']) start(name, 1);
   files.onDamagedFile(requested[0] as number, DAMAGE);
@@ -101,7 +101,7 @@ test('nothing waits for a file that nobody has, until it is there after all', ()
   expect(damaged).toEqual(['a file', 'a file']);
 });
 
-test('readings that wait for a damaged file count as well, until they have an answer', () => {
+test('reads that wait for a damaged file count toward the queue limit', () => {
   const { files, requested, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four']) start(name, 1);
   for (let read = 0; read < 4; read += 1) files.onDamagedFile(requested[read] as number, DAMAGE);
@@ -111,7 +111,7 @@ test('readings that wait for a damaged file count as well, until they have an an
   expect(start('six', 1)).toBe(true);
 });
 
-test("the server's own work that waits for a damaged file can begin again, while clients go on waiting", () => {
+test('background work that waits for a damaged file can be restarted, while client reads keep waiting', () => {
   const { files, requested, done, reading, start } = setUp();
   const results: unknown[] = [];
   files.run(

@@ -26,7 +26,7 @@ function put(bytes: number): DurableWrite {
   return { accepted: [{ round: 1, ballot: { counter: 1, server: 1 }, value: new Uint8Array(bytes) }] };
 }
 
-/** An effect that can be told from others. */
+/** An effect that the test can identify by its number. */
 function numbered(round: number): Effect {
   return { type: 'behind', peer: 1, first: round };
 }
@@ -72,7 +72,7 @@ test('a stuck disk stops the server before its memory is full, and nothing more 
   expect(failures).toHaveLength(1);
 });
 
-test('a write counts until it is durable', async () => {
+test('a write counts toward the backlog limit until it is durable', async () => {
   const { storage, commit, durable, failures } = setUp();
   commit.add(put(40 * MIB), [numbered(1)]);
   commit.add(put(20 * MIB), [numbered(2)]);

@@ -34,7 +34,7 @@ async function repaired() {
   const leader = cluster.leader();
   await cluster.enter(leader, 1);
   await cluster.say(leader, 1, 2, MESSAGES);
-  // The first erasure makes the next one wait, so that it has both deletions.
+  // This erasure starts a pause, so that the next erasure covers both deletions.
   await cluster.do(leader, 1, MESSAGES + 2, { type: 'delete', room: 'lobby', index: MESSAGES });
   own = cluster.ids.find((id) => id !== leader) ?? 0;
   const peers = cluster.ids.filter((id) => id !== own);
@@ -60,10 +60,10 @@ async function repaired() {
   return { cluster, own, peers, lost, intact, copies: [...copies.values()] };
 }
 
-test('a server that is killed at any step of a repair, and starts alone, still uses all that it had', async () => {
+test('a server killed at any step of a repair keeps its intact segments when it restarts alone', async () => {
   const { cluster, own, lost, intact, copies } = await repaired();
   expect(copies.length).toBeGreaterThan(3);
-  /** Which of the original segments it has in some version. */
+  /** The original segments of which the follower has some version. */
   const starts = async () => {
     const names = (await cluster.disk(own).list('history')).filter((name) => !name.endsWith('.part'));
     return [lost, ...intact].map(startOf).filter((start) => names.map(startOf).includes(start));

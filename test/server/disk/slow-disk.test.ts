@@ -5,7 +5,7 @@ import { LocalCluster } from '../local-cluster';
 const POSTS = 60;
 const NO_LOSS = { random: { next: () => 0.5 }, loss: 0, reorder: 0, late: 1 };
 
-/** Memory of which no write ends while it is stuck, like a disk that is very slow. */
+/** In-memory storage whose writes can be held back, to simulate a stuck disk. */
 class Disk {
   readonly storage = memoryStorage();
   private stuck = Promise.resolve();

@@ -17,7 +17,7 @@ async function talking(): Promise<VirtualCluster> {
   return cluster;
 }
 
-test('a server whose state differs from that of a majority stops, to get everything again', async () => {
+test("a server whose state differs from the majority's stops, and recovers after its data is wiped", async () => {
   const cluster = await talking();
   const odd = cluster.ids.find((id) => id !== cluster.leader()) as number;
   const others = cluster.ids.filter((id) => id !== odd);
@@ -34,7 +34,7 @@ test('a server whose state differs from that of a majority stops, to get everyth
   await cluster.until('they say so', () => others.every((id) => cluster.core(id).status().differs.length === 0));
 });
 
-test('so does one that had another text in a round, though the states are equal', async () => {
+test('a server that committed a different message text stops, although the states are equal', async () => {
   const cluster = await talking();
   const odd = cluster.ids.find((id) => id !== cluster.leader()) as number;
   const core = cluster.core(odd) as unknown as { onCommit(commit: { value: Uint8Array }): void };
@@ -62,7 +62,7 @@ test('if there is no majority with the same state, nobody stops, and all report 
   ]);
 });
 
-test('a server that is gone does not support one of two that differ', async () => {
+test('when two servers differ and the third is down, neither stops', async () => {
   const cluster = await talking();
   const [one, other, gone] = [cluster.leader(), ...cluster.ids.filter((id) => id !== cluster.leader())] as number[];
   cluster.kill(gone as number);

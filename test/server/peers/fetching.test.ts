@@ -1,4 +1,4 @@
-/** Files that come from peers: each from one peer, whatever the others say, and however slow or wrong they are. */
+/** Fetching files from peers that may be slow, silent or wrong. */
 import { createHash } from 'node:crypto';
 import type { FetchChunk, FileChunk, FileInfo } from '../../../src/protocol/wire/peer';
 import type { ServerContext, ServerEffect } from '../../../src/server/context';
@@ -83,7 +83,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
 const FILES = [1, 2, 3, 4, 5].map((number) => fileOf(number, 950));
 const NAMES = FILES.map(({ name }) => name);
 
-test('several files come at the same time, each from one peer', async () => {
+test('several files are fetched in parallel, each from one peer', async () => {
   const { storage, fetched, gone, requested, pass } = await setUp(FILES, [honest, honest]);
   await pass(1000);
   expect(fetched.toSorted()).toEqual(NAMES);
@@ -102,7 +102,7 @@ test('chunks do not pile up in memory while the disk is stuck', async () => {
 });
 
 test.each([
-  ['sends something else', lying],
+  ['sends wrong data', lying],
   ['does not have them', without],
   ['is silent', silent],
   ['sends more than a file has', () => ({ bytes: new Uint8Array(951) })],
@@ -123,13 +123,13 @@ test('the only copy of a file is fetched again if it got damaged on its way', as
   expect([fetched, gone]).toEqual([[NAMES[0]], []]);
 });
 
-test('a file that no peer sends is given up, and for certain once all have said that they do not have it', async () => {
+test('a file that no peer sends is given up provisionally, and finally once every peer has answered', async () => {
   let isSilent = true;
   const [file] = FILES as [PeerFile];
   const late: Peer = () => (isSilent ? undefined : {});
   const { fetching, fetched, gone, pass } = await setUp([file], [lying, late]);
   await pass(30 * requestTimeoutMs);
-  // Whoever continues from a peer's snapshot can ask for a newer one.
+  // Giving up provisionally lets a restoring server request a newer snapshot.
   expect(gone).toEqual([`${file.name}?`]);
   isSilent = false;
   fetching.add([file]);

@@ -1,4 +1,4 @@
-/** What peers that lack files get from a server, and when. */
+/** How a server sends file chunks to its peers, and throttles them. */
 
 import type { FileChunk } from '../../../src/protocol/wire/peer';
 import type { ServerEffect } from '../../../src/server/context';
@@ -26,7 +26,7 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   if (!file) throw new Error('there is no file');
   const sendRequest = (requestId: number, offset = 0) =>
     server.core.onPeer(2, server.core.logId, { type: 'FetchChunk', name: file.name, offset }, requestId);
-  /** Does what the server needs for its answer. @param readMs how long each reading takes */
+  /** Runs the file tasks for a reply, and returns the reply. @param readMs how long each read takes */
   const answered = async (effects: readonly ServerEffect[], readMs = 0): Promise<FileChunk> => {
     let [effect] = effects;
     while (effect?.type === 'files') {
@@ -40,7 +40,7 @@ async function setUp(limits: { readonly restoreShare?: number } = {}) {
   return { server, file, post, sendRequest, answered };
 }
 
-test('a peer gets an answer at once, even if it has to wait for the chunk, because other requests wait behind this one', async () => {
+test('a chunk request during another read is answered at once with a time to wait', async () => {
   const { server, sendRequest, answered } = await setUp();
   const reading = sendRequest(1);
   expect(reading).toMatchObject([{ type: 'files' }]);
@@ -54,7 +54,7 @@ test('a peer gets an answer at once, even if it has to wait for the chunk, becau
   expect(sendRequest(3)).toMatchObject([{ type: 'files' }]);
 });
 
-test('peers get only a share of the time of a server', async () => {
+test("sending files to peers takes at most the configured share of a server's time", async () => {
   const [readMs, restoreShare] = [10, 0.5];
   const { server, sendRequest, answered } = await setUp({ restoreShare });
   const beganMs = server.nowMs;
@@ -69,7 +69,7 @@ test('peers get only a share of the time of a server', async () => {
   expect(readMs * chunks).toBeGreaterThan((restoreShare * passedMs) / 2);
 });
 
-test('while people post, a peer gets smaller chunks and has to wait, but not if they post very much', async () => {
+test('a file transfer is throttled while people post, but not under very heavy load', async () => {
   const { server, post, sendRequest, answered } = await setUp();
   const given = async () => {
     const { bytes, waitMs } = await answered(sendRequest(1));
@@ -85,7 +85,7 @@ test('while people post, a peer gets smaller chunks and has to wait, but not if 
   expect(await given()).toEqual([TRANSFER_CHUNK_BYTES, 0]);
 });
 
-test('a peer is not told to wait for a file that is not here, or ends too early', async () => {
+test('a peer is not told to wait when it requests an unknown file, or an offset past the end', async () => {
   const { post, file, sendRequest, answered, server } = await setUp();
   const other = { type: 'FetchChunk', name: file.name.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')) } as const;
   const unknown = server.core.onPeer(2, server.core.logId, { ...other, offset: 0 }, 1);
@@ -95,7 +95,7 @@ test('a peer is not told to wait for a file that is not here, or ends too early'
   expect([bytes.length, waitMs]).toEqual([0, 0]);
 });
 
-test('a file that is shorter than it should be counts as damaged at once, not only when somebody reads it', async () => {
+test('a file found truncated while it is sent to a peer is reported as damaged', async () => {
   const { server, file, sendRequest } = await setUp();
   const whole = await server.storage.readRange(file.name, 0, file.bytes);
   await server.disk.remove(file.name);

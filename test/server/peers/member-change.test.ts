@@ -12,7 +12,7 @@ function reports(ids: readonly number[], others: Partial<MemberReport> = {}): Me
   });
 }
 
-test('a dead server is replaced with the tickets of all future members', () => {
+test('replacing a dead server proposes a change that carries a ticket from each future member', () => {
   const change = { generation: 2, tickets: [2, 3, 5].map(ticketOf) };
   expect(new ChangeOfMembers([5], [4]).next(reports([5, 3, 2]))).toEqual({ type: 'propose', to: 2, change });
 });
@@ -26,18 +26,18 @@ test.each([
   [{ connected: [2] }, 'has no connection to server 3'],
   [{ logId: 'b' }, FOREIGN_LOG],
   [{ logId: 'b', committed: 900, generation: 0 }, FOREIGN_LOG],
-])('it waits for a newcomer with %j', (lack, reason) => {
+])('a membership change waits for a new server that reports %j', (lack, reason) => {
   const step = new ChangeOfMembers([5], [4]).next([...reports([2, 3]), ...reports([5], lack)]);
   expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });
 });
 
-test('under load it is enough to have what the log had at the look before', () => {
+test('under load, a new server only has to reach the round that was committed at the previous poll', () => {
   const change = new ChangeOfMembers([5], [4]);
   expect(change.next(reports([2, 3])).type).toBe('wait');
   expect(change.next([...reports([2, 3], { committed: 120 }), ...reports([5])]).type).toBe('propose');
 });
 
-test('it is done once all new members vote', () => {
+test('a membership change is done once all members report the new generation', () => {
   const change = new ChangeOfMembers([5], [4]);
   const after = { generation: 2, members: [2, 3, 5], committed: 101 };
   expect(change.next([...reports([2, 5], after), ...reports([3])]).type).toBe('wait');
@@ -52,7 +52,7 @@ test.each([
   expect(new ChangeOfMembers(add, remove).objection(reports([2, 3, 4], state))).toContain(reason);
 });
 
-test('giving up a replacement does not wait for the dead server, but the end of a real change does', () => {
+test('cancelling a replacement does not wait for the dead server, but completing a change does', () => {
   expect(new ChangeOfMembers([], [5]).next(reports([2, 3])).type).toBe('done');
   expect(new ChangeOfMembers([], [1]).next(reports([2, 3])).type).toBe('wait');
 });

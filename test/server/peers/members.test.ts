@@ -5,7 +5,7 @@ import type { ServerContext } from '../../../src/server/context';
 import { Members } from '../../../src/server/peers/members';
 import { ServerHarness } from '../harness';
 
-// No command is too new for this version, so `pin` plays one.
+// No real command needs a newer protocol version, so `pin` is mocked to need one.
 jest.mock('../../../src/chat/features/pins', () => {
   const actual = jest.requireActual('../../../src/chat/features/pins');
   actual.pins.commands[0].since = 255;
@@ -28,7 +28,7 @@ function leader(version: number, generation?: number) {
   return { members: new Members(context as unknown as ServerContext, issueTicket), propose, issueTicket, send };
 }
 
-test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
+test('a protocol version is proposed once all members support it on their current connection, and is retried', () => {
   const { members, propose } = leader(OLDEST_VERSION);
   for (const peer of [2, 3]) members.onPeerVersion(peer, NEXT_VERSION);
   members.onConnectionChange(3, 'down');
@@ -56,7 +56,7 @@ test('a new command is not proposed while the log is at an older version', () =>
   expect(server.toldTo(1, 'failed')).toEqual([]);
 });
 
-test('a server issues one ticket, and proposes only a change to the next generation', () => {
+test('a server issues one ticket for membership changes, and proposes only the next generation', () => {
   const { members, propose, issueTicket } = leader(OLDEST_VERSION);
   for (const generation of [1, 2]) {
     members.tick(0);
@@ -68,7 +68,7 @@ test('a server issues one ticket, and proposes only a change to the next generat
 test.each([
   [OLDEST_VERSION, []],
   [NEXT_VERSION, [{ type: 'raiseFormat' }]],
-])('at version %d the data folder gets %j', (version, effects) => {
+])("at protocol version %d, the effects that upgrade the data folder's format are %j", (version, effects) => {
   const { members, send } = leader(version);
   for (const nowMs of [0, 1]) members.tick(nowMs);
   expect(send.mock.calls.flat()).toEqual(effects);
@@ -92,7 +92,7 @@ test('a newcomer does not warn while it fetches a long history', () => {
   expect(send).not.toHaveBeenCalled();
 });
 
-test('a server stops before a round that switches on a version that it does not speak', () => {
+test('a server stops before a round that activates a protocol version that it does not support', () => {
   const { core } = new ServerHarness();
   const { applied } = core.status();
   const commands = [encodeEntry({ type: 'version', version: PROTOCOL_VERSION + 1 })];

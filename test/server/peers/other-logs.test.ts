@@ -10,10 +10,10 @@ import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { played, roundsOf } from '../rounds';
 import { VirtualCluster } from '../virtual';
 
-/** Logs are cut soon, so whoever is behind needs a snapshot. */
+/** Logs are truncated early, so a lagging server needs a snapshot. */
 const LIMITS = { snapshotRounds: 4 };
 
-/** Stops these servers, and restores a backup with so many messages for each of them. */
+/** Stops these servers, and restores each from a backup with the given number of messages. */
 async function restore(cluster: VirtualCluster, ids: readonly number[], messages = 5): Promise<void> {
   for (const id of ids) {
     const rounds = roundsOf(messages);
@@ -44,7 +44,7 @@ async function start(cluster: VirtualCluster, ids: readonly number[]): Promise<v
   for (const id of ids) await cluster.startServer(id);
 }
 
-/** A client posts so many messages, each in a round of its own. */
+/** A client posts the given number of messages, each in its own round. */
 async function talk(cluster: VirtualCluster, client: number, messages: number): Promise<void> {
   await cluster.until('a leader', () => cluster.leader() !== 0);
   await cluster.enter(cluster.leader(), client);
@@ -66,7 +66,7 @@ const factsOf = (cluster: VirtualCluster, id: number) => {
   return { logId, position };
 };
 
-test.each([1, 3])('server %i, left over from a restore of the same backup, gives way to the others', async (old) => {
+test.each([1, 3])('server %i, left over from an earlier restore, gives up its log', async (old) => {
   const cluster = await afterFirstRestore();
   const first = factsOf(cluster, old);
   const [one, other] = cluster.ids.filter((id) => id !== old) as [number, number];
@@ -115,7 +115,7 @@ test('servers that were given different backups begin no log together', async ()
   expect(cluster.ids.filter((id) => hasLogId(cluster.core(id).logId))).toEqual([]);
 });
 
-test('a server without data takes nothing from a leftover one, and gets the log of the majority', async () => {
+test("an empty server copies the majority's log, and nothing from a server with an earlier log", async () => {
   const cluster = await afterFirstRestore(5);
   await restore(cluster, [1, 2, 3]);
   cluster.kill(4);
@@ -130,7 +130,7 @@ test('a server without data takes nothing from a leftover one, and gets the log 
   expect([...cluster.damaged.keys()]).toEqual([5]);
 });
 
-test('a server without data and a leftover one are no majority against the third', async () => {
+test('an empty server and a server with an earlier log cannot outvote the third server', async () => {
   const cluster = await afterFirstRestore();
   cluster.kill(3);
   await restore(cluster, [1, 2]);
@@ -148,24 +148,27 @@ test('a server without data and a leftover one are no majority against the third
 test.each([
   ['more', 40, 1],
   ['fewer', 1, 40],
-])('after a majority went on from older copies, a server with %s rounds gives way', async (_, lost, kept) => {
-  const cluster = await VirtualCluster.start({ limits: LIMITS });
-  await talk(cluster, 1, 2);
-  for (const id of cluster.ids) cluster.kill(id);
-  const copies = [await cluster.save(1), await cluster.save(2)];
-  await start(cluster, cluster.ids);
-  await talk(cluster, 2, lost);
-  for (const id of cluster.ids) cluster.kill(id);
-  for (const rollBack of copies) rollBack();
-  await start(cluster, [1, 2]);
-  await talk(cluster, 3, kept);
-  const facts = factsOf(cluster, 1);
-  await cluster.startServer(3);
-  await cluster.pass(3000);
-  expect([...cluster.damaged.keys()]).toEqual([3]);
-  expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
-  expect(cluster.leader()).not.toBe(0);
-});
+])(
+  'after a majority was rolled back to older copies, a server with %s rounds gives up its log',
+  async (_, lost, kept) => {
+    const cluster = await VirtualCluster.start({ limits: LIMITS });
+    await talk(cluster, 1, 2);
+    for (const id of cluster.ids) cluster.kill(id);
+    const copies = [await cluster.save(1), await cluster.save(2)];
+    await start(cluster, cluster.ids);
+    await talk(cluster, 2, lost);
+    for (const id of cluster.ids) cluster.kill(id);
+    for (const rollBack of copies) rollBack();
+    await start(cluster, [1, 2]);
+    await talk(cluster, 3, kept);
+    const facts = factsOf(cluster, 1);
+    await cluster.startServer(3);
+    await cluster.pass(3000);
+    expect([...cluster.damaged.keys()]).toEqual([3]);
+    expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
+    expect(cluster.leader()).not.toBe(0);
+  },
+);
 
 test('a state continues another only if they have the same log ID, and the same epoch where both have events', () => {
   const log = (logId: string, position: number, ...epochs: readonly [string, number][]) => {
@@ -185,7 +188,7 @@ test('a state continues another only if they have the same log ID, and the same 
   for (const [other, is] of others) expect([areSameLog(own, other), areSameLog(other, own)]).toEqual([is, is]);
 });
 
-test('a founder that missed the first round gets the log from the one other server that is left', async () => {
+test('a founding server that missed the first round gets the log from the only other running server', async () => {
   let hasWriteFailed = true;
   const loses = (_: number, to: number, { type }: { type: string }) =>
     hasWriteFailed && to === 3 && !/Recover/.test(type);

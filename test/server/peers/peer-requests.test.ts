@@ -66,7 +66,7 @@ test('an answer that becomes ready while the peer asks again is sent at once', (
   expect(heard).toEqual(['-', 'yes to 70']);
 });
 
-test('a repeated request counts as new after its answer, and so does another one, or that of another peer', () => {
+test('a request is handled as new if it was already answered, has another number, or is from another peer', () => {
   const { requests, heard, receive } = port();
   requests.answer(2, receive(2, 70) as number, ready('first'));
   requests.answer(2, receive(2, 70) as number, ready('second'));
@@ -75,7 +75,7 @@ test('a repeated request counts as new after its answer, and so does another one
   expect(heard).toEqual(['first to 70', 'second to 70', 'third to 70', 'fourth to 71']);
 });
 
-test('a new process does not get a late answer to the one before it', () => {
+test('a restarted peer does not get a late answer meant for its previous process', () => {
   const { timers, requests, heard, receive } = port();
   const id = receive(2, 70) as number;
   timers.pass();

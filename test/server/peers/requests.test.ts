@@ -202,7 +202,7 @@ test('a message that a server publishes in the name of another one is dropped', 
 });
 
 test.each([
-  ['of no kind', [Buffer.of(99), Buffer.alloc(0)]],
+  ['of an unknown kind', [Buffer.of(99), Buffer.alloc(0)]],
   ['of three frames', [encodeToServer({ type: 'assign', assignment: 7 }), Buffer.alloc(0), Buffer.alloc(0)]],
 ])('a message from the balancer %s is dropped', async (_, frames) => {
   const { logged, others } = await alone();

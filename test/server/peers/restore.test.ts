@@ -10,7 +10,7 @@ import { VirtualCluster, type VirtualOptions } from '../virtual';
 
 const { server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 const RESTORE_CREDIT_MS = server.restoreCreditMs;
-/** Small, so that a few hundred messages fill several of everything. */
+/** Small limits, so that a few hundred messages fill several snapshots, pages and chunks. */
 const LIMITS = {
   snapshotBytes: 4000,
   snapshotPartBytes: 100,
@@ -51,7 +51,7 @@ test('all servers write the same segments and snapshots, and cut the log before 
   }
 });
 
-/** The content of all files that never change, by name. */
+/** The content of all immutable files, by name. */
 async function filesOf(disk: MemoryDisk): Promise<ReadonlyMap<string, string>> {
   const files = new Map<string, string>();
   for (const folder of KINDS) {
@@ -99,7 +99,7 @@ test('a restarted server continues from its snapshot', async () => {
   expect(cluster.sent.get('FindSnapshot') ?? 0).toBe(0);
 });
 
-/** Whether some file that never changes has this text. */
+/** Whether any immutable file contains this text. */
 async function hasText(cluster: VirtualCluster, server: number, text: string): Promise<boolean> {
   const files = await filesOf(cluster.disk(server));
   return [...files.values()].some((content) => Buffer.from(content, 'base64').includes(text));
@@ -146,7 +146,7 @@ test.each([
   await everyMessageOf(cluster, away, 2, MESSAGES + 50);
 });
 
-test('chunks that get lost are asked for again, also from another peer', async () => {
+test('lost chunks are requested again, from another peer if necessary', async () => {
   const random = seededRandom(7);
   const lost = ['FindSnapshot', 'LatestSnapshot', 'FetchChunk', 'FileChunk'];
   let giver = 0;
@@ -188,7 +188,7 @@ test('a server that is stopped at any moment while it gets a snapshot starts aga
   await everyMessageOf(cluster, away, 2, MESSAGES + 50);
 });
 
-test('messages that a room no longer keeps are not read any more, and are deleted from the store', async () => {
+test("messages past a room's retention are no longer returned, and are deleted from the store", async () => {
   const { cluster, server } = await started();
   expect(await hasText(cluster, server, 'line 200')).toBe(true);
   await deleteOldMessages(cluster, server);
@@ -204,7 +204,7 @@ test('messages that a room no longer keeps are not read any more, and are delete
   await cluster.until('equal servers', () => cluster.equal());
 });
 
-test('a restoring server takes only a share of the time of others, and they go on as before', async () => {
+test("a restoring server takes only a share of its peers' time, and they keep serving", async () => {
   const readMs = 20;
   const { cluster, server } = await started({
     taskMs: (_, task) => (task.call === 'readRange' ? readMs : 0),
@@ -277,7 +277,7 @@ test('a server that comes back without a file that the others no longer have con
   expect([...cluster.damaged]).toEqual([]);
 });
 
-test('a reading that waits for a file ends if the server continues from a snapshot without that file', async () => {
+test('a read that waits for a file ends if the server installs a snapshot without that file', async () => {
   let [reader, away, failures, damaged] = [0, 0, 0, ''];
   const { cluster, server } = await started({
     loses: (from, to) => from === away || to === away,
@@ -302,10 +302,10 @@ test('a reading that waits for a file ends if the server continues from a snapsh
   expect([...cluster.damaged]).toEqual([]);
 });
 
-test('a server takes a segment that the others wrote again, if its own is damaged and they no longer have that', async () => {
+test('a server replaces a damaged segment with the rewritten one if its peers no longer have the original', async () => {
   let reader = 0;
   const { cluster, server } = await started({
-    // Until then, the server gets no file.
+    // The server named by `reader` receives no files.
     loses: (_, to, { type }) => to === reader && (type === 'FileChunk' || type === 'LatestSnapshot'),
   });
   await cluster.until('equal servers', () => cluster.equal());
@@ -330,7 +330,7 @@ test('a server takes a segment that the others wrote again, if its own is damage
   expect(eventsOf((await cluster.sendQuery(own, 2, request, 'history')).runs)).toHaveLength(50);
 });
 
-test('a server writes no other snapshots than its peers while it waits for a damaged file, and has the right files in the end', async () => {
+test("a server writes no snapshot while it waits for a damaged file, and ends up with its peers' files", async () => {
   let reader = 0;
   const { cluster, server } = await started({
     loses: (_, to, { type }) => to === reader && (type === 'FileChunk' || type === 'LatestSnapshot'),
@@ -416,7 +416,7 @@ test('servers have the same files, wherever they joined and however often they r
     await cluster.until('a majority', () => cluster.core(restarted).status().position >= seq - 1);
   }
   await cluster.until('equal servers', () => cluster.equal());
-  // So many that the log is cut twice.
+  // Enough messages for the log to be truncated twice.
   await cluster.say(server, 1, seq, MESSAGES);
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
@@ -424,7 +424,7 @@ test('servers have the same files, wherever they joined and however often they r
   for (const files of others) expect([...files.keys()]).toEqual([...(first?.keys() ?? [])]);
 });
 
-test('a server that is being restored gives back a segment whose only other copy is gone', async () => {
+test('a restoring server serves a segment to peers that have lost their copies', async () => {
   let [server, withheld] = [0, ''];
   const loses: VirtualOptions['loses'] = (_, to, message) =>
     message.type === 'FileChunk' && message.name === withheld && to !== server;

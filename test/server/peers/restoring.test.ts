@@ -16,13 +16,13 @@ const TICK_MS = 10;
 
 interface Peers {
   readonly files: Storage;
-  /** Their latest snapshot. */
+  /** The peers' latest snapshot. */
   readonly file: KeptFile;
   readonly onComplete?: (name: string) => void;
   readonly isSilent?: (peer: number, name: string) => boolean;
 }
 
-/** Runs the restoring of server 1 for so many request timeouts. @returns its log */
+/** Runs server 1's restore for the given number of request timeouts. @returns its log lines */
 async function logOf(
   peers: Peers,
   timeouts: number,
@@ -62,7 +62,7 @@ async function logOf(
   return logs;
 }
 
-test('a snapshot that this server cannot open is asked for again only now and then', async () => {
+test('a snapshot that this server cannot open is requested again only after a pause', async () => {
   const files = memoryStorage();
   const file = await files.keep('snapshots', 9, [Buffer.from('of another version')]);
   const logs = await logOf({ files, file }, 12, (restoring) => restoring.start(2));
@@ -71,7 +71,7 @@ test('a snapshot that this server cannot open is asked for again only now and th
   expect(refusals.length).toBeLessThanOrEqual(6);
 });
 
-test('a segment that the peers have replaced is not given up while a silent one may have what their snapshot needs', async () => {
+test('a segment is not declared lost while a silent peer may have the files of a snapshot that replaces it', async () => {
   const { chat } = played(roundsOf(9));
   const segmentAt = (after: number) => {
     return {
