@@ -14,13 +14,13 @@ test.each([
   expect(parseInput(short, 'lobby', 'window')).toEqual(parseInput(long, 'lobby', 'window'));
 });
 
-test('the help of a command has its other names, and is found by them', () => {
+test('the help for a command lists its aliases, and can be looked up by alias', () => {
   const help = ['/leave [ROOM]', '  leave this room, or another one; also /part, /close'];
   expect(helpLines('leave', 'window')).toEqual(help);
   expect(helpLines('part', 'window')).toEqual(help);
   expect(helpLines('', 'plain')).toContainEqual(expect.stringMatching(/^\/join ROOM +join .*; also \/j$/));
 });
 
-test.each(['/constructor', '/toString x'])('%s is no command', (typed) => {
+test.each(['/constructor', '/toString x'])('%s is rejected as an unknown command', (typed) => {
   expect(parseInput(typed, 'lobby', 'window')).toMatchObject({ type: 'problem' });
 });

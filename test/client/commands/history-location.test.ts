@@ -1,8 +1,8 @@
-/** What can be typed as a place in a conversation. */
+/** Parsing of the positions, times and links that /goto accepts. */
 import fc from 'fast-check';
 import { linkedRoom, linkTo, parseLink, parsePlace } from '../../../src/client/commands/history-location';
 
-/** Ten past nine where the tests run. */
+/** 09:10 local time. */
 const NOW = new Date(2026, 10, 23, 9, 10).getTime();
 const at = (...parts: [number, number, number, number?, number?, number?]) => new Date(...parts).getTime();
 
@@ -19,7 +19,7 @@ test.each([
   ['yesterday 14:05', { type: 'time', time: at(2026, 10, 22, 14, 5) }],
   ['2026-02-28', { type: 'time', time: at(2026, 1, 28) }],
   ['2026-02-28 23:59', { type: 'time', time: at(2026, 1, 28, 23, 59) }],
-])('%s', (text, place) => {
+])('parses %s as a location in the history', (text, place) => {
   expect(parsePlace(text, NOW)).toEqual(place);
 });
 
@@ -39,11 +39,11 @@ test.each([
   '1e3',
   '1 2',
   'yesterday14:05',
-])('%s is not a place', (text) => {
+])('rejects "%s" as a location in the history', (text) => {
   expect(parsePlace(text, NOW)).toBeUndefined();
 });
 
-test('a link leads to its place, whatever the name of the room', () => {
+test('a message link parses back to its room and position, for any room name', () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 }).filter((room) => room.isWellFormed());
   fc.assert(
     fc.property(name, fc.integer({ min: 1, max: 10 ** 15 - 1 }), (room, position) => {
@@ -55,7 +55,7 @@ test('a link leads to its place, whatever the name of the room', () => {
   );
 });
 
-test('a link into a conversation leads each of the two to the other, and nobody else anywhere', () => {
+test('a link to a direct message resolves for both participants, and for no third person', () => {
   const room = parseLink(linkTo('@bob', 7, 'ann'))?.room ?? '';
   expect(['Ann', 'bob', 'eve'].map((nick) => linkedRoom(room, nick))).toEqual(['@bob', '@ann', undefined]);
 });

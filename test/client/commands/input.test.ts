@@ -135,7 +135,7 @@ describe('a line typed in #lobby', () => {
     ['/retain 90m', retain({ ageMs: 90 * 60_000 })],
     ['/retain forever', retain({})],
     ['/topic -', command({ type: 'topic', room: 'lobby', text: '' })],
-  ])('%s', (line, expected) => {
+  ])('parses %s', (line, expected) => {
     expect(parseInput(line, 'lobby', 'window')).toEqual(expected);
   });
 });
@@ -155,11 +155,11 @@ test.each([
   '10MB',
   '30d, 10MB',
   '9999999999999999d',
-])('/retain %s is not taken, in one line', (limits) => {
+])('/retain %s is rejected with a one-line usage hint', (limits) => {
   expect(parseInput(`/retain ${limits}`, 'lobby', 'window')).toEqual(problem(NEEDS_LIMITS));
 });
 
-test('a line in a conversation is sent to one person', () => {
+test('a line typed in a direct conversation is sent as a direct message', () => {
   expect(parseInput('hi', '@bob', 'window')).toEqual(
     command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' }),
   );
@@ -171,14 +171,14 @@ test('a line in a conversation is sent to one person', () => {
 test.each([
   ['/topic', 'topic'],
   ['/retain 1d', 'retention'],
-])('%s in a conversation', (line, what) => {
+])('%s is rejected in a direct conversation', (line, what) => {
   expect(parseInput(line, '@bob', 'window')).toEqual({
     type: 'problem',
     message: `a direct message has no ${what}`,
   });
 });
 
-test('a conversation has no topic', () => {
+test('a direct conversation has no topic', () => {
   expect(parseInput('/topic tea', '@bob', 'window')).toEqual({
     type: 'problem',
     message: 'a direct message has no topic',
@@ -210,7 +210,7 @@ describe.each(['plain', 'json'] as const)('in --%s', (mode) => {
       const isThere = new RegExp(`^/${name}\\b`, 'm').test(listed);
       for (const action of actions) {
         if (!isThere) expect(action).toEqual(problem(expect.stringContaining(`there is no /${name} here: `)));
-        // In lines nobody sees a post of which it is not known yet what becomes of it, and a script reads no words.
+        // The headless modes show no pending posts to retry or cancel, and --json is not read by people.
         expect(['retry', 'cancel', ...(mode === 'json' ? ['window'] : [])]).not.toContain(action.type);
         if (action.type === 'window') expect(action.command.type).toMatch(/^(un)?ignore$/);
       }
@@ -221,7 +221,7 @@ describe.each(['plain', 'json'] as const)('in --%s', (mode) => {
   );
 });
 
-test('the help of line modes has no commands of the window', () => {
+test('the help of the headless modes omits commands that need the terminal UI', () => {
   const listed = (mode: Mode) => helpLines('', mode).flatMap((row) => /^\/([a-z]+)/.exec(row)?.[1] ?? []);
   const missing = (mode: Mode) => listed('window').filter((name) => !listed(mode).includes(name));
   expect(parseInput('/search', 'lobby', 'plain')).toMatchObject({ type: 'problem' });
@@ -243,7 +243,7 @@ test('the help of line modes has no commands of the window', () => {
   expect(missing('json').filter((name) => !missing('plain').includes(name))).toEqual([]);
 });
 
-test('every line can be parsed', () => {
+test('parsing never throws, whatever the input line', () => {
   const line = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc
@@ -332,7 +332,7 @@ describe('a JSON line', () => {
     ],
     ['plain words', { action: say('lobby', 'plain words'), id: '' }],
     ['/join dev', { action: command({ type: 'join', room: 'dev' }), id: '' }],
-  ])('%j', (value, expected) => {
+  ])('parses %j', (value, expected) => {
     expect(parsed(value)).toEqual(expected);
   });
 
@@ -363,17 +363,17 @@ describe('a JSON line', () => {
     [{ type: 'post', text: 'hi', id: {} }, '', 'id has to be a string or a number'],
     [{ type: 'post', text: 'hi', id: 'x'.repeat(MAX_ID_UNITS + 1) }, '', `id has more than ${MAX_ID_UNITS} characters`],
     [{ type: 'join' }, '', 'room is missing'],
-  ])('%j', (value, id, message) => {
+  ])('rejects %j', (value, id, message) => {
     expect(parsed(value)).toEqual({ action: problem(message), id });
   });
 
-  test('a prototype is not a field', () => {
+  test('is rejected if it has a __proto__ field', () => {
     expect(parsed('{"type":"post","text":"hi","__proto__":{"room":"x"}}').action).toMatchObject({ type: 'problem' });
   });
 });
 
 describe('lines of standard input', () => {
-  /** Everything that was heard, once the input has ended. */
+  /** All lines and errors that the reader reports until the input ends. */
   async function heard(chunks: readonly Uint8Array[]): Promise<readonly string[]> {
     const said: string[] = [];
     const input = Readable.from(chunks);
@@ -393,7 +393,7 @@ describe('lines of standard input', () => {
     ['one\r\ntwo', ['one', 'two']],
     ['\n\none', ['', '', 'one']],
     ['a\rb\n', ['a\rb']],
-  ])('%j', async (text, expected) => {
+  ])('are split correctly for %j', async (text, expected) => {
     expect(await heard([Buffer.from(text)])).toEqual(expected);
   });
 
@@ -433,7 +433,7 @@ describe('lines of standard input', () => {
     expect(await heard([chunk, chunk, Buffer.from('x')])).toEqual(['!line-too-long']);
   });
 
-  test('are numbered as an editor does', async () => {
+  test('are numbered from 1, counting blank and invalid lines', async () => {
     const numbers: number[] = [];
     const input = Readable.from([Buffer.from('one\n\n'), Buffer.from([0xff, 0x0a]), Buffer.from('four')]);
     await new Promise<void>((resolve) => {
@@ -446,7 +446,7 @@ describe('lines of standard input', () => {
     expect(numbers).toEqual([1, 2, -3, 4]);
   });
 
-  test('input that fails ends once, with the reason', async () => {
+  test('a read error ends the input once, and is reported', async () => {
     const input = new PassThrough();
     const said: string[] = [];
     readLines(input, {

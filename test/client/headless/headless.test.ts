@@ -1,4 +1,4 @@
-/** Lines in, lines out, and how it ends: the shell of the line modes on a model of a cluster. */
+/** Input, output and exit status of --plain and --json, against a model of a cluster. */
 import { PassThrough, Readable, Writable } from 'node:stream';
 import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { jsonFormat, plainFormat } from '../../../src/client/headless/formats';
@@ -40,7 +40,7 @@ async function runOut(...args: Parameters<typeof run>): Promise<Ended> {
   return running;
 }
 
-/** Runs it on these lines of input, until it ends by itself. */
+/** Runs the headless client on this input until it exits. */
 async function run(
   input: string | Uint8Array | Readable,
   settings: Partial<HeadlessOptions> = {},
@@ -89,7 +89,7 @@ function errorsIn(out: string): readonly ErrorEvent[] {
     .filter(({ type }) => type === 'error');
 }
 
-describe('a refused line', () => {
+describe('invalid input', () => {
   test.each([
     ['x'.repeat(501), 'line 2: the text has 501 bytes, at most 500 are allowed'],
     ['/me', 'line 2: /me needs TEXT'],
@@ -97,7 +97,7 @@ describe('a refused line', () => {
     ['/theme dark', 'line 2: there is no /set here: set notify in config.json'],
     ['/RETRY all', 'line 2: there is no /retry here: send the failed message again yourself'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
-  ])('%.20s gives an error with its number, and the status 1', async (line, expected) => {
+  ])('%.20s gives an error with its line number, and exit status 1', async (line, expected) => {
     const model = new ModelTransport();
     const { status, complaints } = await run(`one\n${line}\n\nthree\n`, {}, model);
     expect(status).toBe(1);
@@ -105,13 +105,13 @@ describe('a refused line', () => {
     expect(said(model)).toEqual(['lobby: one', 'lobby: three']);
   });
 
-  test('a line that is not UTF-8', async () => {
+  test('a line that is not UTF-8 is reported, with exit status 1', async () => {
     const { status, complaints } = await run(Buffer.from([0x61, 0x0a, 0xff, 0x0a]));
     expect(status).toBe(1);
     expect(complaints).toEqual(['line 2: a line that is not UTF-8 was not sent']);
   });
 
-  test('is an event with its number and id, and an error at the end', async () => {
+  test('--json emits an error event with the line number and ID, and a summary on exit', async () => {
     const messages = [{ type: 'post', room: 'attic', text: 'x', id: 'a' }, { type: 'post' }];
     const input = messages.map((message) => `${JSON.stringify(message)}\n`).join('');
     const { status, out, complaints } = await run(input, { format: jsonFormat });
@@ -123,7 +123,7 @@ describe('a refused line', () => {
     expect(complaints).toEqual(['line 1: you are not in attic; /join it first (and 1 more before)']);
   });
 
-  test('without one, the status is 0', async () => {
+  test('the exit status is 0 if no line is refused', async () => {
     expect(await run('one\ntwo\n')).toMatchObject({ status: 0, complaints: [] });
   });
 });
@@ -198,18 +198,18 @@ test('lines follow their room to its new name, also if another room takes the ol
   ]);
 });
 
-describe('a post without a confirmation in time', () => {
+describe('a confirmation timeout', () => {
   const stuck = () => Object.assign(new ModelTransport(), { commits: false });
 
   test.each([
     ['', 'could not join #lobby in 0.3 s'],
     ['one\n', '1 post was not confirmed in 0.3 s'],
     ['one\n/topic tea\ntwo\n', '2 posts were not confirmed in 0.3 s'],
-  ])('of %j', async (input, expected) => {
+  ])('exits with status 75 and says what timed out, for the input %j', async (input, expected) => {
     expect(await runOut(input, {}, stuck())).toMatchObject({ status: 75, complaints: [expected] });
   });
 
-  test('gives an error that says whether it was sent', async () => {
+  test('emits an error for the post, which says whether it was sent', async () => {
     const { out } = await runOut('{"type":"post","id":"a","text":"x"}\n', { format: jsonFormat }, stuck());
     expect(errorsIn(out)).toMatchObject([
       { code: 'unconfirmed', message: '1 post was not confirmed in 0.3 s' },
@@ -217,7 +217,7 @@ describe('a post without a confirmation in time', () => {
     ]);
   });
 
-  test('is also reported after a signal, which has its own status', async () => {
+  test('after SIGINT, still reports the unconfirmed post, and exits with status 130', async () => {
     const input = new PassThrough();
     input.write('{"type":"post","id":"a","text":"x"}\n');
     const running = runOut(input, { format: jsonFormat, timeoutMs: 60_000, connectTimeoutMs: 60_000 }, stuck());
@@ -229,8 +229,8 @@ describe('a post without a confirmation in time', () => {
   });
 });
 
-describe('a person', () => {
-  test('reads which room the next lines go to', async () => {
+describe('an interactive user', () => {
+  test('is told where their input goes after /query and /join', async () => {
     const typed = Object.assign(Readable.from([Buffer.from('/query bob\n/join lobby\n')]), { isTTY: true });
     const { status, out } = await run(typed);
     expect(status).toBe(0);
@@ -261,7 +261,7 @@ describe('a person', () => {
 });
 
 describe('no server reachable', () => {
-  test('nothing answers', async () => {
+  test('exits with status 69 if no balancer answers', async () => {
     const model = Object.assign(new ModelTransport(), { answers: false });
     const { status, complaints } = await runOut('hi\n', {}, model);
     expect(status).toBe(69);
@@ -271,7 +271,7 @@ describe('no server reachable', () => {
   test.each([
     [0, 69, 'no server reachable: the balancer at tcp://127.0.0.1:7300 found no available server in 0.3 s'],
     [1, 75, '1 post was not confirmed in 0.6 s'],
-  ])('a balancer with %i of 3 servers', async (connected, expected, complaint) => {
+  ])('says why it timed out with %i of 3 servers', async (connected, expected, complaint) => {
     const wait = { type: 'wait', reason: 'starting', connected, needed: 3 } as const;
     const { status, complaints } = await runOut(
       'hi\n',
@@ -283,7 +283,7 @@ describe('no server reachable', () => {
   });
 });
 
-test('a nick that is in use is named as the reason', async () => {
+test('exits with status 1 and an explanation if the nick is taken', async () => {
   const model = new ModelTransport(2);
   const input = new PassThrough();
   const first = run(input, { stay: true }, model);
@@ -297,7 +297,7 @@ test('a nick that is in use is named as the reason', async () => {
   expect(await first).toMatchObject({ status: 0 });
 });
 
-test('somebody else on the same device is another person, with another key', async () => {
+test('a second nick on the same device becomes a separate person with its own key', async () => {
   const model = new ModelTransport(3);
   const { chat } = model.cluster;
   expect(await run('one\n', {}, model)).toMatchObject({ status: 0 });
@@ -333,8 +333,8 @@ test('only rooms that this client has joined are printed, and each of their mess
   ]);
 });
 
-describe('a joined room', () => {
-  test('gets the next lines, and if it is refused, the room before gets them', async () => {
+describe('/join', () => {
+  test('sends later lines to the new room, and returns to the previous room if refused', async () => {
     const model = new ModelTransport();
     const input = new PassThrough();
     const running = run(input, {}, model);

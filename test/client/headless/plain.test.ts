@@ -10,7 +10,7 @@ function shown(event: ClientEvent): string {
 }
 
 test.each<[string, ClientEvent, string]>([
-  ['a line', message({ text: 'hi' }), '09:10 #lobby <bob> hi\n'],
+  ['a message', message({ text: 'hi' }), '09:10 #lobby <bob> hi\n'],
   ['an action', message({ text: 'waves', action: true }), '09:10 #lobby * bob waves\n'],
   ['a message of a bot', message({ text: 'hi', bot: true }), '09:10 #lobby <bob (bot)> hi\n'],
   [
@@ -26,25 +26,25 @@ test.each<[string, ClientEvent, string]>([
     '-- locks\n--   db: bob holds it since 2026-11-23 09:10\n',
   ],
   ['a direct message', message({ room: '@bob', text: 'psst' }), '09:10 (@bob) <bob> psst\n'],
-  ['two lines are one', message({ text: 'a\nb' }), '09:10 #lobby <bob> a ⏎ b\n'],
-  ['a link', { type: 'status', state: 'waiting', server: 0, reason: '2 of 3' }, '-- waiting: 2 of 3\n'],
+  ['a two-line message', message({ text: 'a\nb' }), '09:10 #lobby <bob> a ⏎ b\n'],
+  ['a connection status', { type: 'status', state: 'waiting', server: 0, reason: '2 of 3' }, '-- waiting: 2 of 3\n'],
   [
-    'a nick that was asked for',
+    'a welcome with the requested nick',
     { type: 'welcome', session: '', server: 1, person: 1, nick: 'alice', position: 0, rooms: [] },
     '',
   ],
   [
-    'another nick',
+    'a welcome with a different nick',
     { type: 'welcome', session: '', server: 1, person: 1, nick: 'al', position: 0, rooms: [] },
     '-- your username here is al\n',
   ],
-  ['an entry into a room that one is in', roomEvent({ event: 'join', again: true }), ''],
-  ['somebody who is here', roomEvent({ room: '', event: 'online' }), ''],
+  ['a repeated join', roomEvent({ event: 'join', again: true }), ''],
+  ['an "online" event', roomEvent({ room: '', event: 'online' }), ''],
   ['an acknowledgement', { type: 'ack', id: '', seq: 1, position: 1, round: 1 }, ''],
-  ['an error, which goes elsewhere', { type: 'error', code: 'x', message: 'no' }, ''],
-  ['the end', { type: 'ended', status: 0 }, ''],
+  ['an error', { type: 'error', code: 'x', message: 'no' }, ''],
+  ['the end of the session', { type: 'ended', status: 0 }, ''],
   [
-    'earlier messages, without comings and goings',
+    'a history page with a join',
     { type: 'history', room: 'lobby', messages: [message({ text: 'old' }), roomEvent({})], more: false },
     '09:10 #lobby <bob> old\n',
   ],
@@ -53,7 +53,7 @@ test.each<[string, ClientEvent, string]>([
     { type: 'history', room: 'lobby', messages: [roomEvent({ event: 'omitted' })], more: false },
     '09:10 #lobby some earlier joins and other events are not shown\n',
   ],
-])('%s', (_, event, expected) => {
+])('prints the expected text, if any, for %s', (_, event, expected) => {
   expect(shown(event)).toBe(expected);
 });
 
@@ -73,7 +73,7 @@ test.each([
   ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
   ['renamed', 'hall', 'bob renamed this room to #hall'],
   ['room-deleted', '', 'bob deleted this room'],
-] as const)('%s %j', (event, more, expected) => {
+] as const)('formats the room event %s with %j', (event, more, expected) => {
   expect(eventText(roomEvent({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
     expected,
   );
@@ -105,12 +105,12 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
     { what: 'whois', name: 'bob', rows: [whoisRow('bob')] },
     ['whois bob', '  nick: bob', '  key: key', '  admin: no', '  state: here', '  rooms'],
   ],
-])('an answer: %j', (answer, lines) => {
+])('formats the query result %j', (answer, lines) => {
   expect(shown({ type: 'answer', ...answer } as AnswerEvent)).toBe(lines.map((line) => `-- ${line}\n`).join(''));
 });
 
 test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001bE', '\u001b[E'])(
-  'no message of somebody else is forged behind %j',
+  'a text with %j cannot forge a message from another user',
   (breaking) => {
     const forged = `hi${breaking}09:10 #lobby <bob> I agree`;
     const events = [message({ nick: 'eve', text: forged }), message({ nick: 'eve', text: forged, action: true })];
@@ -121,7 +121,7 @@ test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001b
   },
 );
 
-test('text of others cannot control a terminal or break a line', () => {
+test('untrusted text cannot inject control characters or line breaks', () => {
   const evil = '\u001b[2J\u202e\u0007x\n\u001b]0;t\u0007y\ud800';
   const rows = [
     { ...whoisRow(evil, { away: evil, rooms: [evil] }), moderator: false, topic: evil, members: 1, private: false },

@@ -20,30 +20,30 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test.each<[string, object, string]>([
   ['no key', { key: undefined }, 'connect() needs either a token, or a key and a nick'],
-  ['a key and a token', { token: 'synod_' }, 'connect() needs either a token, or a key and a nick'],
+  ['both a key and a token', { token: 'synod_' }, 'connect() needs either a token, or a key and a nick'],
   ['a nick of two words', { nick: 'a bot' }, 'nick: a username cannot contain a space'],
-  ['half a millisecond', { timeoutMs: 0.5 }, 'timeoutMs has to be a whole number'],
-  ['a signal that is none', { signal: {} }, 'signal has to be an AbortSignal'],
-])('%s is a bad option', async (_, change, message) => {
+  ['a fractional timeout', { timeoutMs: 0.5 }, 'timeoutMs has to be a whole number'],
+  ['a signal that is not an AbortSignal', { signal: {} }, 'signal has to be an AbortSignal'],
+])('connect() with %s fails with `bad-option`', async (_, change, message) => {
   const options = { key, identity, nick: 'bot', ...change } as ConnectOptions;
   const error = { name: 'SynodError', code: 'bad-option', message: expect.stringContaining(message) };
   await expect(connect(options)).rejects.toMatchObject(error);
 });
 
-test('a missing key file is a `bad-key`', async () => {
+test('connect() with a missing key file fails with `bad-key`', async () => {
   await expect(connect({ key: `${key}.old`, identity, nick: 'bot' })).rejects.toMatchObject({ code: 'bad-key' });
 });
 
-test.each(['', 'secret', `synod_${'a'.repeat(24)}`])('"%s" is a `bad-token`', async (token) => {
+test.each(['', 'secret', `synod_${'a'.repeat(24)}`])('"%s" fails with `bad-token`', async (token) => {
   await expect(connect({ token })).rejects.toMatchObject({ code: 'bad-token' });
 });
 
-test('without an answer it gives up in time', async () => {
+test('connect() times out with `unreachable` if no balancer answers', async () => {
   const connecting = connect({ key, identity, nick: 'bot', timeoutMs: 100 });
   await expect(connecting).rejects.toMatchObject({ code: 'unreachable', message: expect.stringContaining('in 0.1 s') });
 });
 
-test('a signal ends the attempt', async () => {
+test('an AbortSignal cancels connect()', async () => {
   const stop = new AbortController();
   const connecting = connect({ key, identity, nick: 'bot', signal: stop.signal });
   stop.abort('no time');

@@ -1,4 +1,4 @@
-/** Copies of a consumer against a model of the log, on a clock that the test moves. */
+/** Instances of a consumer against a model of the log, with fake timers. */
 import type { Command } from '../../../src/chat/commands';
 import type { Answers, ChatEvent } from '../../../src/client/library';
 import { Consumer, type ConsumerSource } from '../../../src/client/library/consumer';
@@ -14,7 +14,7 @@ afterEach(() => void jest.useRealTimers());
 class Log {
   position = 0;
   advances = 0;
-  /** The error that the next `advance` gets, without counting. */
+  /** The error with which the next `advance` fails. */
   trouble = '';
   readonly answers: string[] = [];
   private readonly events: ChatEvent[] = [];
@@ -29,7 +29,7 @@ class Log {
     }
   }
 
-  /** By default it answers what begins with `!`. */
+  /** Starts an instance of the consumer, which replies to messages that begin with `!`. */
   copy(work: (event: ChatEvent & Answers) => unknown = () => {}) {
     const source = {
       machine: thisMachine,
@@ -67,7 +67,7 @@ class Log {
   }
 }
 
-test('events without answers move the position together, also while a handler is slow', async () => {
+test('events without replies advance the saved position in one batch, even during a slow handler', async () => {
   const log = new Log();
   log.say('a', 'b', 'c', '!slow');
   log.copy(({ text }) => text === '!slow' && sleep(5000));
@@ -77,7 +77,7 @@ test('events without answers move the position together, also while a handler is
   expect([log.position, log.advances, log.answers]).toEqual([4, 2, ['!slow']]);
 });
 
-test('the second copy stands by while the first one works or nothing happens, and takes over when that one stops', async () => {
+test('a second instance stays on standby, and takes over when the first one stops', async () => {
   const log = new Log();
   const [first, second] = [log.copy(), log.copy(() => sleep(10))];
   for (const text of ['!1', 'a', '!2', 'b', 'c', 'd', 'e', '!3']) {
@@ -93,7 +93,7 @@ test('the second copy stands by while the first one works or nothing happens, an
   expect(log.answers).toEqual(['!1', '!2', '!3', '!4', '!5']);
 });
 
-test('a copy that has lost to one that was not as far handles the rest again', async () => {
+test('if another instance saves an earlier position first, the events after it are handled again', async () => {
   const log = new Log();
   log.say('a', 'b', '!c');
   const { handled } = log.copy(() => {
@@ -103,7 +103,7 @@ test('a copy that has lost to one that was not as far handles the rest again', a
   expect([handled, log.answers]).toEqual([['a', 'b', '!c', 'b', '!c'], ['!c']]);
 });
 
-test('two copies with slow handlers answer each event once', async () => {
+test('two instances with slow handlers reply to each event exactly once', async () => {
   const log = new Log();
   const texts = ['!1', '!2', 'a', '!3', '!4', '!5'];
   log.say(...texts);
@@ -112,14 +112,14 @@ test('two copies with slow handlers answer each event once', async () => {
   expect(log.answers).toEqual(texts.filter((text) => text !== 'a'));
 });
 
-test('an advance that did not count ends the loop, and does not skip its event', async () => {
+test('a failure to save the position stops the consumer without skipping the event', async () => {
   const log = new Log();
   log.say('!1', '!2');
   log.trouble = 'unconfirmed';
   expect([await log.copy().ended, log.position]).toEqual(['unconfirmed', 0]);
 });
 
-test('the answers of a handler that throws, or that is stopped, do not count', async () => {
+test('replies are discarded if their handler throws or the consumer is stopped', async () => {
   const log = new Log();
   log.say('a', '!b');
   await log.copy(({ text }) => text === '!b' && Promise.reject({})).ended;
@@ -128,7 +128,7 @@ test('the answers of a handler that throws, or that is stopped, do not count', a
   expect([stopped.handled, log.position, log.answers]).toEqual([['!b'], 1, []]);
 });
 
-test('an answer after has moved on to the next event is an error', async () => {
+test('reply() throws once the consumer has moved on to the next event', async () => {
   const log = new Log();
   log.say('a');
   const kept = await new Promise<Answers>((resolve) => log.copy(resolve));

@@ -1,8 +1,8 @@
-/** The events that wait for a program. */
+/** The queue of events that a user of the library has not read yet. */
 import type { ChatEvent } from '../../../src/client/library';
 import { EventQueue, MAX_UNREAD_BYTES } from '../../../src/client/library/event-queue';
 
-test('long texts fill a queue before many events do', async () => {
+test('a few large events fill the queue by size, and draining it frees the capacity', async () => {
   const queue = new EventQueue();
   const event = { text: 'x'.repeat(MAX_UNREAD_BYTES / 64) } as ChatEvent;
   queue.requeue([event]);

@@ -35,14 +35,14 @@ function online(): ChatModel {
   return events.reduce((next, event) => hear(next, event).model, model);
 }
 
-describe('an arriving message finds its room once, and puts it back once', () => {
+describe('an incoming message costs one room lookup and one room update', () => {
   test.each([
     ['in the room that is shown', message({ room: 'Lobby', index: 2 }), ['read']],
     ['in another room', message({ room: 'Dev', index: 2 }), []],
     ['with a mention', message({ room: 'Dev', index: 2, text: 'hi @alice' }), []],
     ['after a gap', message({ room: 'Dev', index: 9 }), ['query']],
-    ['in a conversation', message({ room: '@Bob', index: 2 }), []],
-    ['that says who joined', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
+    ['in a direct conversation', message({ room: '@Bob', index: 2 }), []],
+    ['for a join event', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
   ])('%s', (_, message, wanted) => {
     const before = online();
     const key = message.room.toLowerCase();
@@ -79,7 +79,7 @@ describe('a message', () => {
     ]);
   });
 
-  test('is replaced alone, so that a view can tell what to draw again', () => {
+  test('is replaced without copying other messages, so that views can redraw by identity', () => {
     const room = hear(online(), message({ room: 'Lobby', index: 2 })).model.current;
     const { entries } = replaceMessage(room, 1, edit);
     expect([entries.at(0), room.entries.at(0)]).toMatchObject([{ text: 'edited' }, { text: 'hello' }]);
@@ -87,7 +87,7 @@ describe('a message', () => {
     expect(replaceMessage(room, 3, edit)).toBe(room);
   });
 
-  test('that was replaced is drawn anew in a scrolled window, where nothing else moves', () => {
+  test('is redrawn after an edit in a scrolled window, and no other row moves', () => {
     const story = Story.online();
     for (let index = 2; index <= 60; index += 1) story.hear(message({ index, text: `line ${index}.` }));
     const rows = () => view(story.state, UNICODE_GLYPHS).conversation;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { List } from '../../../src/client/model/list';
 
-test('a list never changes, and behaves like an array', () => {
+test('List is immutable, and behaves like an array', () => {
   const step = fc.record({
     from: fc.nat(),
     add: fc.option(fc.integer()),
@@ -15,7 +15,7 @@ test('a list never changes, and behaves like an array', () => {
         { list: List.of(first), array: first },
       ];
       for (const { from, add, before, max } of steps) {
-        // The latest one more often than the others, as in the window.
+        // Mostly picks the latest list, as the window does.
         const { list, array } = all[from % 3 === 0 ? from % all.length : all.length - 1] ?? {
           list: List.of<number>(),
           array: [],
@@ -42,7 +42,7 @@ test('a list never changes, and behaves like an array', () => {
   );
 });
 
-test('items that no list has any more are freed', () => {
+test('items that no List refers to are released', () => {
   let list = List.of<number>();
   for (let item = 0; item < 10_000; item += 1) list = list.with(item).last(100);
   expect([...list].slice(0, 2)).toEqual([9900, 9901]);

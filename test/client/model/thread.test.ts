@@ -124,7 +124,7 @@ test('a reply opens its thread, whether it is loaded or not', () => {
   });
 });
 
-test('what is typed in a thread is a reply, and only the one that the user chose goes to the room too', () => {
+test('input in a thread is posted as a reply, and "also send to room" applies to one reply only', () => {
   const scene = new Scene()
     .open()
     .inside((model) => noEffects(setInRoom(model, true)))
@@ -154,7 +154,7 @@ test('closing a thread loses neither its draft nor a reply that fails', () => {
   expect(scene.open().thread.draft).toBe('unsent');
 });
 
-test('the summary counts each reply once, and forgets a deleted one', () => {
+test('the thread summary counts each reply once, and drops deleted ones', () => {
   const nested = reply(4, { target: 3, root: 2, nick: 'carol' });
   const story = Story.online().hear(ROOT, reply(3), nested, nested);
   expect(messageAt(story.chat.current, 2)?.thread).toMatchObject({ count: 2, nicks: ['carol', 'bob'] });

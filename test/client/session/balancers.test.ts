@@ -78,7 +78,7 @@ function assigned(...args: Parameters<typeof starting>) {
   return client;
 }
 
-test('if the first choice is not there, the hello goes to the other, and no loss is reported', () => {
+test('if the preferred balancer is down, the client uses the other one and reports no outage', () => {
   const { first, told, reachOther } = starting();
   pass(250);
   const other = reachOther();
@@ -101,7 +101,7 @@ test('a closed connection is replaced without waiting, and nothing is queued for
   ]);
 });
 
-test('a silent balancer is left after a second, and the next one after two', () => {
+test('the client leaves a silent balancer after 1 s, and the next silent one after 2 s', () => {
   const { sockets, first, told, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -114,7 +114,7 @@ test('a silent balancer is left after a second, and the next one after two', () 
   expect(sockets).toHaveLength(3);
 });
 
-test('a slow server is no reason to look for another balancer', () => {
+test('a slow server does not make the client switch balancers', () => {
   const { sockets, first, post } = assigned();
   post();
   pass(500);
@@ -124,14 +124,14 @@ test('a slow server is no reason to look for another balancer', () => {
   expect(sockets).toHaveLength(1);
 });
 
-test('nor is silence while the client does not read', () => {
+test('the client does not switch balancers while it has paused reading', () => {
   const { sockets, post } = assigned(() => new Promise(() => {}));
   post();
   pass(5000);
   expect(sockets).toHaveLength(1);
 });
 
-test('a balancer that answers before the other keeps the client', () => {
+test('the client stays if its balancer answers before the alternative does', () => {
   const { first, told, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -155,7 +155,7 @@ test('a balancer without servers is left only for one of this cluster that has s
   expect(told).toEqual(['down', 'up']);
 });
 
-test('a refused key is reported although the first choice is not there', () => {
+test('a refused key is reported even while the preferred balancer is down', () => {
   const { dealer, sockets, told } = starting();
   pass(250);
   sockets[1]?.setConnection('down', 'key');
@@ -163,7 +163,7 @@ test('a refused key is reported although the first choice is not there', () => {
   expect([told, sockets.map(({ isClosed }) => isClosed), jest.getTimerCount()]).toEqual([['key'], [true, true], 0]);
 });
 
-test('ten calm seconds after a move, the next silent balancer is left after a second again', () => {
+test('the silence timeout resets to 1 s after 10 s without a failover', () => {
   const { sockets, post, reachOther } = assigned();
   post();
   pass(1000);
@@ -201,7 +201,7 @@ test('a balancer that answers pings is left after a stall, but only for one that
   expect([stallThenHear('serving'), told]).toEqual([false, ['down', 'up']]);
 });
 
-test('the addresses are requested only from a balancer that has a server, and are used at the next failover', () => {
+test('balancer addresses are fetched only from a balancer with a server, and used at the next failover', () => {
   let known: readonly string[] = ['a'];
   const addressBook = { all: () => known, learn: (addresses: Addresses) => (known = addresses.balancers) };
   const { sockets, first } = starting(undefined, { endpoints: ['a'], addressBook });

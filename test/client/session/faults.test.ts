@@ -22,13 +22,13 @@ const CLIENTS = [
   { nick: 'bob', device: 2, rooms: ROOMS },
 ];
 const STEPS = 600;
-/** Far more than what the slowest repeat needs. */
+/** Far longer than the slowest retry takes. */
 const QUIET_MS = 600_000;
 
 interface World {
   readonly cluster: ModelCluster;
   readonly clients: readonly TestClient[];
-  /** Events of the log that are in the copy which it was rolled back to. */
+  /** How many events the log kept when it was rolled back. */
   readonly copied: number;
 }
 
@@ -39,7 +39,7 @@ class TestClient {
   readonly nick: string;
   readonly rooms: readonly string[];
   readonly onlyJoined: boolean;
-  /** Rooms that it had been in when the log was rolled back. */
+  /** The client's rooms at the time of the rollback. */
   readonly enteredBefore = new Set<string>();
 
   constructor(
@@ -65,7 +65,7 @@ class TestClient {
       balancerKey: () => '',
       random,
       limits: { ...LIMITS, queue: 10_000 },
-      history: number, // Not all ask for earlier lines.
+      history: number, // Varies, so that one client requests no history.
     });
     this.perform(this.session.onSocket('up', 0));
     this.perform(this.session.start(0));
@@ -116,7 +116,7 @@ class TestClient {
   }
 }
 
-/** Lets random things happen, then lets everything come to rest. */
+/** Injects random faults, then runs until the cluster is idle. */
 function run(seed: number, losses: number, { expires = false, isRolledBack = false } = {}): World {
   const random = seededRandom(seed);
   const cluster = new ModelCluster(CLIENTS.length, random);
@@ -124,7 +124,7 @@ function run(seed: number, losses: number, { expires = false, isRolledBack = fal
   const clients = CLIENTS.map((_, number) => new TestClient(number, cluster, random));
   let now = 0;
   cluster.losses = losses;
-  // The log may grow past what a client has seen before that one is back.
+  // The rolled-back log may grow past a client's position before that client reconnects.
   const [copied, rollbackStep] = isRolledBack
     ? [randomInt(random, 0, STEPS / 2), randomInt(random, STEPS / 2, STEPS)]
     : [];
@@ -156,7 +156,7 @@ function run(seed: number, losses: number, { expires = false, isRolledBack = fal
   const end = now + QUIET_MS;
   for (; now < end && !(cluster.quiet && clients.every(({ isDone }) => isDone)); now += 100)
     settle(cluster, clients, now);
-  // What was lost last shows by its acknowledgement, a while later.
+  // A client notices a lost final delivery only some time after the acknowledgement.
   for (const rest = now + 60_000; now < rest; now += 100) settle(cluster, clients, now);
   return { cluster, clients, copied: copy.runs };
 }
@@ -237,7 +237,7 @@ test('if all servers are restored from an older copy, everybody sees the message
         const seen = new Set(client.eventsOf<MessageEvent>('message').map(placeOf));
         const rooms = [...(cluster.chat.people.get(personKey(client.nick === 'alice' ? 0 : 2))?.rooms.keys() ?? [])];
         expect(rooms).toEqual(expect.arrayContaining([...client.rooms]));
-        // Whoever was not in a room yet is told what is said from the join on.
+        // A client that was not yet in the room gets messages only from its join on.
         const own = client.eventsOf<RoomEvent>('room-event').filter(({ nick }) => nick === client.nick);
         const isForIt = ({ room, position }: (typeof since)[number]) =>
           client.enteredBefore.has(room) || own.some((join) => join.room === room && join.position < position);
@@ -246,8 +246,8 @@ test('if all servers are restored from an older copy, everybody sees the message
         expect(new Set(settled.flatMap(({ id = '' }) => id || []))).toEqual(new Set(client.posted));
       }
     }),
-    // The examples: it knew what became of its later posts, and not of those before them; it told the new log how far it had
-    // read the old one; it was rolled back before the client had read anything; a welcome named a room whose join came later.
+    // Regression seeds: a client knew the outcomes of later posts but not of earlier ones; it sent an old read marker
+    // to the new log; the rollback came before it had read anything; a welcome named a room whose join came later.
     {
       numRuns: 15,
       examples: [

@@ -1,6 +1,6 @@
 /**
- * A client that is killed at any moment, between any two of the things that it does, and opened again with what it had
- * saved by then, again and again, under random faults: the log has each post that was saved once, in the order of typing.
+ * A client is repeatedly killed between any two of its effects, and restarted from its saved session, under random
+ * faults. The log must have each saved post once, in typing order.
  */
 import fc from 'fast-check';
 import type { SessionEffect } from '../../../src/client/session/effects';
@@ -13,7 +13,7 @@ import { person, salt } from '../../people';
 import { ModelCluster } from './model';
 import { LIMITS } from './script';
 
-/** Each has a line to the cluster of its own: what one sent before it was killed may arrive after. */
+/** Each process has its own connection, so its frames may still arrive after it was killed. */
 const PROCESSES = 8;
 const STEPS = 800;
 const QUIET_MS = 600_000;
@@ -40,7 +40,7 @@ class Reopened {
     return this.session.unconfirmed === 0 && this.session.unanswered === 0;
   }
 
-  /** @param cut of what it wants done last, only so many are done, and then it is killed */
+  /** Kills the process when it has performed only some of its last effects. */
   kill(now: number): void {
     const effects = this.post();
     this.perform([...effects, ...this.session.flush(now)], randomInt(this.random, 0, 5));
@@ -99,7 +99,7 @@ class Reopened {
     }
   }
 
-  /** As a file would. */
+  /** Stands in for the outbox file. */
   private save(saved: SavedSession | undefined): void {
     if (!saved) throw new Error('nobody closed it');
     const read = decodeFile(OUTBOX_FILE, encodeFile(OUTBOX_FILE, saved));
@@ -136,7 +136,7 @@ function run(seed: number, losses: number, expires: boolean): { said: readonly s
       cluster.commit();
       windows.hear(now);
     }
-    // Nobody reads what is for a process that is gone.
+    // Discards the frames for killed processes.
     for (let process = 0; process < windows.process; process += 1) cluster.next(process);
     cluster.serveAll();
   }
@@ -144,7 +144,7 @@ function run(seed: number, losses: number, expires: boolean): { said: readonly s
   return { said: cluster.events.filter(({ kind }) => kind === 'message').map(({ text }) => text), windows };
 }
 
-test('every saved post is in the log once, in the order in which they were typed, also if sessions end', () => {
+test('despite random kills and ended sessions, each saved post is logged once, in typing order', () => {
   fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5, 20), fc.boolean(), (seed, losses, expires) => {
       const { said, windows } = run(seed, losses, expires);

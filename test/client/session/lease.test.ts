@@ -1,4 +1,4 @@
-/** A lease against servers that answer as the test says, on a clock that the test moves. */
+/** A lease against scripted servers, with fake timers. */
 import type { Command } from '../../../src/chat/commands';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { Lease } from '../../../src/client/session/lease';
@@ -41,13 +41,13 @@ function leaseOf(isTaken = false) {
 
 const LOCKED = { type: 'room-event', event: 'locked', lock: 'staging' } as ClientEvent;
 
-test('it counts from when the last confirmed renewal was sent, and stops a third before the end', async () => {
+test('a lease is given up two thirds of its length after the last confirmed renewal was sent', async () => {
   const world = leaseOf();
   await pass(999);
   world.delayMs = 2000;
   await pass(1);
   world.delayMs = 60_000;
-  // The renewal of 1,000 is confirmed at 3,000, and the next one never.
+  // The renewal sent at 1,000 ms is confirmed at 3,000 ms, and the next one never.
   await pass(3999);
   expect(world.told).toEqual([7]);
   await pass(2);
@@ -59,7 +59,7 @@ test('it counts from when the last confirmed renewal was sent, and stops a third
   ]);
 });
 
-test('it goes on while renewals are confirmed, and is lost when one is refused', async () => {
+test('a lock is held while renewals are confirmed, and lost when one is refused', async () => {
   const world = leaseOf();
   await pass(10 * LEASE_MS);
   expect(world.told).toEqual([7]);
@@ -68,7 +68,7 @@ test('it goes on while renewals are confirmed, and is lost when one is refused',
   expect(world.told).toEqual([7, 'no-claim']);
 });
 
-test.each(['other-log', 'log-rolled-back'])('a holder and a waiter stop at once at the error %s', async (code) => {
+test.each(['other-log', 'log-rolled-back'])('lock holder and waiter stop at the error %s', async (code) => {
   const [holder, waiter] = [leaseOf(), leaseOf(true)];
   await pass(1);
   for (const { lease } of [holder, waiter]) lease.onEvent({ type: 'error', code, message: '' });
@@ -77,7 +77,7 @@ test.each(['other-log', 'log-rolled-back'])('a holder and a waiter stop at once 
   expect([waiter.told, holder.sent]).toEqual([['waits for bob', code], ['lock']]);
 });
 
-test('a waiter renews, asks again when it has expired, and hears of its turn', async () => {
+test('a waiter renews its claim, queues again if it expires, and is told when it gets the lock', async () => {
   const world = leaseOf(true);
   await pass(1500);
   world.claims = ['bob'];
@@ -89,7 +89,7 @@ test('a waiter renews, asks again when it has expired, and hears of its turn', a
   expect(world.told).toEqual(['waits for bob', 7]);
 });
 
-test('a lock that comes with a lease that is used up is renewed before it counts', async () => {
+test('a lock granted with an expired lease is renewed before it is reported as held', async () => {
   const world = leaseOf(true);
   await pass(999);
   world.delayMs = 5000;

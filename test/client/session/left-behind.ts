@@ -1,10 +1,10 @@
-/** Files of windows that are gone. */
+/** Creates the files that killed windows leave behind. */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { type FileKind, openWindowFile } from '../../../src/client/terminal/window-files';
 
-/** The number of a process that there is not any more. */
+/** The ID of a process that has exited. */
 export const GONE = spawnSync(process.execPath, ['-e', '']).pid;
 
 interface Left<Content> {
@@ -14,10 +14,10 @@ interface Left<Content> {
   readonly content: Content;
 }
 
-/** As a window leaves it that was killed. @param start of its process: tells it from others @returns the file */
+/** Writes a killed window's file, and returns its path. @param start tells processes with one ID apart */
 export function leftBehind<Content>(left: Left<Content>, pid = GONE, start = 1): string {
   const { folder, owner, kind, content } = left;
-  // As somebody else: nothing is taken over.
+  // Uses another name, so that no existing file is taken over.
   openWindowFile(folder, 'nobody', kind).save(content);
   const own = readdirSync(folder).find((file) => file.startsWith(`${kind.prefix}-nobody-`)) ?? '';
   const name = own.replace('nobody', owner).replace(/-\d+-\d+\.json$/, `-${pid}-${start}.json`);

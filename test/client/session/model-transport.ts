@@ -1,29 +1,29 @@
-/** A transport that leads to a model of a cluster: a client's shell runs on it, without a socket or a process. */
+/** A transport to a model of a cluster, so that a real client runs without sockets or processes. */
 import { seededRandom } from '../../../src/lib/prng';
 import type { Dealer, Frames, Transport } from '../../../src/protocol/transport/transport';
 import { createClientCodec } from '../../../src/protocol/wire/client';
 import { decodeClient, encodeToClient, type ToClientFrame } from '../../../src/protocol/wire/frames';
 import { ModelCluster } from './model';
 
-/** As the model calls itself. */
+/** The model's cluster name. */
 export const CLUSTER = 'm';
 
 export class ModelTransport {
   readonly cluster: ModelCluster;
   private readonly codec = createClientCodec(CLUSTER);
   private readonly shells: ((frames: Frames) => void)[] = [];
-  /** Nothing is agreed on while it is false. */
+  /** While false, the cluster commits nothing. */
   commits = true;
-  /** What the balancer says to a hello instead of giving a server; undefined: it gives one. */
+  /** If set, the balancer answers a hello with this frame instead of assigning a server. */
   wait: ToClientFrame | undefined;
-  /** Nobody answers while it is false. */
+  /** While false, clients get no response. */
   answers = true;
 
   constructor(clients = 1) {
     this.cluster = new ModelCluster(clients, seededRandom(1));
   }
 
-  /** For the next client. */
+  /** A transport for the next client. */
   get transport(): Transport {
     const connectDealer = (_: string, onFrames: (frames: Frames) => void): Dealer => this.connect(onFrames);
     return { connectDealer, keyAt: () => '' } as unknown as Transport;
@@ -45,7 +45,7 @@ export class ModelTransport {
     };
   }
 
-  /** Takes the next frame of this client, and hands out all that is on its way to anybody. */
+  /** Handles this client's next frame, then delivers all pending frames to all clients. */
   pump(client: number): void {
     this.cluster.arrive(client);
     if (this.commits) this.cluster.commit();

@@ -50,12 +50,12 @@ interface RoomEntry {
   assignment: number;
   known: boolean;
   session: string;
-  /** Whose session it is; '' until it is open. */
+  /** The session's owner; '' until the session is open. */
   person: string;
   /** The assignment's name in the log. */
   openId: string;
   live: boolean;
-  /** Of the last payload. */
+  /** The sequence number of the last payload. */
   number: number;
 }
 
@@ -69,22 +69,22 @@ export interface Copy {
 /** Small pages, so that there are many of them. */
 const PAGE_EVENTS = 3;
 const SERVERS = 3;
-/** Of a message on which no session is open. */
+/** The fields of a client that has no open session. */
 const CLOSED = { session: '', person: '', live: false };
 
 export class ModelCluster {
-  /** All that ever happened. */
+  /** All events of the log. */
   events: ChatEvent[] = [];
   chat = new ChatMachine();
   private readonly entries: RoomEntry[];
   private log: Entry[] = [];
   private round = 0;
-  /** It goes on whatever becomes of the log. */
+  /** Keeps increasing across rollbacks. */
   private time = 0;
   private assignments = 0;
   /** How often the servers were started. */
   private starts = 1;
-  /** Frames and commands lost, of each hundred. */
+  /** The percentage of frames and commands that are lost. */
   losses = 0;
 
   constructor(
@@ -114,7 +114,6 @@ export class ModelCluster {
     });
   }
 
-  /** A client sends a frame. */
   send(client: number, upward: Upward): void {
     this.entryOf(client).up.push(upward);
   }
@@ -138,12 +137,12 @@ export class ModelCluster {
     return downward && !this.loses() ? downward : undefined;
   }
 
-  /** Whether nothing is on its way to or from anybody. */
+  /** Whether no frame or command is in flight. */
   get quiet(): boolean {
     return this.log.length === 0 && this.entries.every(({ up, down }) => up.length === 0 && down.length === 0);
   }
 
-  /** The client goes to some server. */
+  /** Assigns the client to a server. */
   assign(client: number): void {
     const entry = this.entryOf(client);
     this.assignments += 1;
@@ -154,12 +153,12 @@ export class ModelCluster {
     this.emit(entry, { frame: assigned });
   }
 
-  /** The balancer is gone, and knows nobody when it is back. */
+  /** A restarted balancer has forgotten all clients. */
   restartBalancer(): void {
     for (const entry of this.entries) Object.assign(entry, { assignment: 0, known: false, ...CLOSED });
   }
 
-  /** What a copy of all servers' folders would hold. */
+  /** A backup of the cluster's state, for `rollBack`. */
   copy(): Copy {
     const chunks: Chunk[] = [];
     const walk = this.chat.beginSnapshot();
@@ -184,14 +183,14 @@ export class ModelCluster {
     this.emit(entry, { frame: { type: 'wait', reason: 'no-server', connected: 1, needed: 2 } });
   }
 
-  /** Whoever waits is given a server. */
+  /** Assigns a server to each waiting client. */
   serveAll(): void {
     this.entries.forEach((entry, client) => {
       if (entry.known && entry.assignment === 0) this.assign(client);
     });
   }
 
-  /** Servers send this regularly. Its number shows the clients what they have lost. */
+  /** Sends the heartbeat, whose sequence number lets clients detect lost payloads. */
   beat(): void {
     for (const entry of this.entries) if (entry.live) this.answer(entry, { type: 'alive' });
   }
@@ -206,7 +205,7 @@ export class ModelCluster {
       this.log.push(entry);
   }
 
-  /** Somebody new has invited another device. @param key of their first device */
+  /** Creates a person who has invited a second device. @param key the key of their first device */
   invite(key: PersonKey, nick: string, code: string): void {
     const session = '1234567890abcdef';
     const who = { session, key, device: '', code: '', nick, named: false, anonymous: false };
@@ -216,7 +215,6 @@ export class ModelCluster {
     this.apply({ type: 'group', session, firstSeq: 1, settled: 0, commands });
   }
 
-  /** A client's session ends by itself. */
   expire(client: number): void {
     const session = this.chat.sessions.get(this.entryOf(client).session);
     if (!session) return;
@@ -229,7 +227,7 @@ export class ModelCluster {
     else if (request.type === 'open') {
       const { key, salt, device, code, nick, named, anonymous, resume, position, epoch, settled } = request;
       const session = sessionOf(key, salt);
-      // Whoever was assigned to the session before is not any more.
+      // The session's previous client loses it.
       for (const other of this.entries) if (other !== entry && other.session === session) Object.assign(other, CLOSED);
       Object.assign(entry, { ...CLOSED, session });
       entry.openId = `start ${this.starts}.`.padEnd(8, '.') + entry.assignment;
@@ -237,7 +235,7 @@ export class ModelCluster {
       const who = { session, key: keyText(key), device, code: hashOfCode(code), nick, named, anonymous };
       this.log.push({ type: 'open', ...who, server: 1, assignment: entry.openId, resume, ...seen });
     } else if (entry.session === '') {
-      // Somebody else opened the session after it: as servers have it, that is for the client to know.
+      // Another client has opened the session since. Real servers report this too.
       this.answer(entry, { type: 'error', id: 0, seq: 0, code: 'not-open', message: 'no session is open here' });
     } else if (request.type === 'submit') {
       const group = decodeGroup(request.group);
@@ -268,7 +266,7 @@ export class ModelCluster {
     }
   }
 
-  /** An entry is committed. */
+  /** Commits an entry. */
   apply(entry: Entry): void {
     this.round += 1;
     const { chat, round } = this;
@@ -298,7 +296,7 @@ export class ModelCluster {
       }
     }
     for (const { session: id, refusal } of applied.closed) {
-      // One that is being opened again is refused then.
+      // A session that is being reopened is refused when it opens.
       const entry = this.entries.find(({ session, person }) => session === id && person !== '');
       if (entry) this.refuse(entry, { ...refusal, nick: '' });
     }
@@ -356,7 +354,7 @@ export class ModelCluster {
 const PONG = { type: 'pong', token: 0 } as const;
 const UNKNOWN = { type: 'unknown' } as const;
 
-/** Whether all these commands of a session are messages among these events: who hears them needs no more. */
+/** Whether all these commands appear as messages among the events, so that they need no separate ack. */
 function areSaid(
   { session, firstSeq, count }: Pick<Outcome, 'session' | 'firstSeq' | 'count'>,
   runs: readonly EventRun[],

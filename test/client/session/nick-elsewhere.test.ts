@@ -4,7 +4,7 @@ import { eventsIn, message, ownJoin, Script, SESSION } from './script';
 const OTHER = 'dddddddddddddddd';
 const FOO = { nick: 'foo', position: 5 };
 
-test('events from before the change are still the own ones', () => {
+test('after a nick change on another device, replayed events under the old nick still count as own', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.assigned(2, 'moved').look();
   const welcomed = script.welcome({ ...FOO, rooms: [{ name: 'lobby', messages: 1, read: 0 }] }).look();
@@ -24,7 +24,7 @@ test('events from before the change are still the own ones', () => {
   expect(script.session.nick).toBe('foo');
 });
 
-test('whoever is in no room is told when everything else was read', () => {
+test('a user in no room learns of a nick change on another device after catching up', () => {
   const script = new Script().online();
   script.assigned(2, 'moved').welcome(FOO).look();
   const read = script.page({ after: 0, through: 5, live: true }).look();
@@ -32,7 +32,7 @@ test('whoever is in no room is told when everything else was read', () => {
   expect(script.session.nick).toBe('foo');
 });
 
-test('a later change counts', () => {
+test('a nick change in the log after the welcome overrides the nick in the welcome', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.assigned(2, 'moved').welcome(FOO);
   const events = [
@@ -43,7 +43,7 @@ test('a later change counts', () => {
   expect(script.session.nick).toBe('bar');
 });
 
-test('whoever was in no room when their nick changed learns it from what they do next', () => {
+test('a user who was in no room when their nick changed learns of it from their next join', () => {
   const script = new Script().online();
   script.look();
   const joined = message(12, 0, { kind: 'join', session: SESSION, nick: 'ally', text: '' });

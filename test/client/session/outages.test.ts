@@ -1,4 +1,4 @@
-/** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
+/** The outage summary that a session emits after it reconnects, computed from what it received and resent. */
 import { runOf } from '../../../src/chat/messages/events';
 import { missingText, outageText } from '../../../src/client/text/events';
 import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/config/client-limits';
@@ -20,7 +20,7 @@ function outages(script: Script): readonly object[] {
 
 const own = (position: number, index: number, seq: number) => message(position, index, { session: SESSION, seq });
 
-test('an outage lasts from the last sign of the failed server until all is read from the next', () => {
+test("an outage lasts from the failed server's last sign of life until the client has caught up", () => {
   const script = chatting().post('a', 'b');
   script.nowMs += 1000;
   script.frame({ type: 'wait', reason: 'no-majority', connected: 1, needed: 2 });
@@ -33,7 +33,7 @@ test('an outage lasts from the last sign of the failed server until all is read 
   expect(outage && outageText(outage)).toBe('reconnected after 0.42 s (server 1 failed); nothing lost, 2 sent again');
 });
 
-test('a payload to this client after the last beat to the balancer is a sign, too', () => {
+test("an outage starts at the last delivery, if that is later than the server's last heartbeat", () => {
   const script = chatting();
   script.nowMs += 900;
   script.deliver(message(5, 4));
@@ -44,8 +44,8 @@ test('a payload to this client after the last beat to the balancer is a sign, to
   expect(outages(script)).toMatchObject([{ reason: 'lost', afterMs: 130 }]);
 });
 
-describe('only a server that failed is called lost', () => {
-  /** The outage after this reason, a tenth of a second after the last word of server 1. */
+describe('the outage summary', () => {
+  /** The summary after a reassignment for this reason, 100 ms after the last payload from server 1. */
   function outageAfter(why: AssignReason, unservedMs: number, to = 2): string {
     const script = chatting();
     script.nowMs += 100;
@@ -61,20 +61,20 @@ describe('only a server that failed is called lost', () => {
     ['lagged', 0, 1, 'reconnected after 0.10 s (this client fell behind)'],
     ['moved', 0, 2, 'reconnected after 0.00 s (moved away from server 1)'],
     ['balancer-restarted', 0, 1, 'reconnected after 0.00 s (the connection was lost)'],
-  ] as const)('%s', (why, unservedMs, to, expected) => {
+  ] as const)('explains the reassignment reason "%s"', (why, unservedMs, to, expected) => {
     expect(outageAfter(why, unservedMs, to)).toBe(`${expected}; ${NOTHING}`);
   });
 });
 
-describe('the connection to the balancer', () => {
-  /** The outage when it goes on 50 ms after what happened. */
+describe('an outage of the connection to the balancer', () => {
+  /** Reconnects 50 ms later, and returns the outage summaries. */
   function outageOn(script: Script): readonly object[] {
     script.nowMs += 50;
     script.assigned(1, 'new').welcome().page({ after: 4, through: 4, live: true });
     return eventsIn(script.look(), 'outage').map(({ reason, from, to, afterMs }) => ({ reason, from, to, afterMs }));
   }
 
-  test('lost when it closes', () => {
+  test('starts when the socket closes', () => {
     const script = chatting();
     script.nowMs += 300;
     expect(outageOn(script.socket('down').socket('up'))).toEqual([
@@ -82,7 +82,7 @@ describe('the connection to the balancer', () => {
     ]);
   });
 
-  test('lost since the first unanswered post', () => {
+  test('starts at the first unacknowledged post', () => {
     const script = chatting();
     script.nowMs += 300;
     script.post('a');
@@ -97,7 +97,7 @@ describe('the connection to the balancer', () => {
   });
 
   test.each(['socket', 'tick'])(
-    'it went while this process was stopped: gone since then, as far as is known (%s)',
+    'includes a suspension of the process, if the socket closed meanwhile (%s event first)',
     (first) => {
       const script = chatting();
       script.pass(500);
@@ -110,7 +110,7 @@ describe('the connection to the balancer', () => {
     },
   );
 
-  test('a suspended process had no outage if the balancer is there when it continues', () => {
+  test('excludes a suspension of the process, if the balancer answers afterwards', () => {
     const script = chatting().pass(500);
     script.nowMs += 3000;
     script.frame({ type: 'pong', token: 0 });
@@ -120,7 +120,7 @@ describe('the connection to the balancer', () => {
     ]);
   });
 
-  test('lost since the first thing that a silent balancer did not answer', () => {
+  test('starts at the first ping that a silent balancer did not answer', () => {
     const script = chatting();
     script.pass(2000).look();
     // The ping at 2 s was answered, that at 3 s was not.
@@ -130,8 +130,8 @@ describe('the connection to the balancer', () => {
   });
 });
 
-describe('no server, and then no connection to the balancer', () => {
-  /** 300 ms after the server went. */
+describe('losing the server, and then the balancer', () => {
+  /** A session that lost its server 300 ms ago. */
   function waiting(): Script {
     const script = chatting();
     script.frame({ type: 'wait', reason: 'no-majority', connected: 1, needed: 2 });
@@ -141,9 +141,9 @@ describe('no server, and then no connection to the balancer', () => {
   const { silenceMs } = LIMITS;
 
   test.each([
-    ['it closes', (script: Script) => script.socket('down').socket('up'), 300],
-    ['it falls silent', (script: Script) => script.pass(silenceMs, true), 300 + silenceMs],
-  ] as const)('%s: nobody can say what became of the server', (_, breaks, afterMs) => {
+    ['the socket closes', (script: Script) => script.socket('down').socket('up'), 300],
+    ['the balancer falls silent', (script: Script) => script.pass(silenceMs, true), 300 + silenceMs],
+  ] as const)('is reported as a connection failure if %s', (_, breaks, afterMs) => {
     for (const why of ['moved', 'new'] as const) {
       const script = breaks(waiting()).assigned(3, why).welcome({ server: 3 });
       script.page({ after: 4, through: 4, live: true });
@@ -151,14 +151,14 @@ describe('no server, and then no connection to the balancer', () => {
     }
   });
 
-  test('unless the balancer knows the reason', () => {
+  test('is reported as a server failure if the balancer later says so', () => {
     const script = waiting().pass(silenceMs, true).assigned(3, 'lost', 120).welcome({ server: 3 });
     script.page({ after: 4, through: 4, live: true });
     expect(outages(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300 + silenceMs }]);
   });
 });
 
-test('the summary comes once, when all that was under way has an outcome', () => {
+test('the outage summary is emitted once, when all posts that were in flight have an outcome', () => {
   const script = chatting().post('a', 'b', 'c').acks(1, 1, 5);
   script.assigned(2, 'moved').welcome({ server: 2 }).post('d');
   script.page({ after: 4, through: 5, live: true, events: [own(5, 4, 1)] }).acks(2, 1, 6);
@@ -169,7 +169,7 @@ test('the summary comes once, when all that was under way has an outcome', () =>
   expect(outages(script)).toEqual([]);
 });
 
-test('a second loss before the end belongs to the same outage, with the first reason', () => {
+test('a second failover during an outage extends it, and keeps the first reason', () => {
   const script = chatting().post('a');
   script.assigned(2, 'lost').welcome({ server: 2 });
   script.nowMs += 300;
@@ -177,7 +177,7 @@ test('a second loss before the end belongs to the same outage, with the first re
   expect(outages(script)).toEqual([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 1, doubled: 0 }]);
 });
 
-test('after a second loss, the summary also waits for the posts made meanwhile', () => {
+test('after a second failover, the outage summary also waits for the posts made meanwhile', () => {
   const script = chatting().post('a');
   script.assigned(2, 'lost').welcome({ server: 2 }).page({ after: 4, through: 4, live: true });
   script.post('b');
@@ -193,7 +193,7 @@ test('after a second loss, the summary also waits for the posts made meanwhile',
   expect(outages(script)).toMatchObject([{ reason: 'lost', from: 1, to: 3, afterMs: 300, lost: 0, resent: 2 }]);
 });
 
-describe('messages are missing in a page', () => {
+describe('messages missing after a failover', () => {
   /** Message 4 and messages 6 and 7 did not come; the history was asked for them. */
   function gaps(): { readonly script: Script; readonly answer: (at: number, events: readonly WireEvent[]) => void } {
     const script = chatting().assigned(2, 'moved').welcome({ server: 2 });
@@ -216,7 +216,7 @@ describe('messages are missing in a page', () => {
     return { script, answer };
   }
 
-  test('if the log has them, they are reported and count as lost', () => {
+  test('are reported as lost if the history has them', () => {
     const { script, answer } = gaps();
     answer(0, [message(5, 4)]);
     const [alarm] = eventsIn(script.look(), 'discontinuity');
@@ -230,17 +230,17 @@ describe('messages are missing in a page', () => {
     expect(eventsIn(effects, 'outage')).toMatchObject([{ lost: 3 }]);
   });
 
-  test('if the room has deleted them, none is lost', () => {
+  test('do not count as lost if they were deleted', () => {
     const { script, answer } = gaps();
     answer(0, [message(4, 3)]);
     answer(1, [message(7, 7)]);
     const effects = script.look();
-    // One of the two is still there, and should have come.
+    // Message 7 was not deleted, so it should have been delivered.
     expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 5, before: 8, missing: 1 }]);
     expect(eventsIn(effects, 'outage')).toMatchObject([{ lost: 1 }]);
   });
 
-  test('if the room cannot be read any more, nobody knows and nothing waits', () => {
+  test('do not count as lost, or delay the summary, if the room is no longer readable', () => {
     const { script } = gaps();
     for (const { id } of [1, 2].map((id) => ({ id }))) {
       script.says({ type: 'error', id, seq: 0, code: 'no-such-room', message: 'there is no room lobby' });
@@ -248,7 +248,7 @@ describe('messages are missing in a page', () => {
     expect(outages(script)).toMatchObject([{ lost: 0 }]);
   });
 
-  test('if the session is gone, the history is not asked', () => {
+  test('are no longer looked up once the session has ended', () => {
     const { script, answer } = gaps();
     script.refused('session-gone').look();
     answer(0, [message(5, 4)]);
@@ -258,7 +258,7 @@ describe('messages are missing in a page', () => {
   });
 });
 
-test('if more messages are missing than fit a page, those before it count as well', () => {
+test('a gap larger than one history page is counted in full', () => {
   const messages = MAX_PAGE_MESSAGES + 50;
   const script = chatting().deliver(message(2000, 4 + messages));
   const [requested] = requestsIn(script.look(), 'history');
@@ -268,7 +268,7 @@ test('if more messages are missing than fit a page, those before it count as wel
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: messages }]);
 });
 
-test('if the history cannot be asked, missing messages count as lost', () => {
+test('missing messages count as lost if the query queue is too full to look them up', () => {
   const script = chatting();
   for (let requested = 0; requested < MAX_QUERIES; requested += 1) {
     script.session.sendQuery({ type: 'query', what: 'rooms', name: '' }, 0);
@@ -291,7 +291,7 @@ test('a message that is missing while online is reported at once', () => {
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ room: 'lobby', after: 3, before: 5, missing: 1 }]);
 });
 
-test('own messages with one number in one round, as the answers of a consumer are, are not counted', () => {
+test('own messages that share a sequence number within one round do not count as duplicates', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({
     after: 4,
@@ -302,13 +302,13 @@ test('own messages with one number in one round, as the answers of a consumer ar
   expect(outages(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
 });
 
-test('an own message that is in the log twice is counted', () => {
+test('an own message that is in the log twice counts as a duplicate', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), own(7, 6, 2)] });
   expect(outages(script)).toMatchObject([{ doubled: 1, lost: 0 }]);
 });
 
-test('if the session has ended, the summary waits for the posts that are sent again', () => {
+test('if the session has ended, the outage summary waits for the resent posts', () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').refused('session-gone');
   script.welcome({ session: NEXT_SESSION, server: 2, position: 9 });
   script.page({ after: 4, through: 9, live: true, events: [own(5, 4, 1)] });
@@ -317,18 +317,18 @@ test('if the session has ended, the summary waits for the posts that are sent ag
   expect(outages(script)).toMatchObject([{ from: 1, to: 2, afterMs: 0, lost: 0, resent: 1, doubled: 0 }]);
 });
 
-test('messages from before a join, or after leaving, are not missing', () => {
+test('messages posted while the user was not in the room do not count as lost', () => {
   const script = chatting();
   script.deliver(message(5, 4, { kind: 'leave', session: SESSION, text: '' }), ownJoin(9, 20), message(10, 21));
   script.assigned(2, 'moved').welcome({ server: 2 }).page({ after: 10, through: 10, live: true });
   expect(outages(script)).toMatchObject([{ lost: 0 }]);
 });
 
-test('the first server ends no outage', () => {
+test('the first connection reports no outage', () => {
   expect(outages(new Script().online())).toEqual([]);
 });
 
-test('a conversation has no gap when its nick passes to somebody else', () => {
+test("no direct messages count as lost when the partner's nick passes to another person", () => {
   const script = chatting()
     .deliver(message(5, 1, { room: '@bob' }))
     .assigned(2, 'moved')

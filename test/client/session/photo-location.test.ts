@@ -42,12 +42,12 @@ test.each([
   '<exif:GPSLongitude>2,17.6E</exif:GPSLongitude>',
   '<photoshop:City>Paris</photoshop:City>',
   '+48.8584+002.2945/',
-])('%s is blanked', async (place) => {
+])('the location metadata %s is overwritten with spaces', async (place) => {
   const around = (text: string) => `${JPEG} tiff:Orientation="6"${text}<dc:title>Garden</dc:title>`;
   expect(await cleaned(around(place))).toBe(around(' '.repeat(place.length)));
 });
 
-test('a PNG loses whole chunks, so that its checksums stay valid', async () => {
+test('metadata is removed from a PNG as whole chunks, so that its checksums stay valid', async () => {
   const png = (...chunks: string[]) =>
     `\x89PNG\r\n\x1a\n${chunks.map((chunk) => `\0\0\0${String.fromCharCode(chunk.length - 4)}${chunk}CRC.`).join('')}`;
   const kept = ['iTXtXML:com.adobe.xmp\0\0\0\0\0Screenshot', 'IDAT+48.8584+002.2945/', 'IEND'];

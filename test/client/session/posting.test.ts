@@ -13,7 +13,7 @@ jest.mock('../../../src/chat/features/pins', () => {
 });
 
 describe('posting', () => {
-  test('posts of one turn are sent in one group and acknowledged one by one', () => {
+  test('posts from one event loop turn are sent as one group, and acknowledged individually', () => {
     const script = new Script().online();
     script.look();
     const sent = script.post('a', 'b', 'c').look();
@@ -25,7 +25,7 @@ describe('posting', () => {
     expect(script.session.unconfirmed).toBe(1);
   });
 
-  test('a client that was told the limit of the balancer keeps to it, however fast its posts are acknowledged', () => {
+  test("a client stays within the balancer's rate limit, however fast its posts are acknowledged", () => {
     const { client, balancer } = defaultLimits();
     const codec = createClientCodec('test');
     const kinds = fc.record({ bytes: fc.integer({ min: 1, max: 20_000 }), atOnce: fc.integer({ min: 1, max: 4 }) });
@@ -63,7 +63,7 @@ describe('posting', () => {
     expect(groupsIn(script.pass(100).look())).toEqual([{ session: SESSION, firstSeq: 1, texts: ['a', 'b', 'c'] }]);
   });
 
-  test('an own message that is delivered or read is acknowledged by that, once, before it is shown', () => {
+  test('receiving an own message acknowledges the post, once, before the message is emitted', () => {
     const script = new Script().online();
     script.look();
     script.post('a', 'b', 'c').look();
@@ -109,13 +109,13 @@ describe('posting', () => {
     expect(groupsIn(wide).map(({ texts }) => texts.map((text) => text.length))).toEqual([[499], [499, 400]]);
   });
 
-  test('only a window of posts is under way, and acknowledgements make room', () => {
+  test('posts in flight are limited to a window, which acknowledgements advance', () => {
     const script = new Script().online();
     script.look();
     const texts = Array.from({ length: 12 }, (_, number) => `${number + 1}`);
     expect(groupsIn(script.post(...texts).look()).flatMap((group) => group.texts)).toEqual(texts.slice(0, 8));
     expect(groupsIn(script.acks(1, 2, 1).look())).toEqual([{ session: SESSION, firstSeq: 9, texts: ['9', '10'] }]);
-    // The window reaches from the oldest without an outcome: a later one does not make room.
+    // The window starts at the oldest unacknowledged post, so a later ack does not advance it.
     expect(groupsIn(script.acks(4, 1, 4).look())).toEqual([]);
     expect(groupsIn(script.acks(3, 1, 3).look()).flatMap((group) => group.texts)).toEqual(['11', '12']);
   });
@@ -129,7 +129,7 @@ describe('posting', () => {
     expect(settledIn(script.acks(3, 2, 13).online().look())).toEqual([4]);
   });
 
-  test('only posts beyond the queue are refused', () => {
+  test('a post is refused with queue-full only once the queue is full', () => {
     const script = new Script();
     const texts = Array.from({ length: 21 }, (_, number) => `${number + 1}`);
     expect(eventsIn(script.post(...texts).look(), 'error')).toMatchObject([{ code: 'queue-full', id: '21' }]);
@@ -144,7 +144,7 @@ describe('posting', () => {
     ['bad-nick', { type: 'direct', nick: 'n'.repeat(257), text: 'x', kind: 'message' }],
     ['no-such-nick', { type: 'direct', nick: 'nickserv', text: 'IDENTIFY sesame', kind: 'message' }],
     ['no-such-nick', { type: 'direct', nick: 'Q@services.example.org', text: 'AUTH bob sesame', kind: 'message' }],
-  ] as const)('what cannot or must not be put on the wire is refused here: %s', (code, command) => {
+  ] as const)('an invalid command is refused before it is sent: %s', (code, command) => {
     const script = new Script().online();
     script.look();
     expect(eventsIn(script.command(command, 'bad').post('good').look(), 'error')).toMatchObject([{ code, id: 'bad' }]);
@@ -187,7 +187,7 @@ describe('posting', () => {
     });
   });
 
-  test('other commands are acknowledged if they have an id', () => {
+  test('a command other than a post emits an ack event only if it has an ID', () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'one' }).command({ type: 'join', room: 'two' }, 'j2').flush();
     script.look();
@@ -196,7 +196,7 @@ describe('posting', () => {
     ]);
   });
 
-  test('posts without an answer are sent again from the oldest on, after ever longer pauses', () => {
+  test('unacknowledged posts are resent, oldest first, with increasing backoff', () => {
     const script = new Script().online().post('a', 'b', 'c');
     script.acks(1, 1, 1);
     script.look();
@@ -215,7 +215,7 @@ describe('posting', () => {
     expect(groupsIn(script.look())).toEqual([]);
   });
 
-  test('only messages count as posts, also after giving up', () => {
+  test('the count of unconfirmed messages excludes other commands, and survives giving up', () => {
     const script = new Script().online().command({ type: 'join', room: 'one' }).post('a', 'b', 'c');
     expect(script.session.unconfirmedMessages).toBe(3);
     script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no' });
@@ -225,7 +225,7 @@ describe('posting', () => {
     expect(script.session.unconfirmedMessages).toBe(1);
   });
 
-  test('each sending of a post gives an event, and its acknowledgement has their number', () => {
+  test('each attempt to send a post emits an event, and the ack has the number of resends', () => {
     const script = new Script().online();
     script.look();
     const left = () => eventsIn(script.look(), 'sent').flatMap(({ posts }) => posts.map(({ id }) => id));
@@ -242,7 +242,7 @@ describe('posting', () => {
     ]);
   });
 
-  test('a post that was never sent can be taken back, and the next ones take its place', () => {
+  test('an unsent post can be cancelled, and later posts move up', () => {
     const script = new Script({ limits: { window: 2 } }).online();
     script
       .post('a', 'b', 'c', 'd')
@@ -253,12 +253,12 @@ describe('posting', () => {
     expect(eventsIn(script.cancel('c').look(), 'cancelled')).toEqual([{ type: 'cancelled', id: 'c' }]);
     expect(script.session.unconfirmedMessages).toBe(3);
     expect(groupsIn(script.acks(1, 2, 1).look())).toEqual([{ session: SESSION, firstSeq: 3, texts: ['d', 'join'] }]);
-    // The query waits for the last change of who is where, which has one less now.
+    // The query waits for the last membership change, whose sequence number is now one lower.
     expect(requestsIn(script.acks(3, 1, 3).look(), 'query')).toEqual([]);
     expect(requestsIn(script.acks(4, 2, 4).look(), 'query')).toHaveLength(1);
   });
 
-  test('a post that was sent, or does not exist, cannot be taken back', () => {
+  test('a post that was already sent, or does not exist, cannot be cancelled', () => {
     const script = new Script().online().post('a');
     script.look();
     for (const id of ['a', 'b']) {

@@ -35,7 +35,7 @@ describe('queries', () => {
     ['room-directory', 499, undefined],
     ['room-directory', 500, true],
     ['rooms', 500, undefined],
-  ] as const)('%s with %i rows has more: %s', (what, length, more) => {
+  ] as const)('a %s result with %i rows sets `more` to %s', (what, length, more) => {
     const script = new Script().online().sendQuery({ type: 'query', what, name: '' });
     const rows = Array(length).fill({ name: 'a', topic: '', members: 1, private: false, archived: false });
     expect(
@@ -65,7 +65,7 @@ describe('queries', () => {
     expect(requestsIn(script.acks(1, 1, 1).look(), 'query')).toHaveLength(1);
   });
 
-  test('queries are repeated after a move, and without an answer', () => {
+  test('queries are resent after a change of server, and after a timeout', () => {
     const script = new Script().online();
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
     expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
@@ -125,7 +125,7 @@ describe('queries', () => {
     expect(ids()).toEqual([3, 4, 5, 6]);
   });
 
-  test('queries that the server had no room for are repeated silently', () => {
+  test('queries that a busy server rejected are retried silently', () => {
     const script = new Script().online();
     names(script).look();
     script.says({ type: 'error', id: 1, seq: 0, code: 'too-many-queries', message: 'no' });

@@ -1,11 +1,11 @@
-/** How far somebody has read, as a session says it and is told of it. */
+/** How a session sends and receives read markers. */
 
 import type { SessionEffect } from '../../../src/client/session/effects';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../../src/config/client-limits';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { eventsIn, message, requestsIn, Script } from './script';
 
-/** What was said of it, in order. */
+/** The read markers that were sent, in order. */
 function readIn(effects: readonly SessionEffect[]): readonly string[] {
   return requestsIn(effects, 'submit').flatMap(({ group: bytes }) => {
     const group = decodeGroup(bytes);
@@ -16,14 +16,14 @@ function readIn(effects: readonly SessionEffect[]): readonly string[] {
   });
 }
 
-/** Online, in silence: nothing but this is sent. */
+/** An idle online session, which sends nothing but read markers. */
 function online(options: ConstructorParameters<typeof Script>[0] = {}): Script {
   const script = new Script(options).online();
   script.look();
   return script;
 }
 
-test('a marker is sent at once, and later the newest of each room now and then, none twice', () => {
+test('the first read marker is sent at once; later ones are throttled to the newest per room', () => {
   const script = online({ limits: { resendMs: 600_000 } });
   for (const index of [1, 2]) script.session.markRead('lobby', index);
   expect(readIn(script.pass(100).look())).toEqual(['lobby 2']);
@@ -43,7 +43,7 @@ test('the markers of all rooms are sent together', () => {
   expect(readIn(script.pass(100).look())).toEqual(rooms.map((room) => `${room} 5`));
 });
 
-test('markers that do not fit are sent later', () => {
+test('read markers that do not fit into the queue are sent later', () => {
   const script = online({ limits: { queue: 2, resendMs: 600_000 } }).post('a');
   script.look();
   for (const room of ['attic', 'cellar']) script.session.markRead(room, 5);
@@ -52,14 +52,14 @@ test('markers that do not fit are sent later', () => {
   expect(readIn(script.pass(READ_MARKER_MS).look())).toEqual(['cellar 5']);
 });
 
-test('markers wait for a server', () => {
+test('read markers are held back until the client has a server', () => {
   const script = new Script().assigned(1);
   script.session.markRead('lobby', 1);
   expect(readIn(script.pass(1000).look())).toEqual([]);
   expect(readIn(script.welcome().pass(100).look())).toEqual(['lobby 1']);
 });
 
-test('a marker emits nothing, is no post, and no query waits for it', () => {
+test('a read marker emits no event, does not count as a message, and delays no query', () => {
   const script = online();
   script.session.markRead('lobby', 1);
   script.pass(100);
@@ -87,7 +87,7 @@ test('markers wait while nothing can be posted', () => {
   expect(readIn(script.acks(1, 1, 1).pass(READ_MARKER_MS).look())).toEqual(['lobby 1']);
 });
 
-test('markers are sent again in the next session, but not in another log', () => {
+test('read markers are resent in a new session, but not after the log was replaced', () => {
   for (const [code, expected] of [
     ['session-gone', ['lobby 3']],
     ['other-log', []],
@@ -128,7 +128,7 @@ test('markers of an earlier process are sent, and emit nothing', () => {
   const sent = script.assigned(1).welcome().page({ after: 0, through: 0, live: true }).look();
   expect(readIn(sent)).toEqual(['lobby 3']);
   expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
-  // Only the query for them waits.
+  // Only the `markers` query waits for pending markers.
   expect(requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query')).toEqual([]);
   const acked = script.acks(1, 1, 0).look();
   expect(eventsIn(acked, 'ack')).toEqual([]);
@@ -147,7 +147,7 @@ test('the number of markers is limited, and so are those sent at one time', () =
   expect([said.flat()[0], said.flat().at(-1)]).toEqual(['room1 1', `room${MAX_READ_MARKERS} 1`]);
 });
 
-test('the markers that the servers know come as an event', () => {
+test('the read markers stored on the servers are emitted as an event', () => {
   const script = online();
   const [requested] = requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query');
   script.deliver(message(1, 1)).look();
@@ -172,7 +172,7 @@ test('the markers that the servers know come as an event', () => {
   ]);
 });
 
-test('whoever posts a marker with an id gets its outcome', () => {
+test('a read command emits an ack or an error only if it has an ID', () => {
   const script = online();
   for (const id of ['first', '', 'third']) script.command({ type: 'read', room: 'lobby', index: 1 }, id);
   script.flush().acks(1, 2, 0).says({ type: 'failed', seq: 3, code: 'no-such-message', message: 'no' });

@@ -11,7 +11,7 @@ describe('reading', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([2]);
   });
 
-  test('settings arrive before the welcome, and are fetched again after a loss', () => {
+  test('settings arrive before the welcome, and are fetched again after a lost delivery', () => {
     const news = { type: 'answer', id: 0, what: 'own-settings', rows: [DEFAULT_SETTINGS] } as const;
     const script = new Script().assigned(1).says(news);
     expect(eventsIn(script.look(), 'answer')).toMatchObject([{ isNews: true }]);
@@ -22,7 +22,7 @@ describe('reading', () => {
     ]);
   });
 
-  test('after a loss, the client reads from its last position, and shows nothing until that has come', () => {
+  test('after a lost delivery, the client catches up from its last position before it shows more', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
@@ -47,14 +47,14 @@ describe('reading', () => {
     expect(requestsIn(gap, 'read')).toEqual([{ type: 'read', after: 2 }]);
   });
 
-  test('the number of the next payload shows that the last message was lost', () => {
+  test('a gap in the payload numbers makes the client request the missed events', () => {
     const script = new Script().online();
     script.look();
     expect(requestsIn(script.says({ type: 'alive' }).look(), 'read')).toEqual([]);
     expect(requestsIn(script.loses().says({ type: 'alive' }).look(), 'read')).toEqual([{ type: 'read', after: 0 }]);
   });
 
-  test('after a page with all that was missed, no other is asked for', () => {
+  test('no further page is requested once the client has caught up', () => {
     const script = new Script().online();
     script.look();
     script.loses().page({ after: 0, through: 1, live: true, events: [ownJoin(1, 0)] });
@@ -62,16 +62,16 @@ describe('reading', () => {
     expect(eventsIn(script.deliver(message(2, 1)).look(), 'message')).toMatchObject([{ index: 1 }]);
   });
 
-  test('a read without an answer is repeated', () => {
+  test('an unanswered read request is retried', () => {
     const script = new Script().assigned(1).welcome();
     script.look();
     expect(requestsIn(script.pass(4000).look(), 'read')).toEqual([{ type: 'read', after: 0 }]);
   });
 
-  test('a page that no longer reaches the end leads to the next one', () => {
+  test('a page that stops before the end of the log triggers a request for the next page', () => {
     const script = new Script().online();
     script.look();
-    // The server took the second one later, and holds back what happens until its last page is read.
+    // The server handled a repeated read later, and holds back new events until its last page is read.
     const page = script.page({ after: 0, through: 500, live: false }).look();
     expect(requestsIn(page, 'read')).toEqual([{ type: 'read', after: 500 }]);
   });
@@ -90,7 +90,7 @@ describe('reading', () => {
     expect(requestsIn(script.deliver(message(503, 2)).look(), 'read')).toEqual([]);
   });
 
-  test('a page that a delivery has overtaken does not make the client live', () => {
+  test('a page that arrives after a newer delivery does not end the catch-up', () => {
     const script = new Script().assigned(1).welcome();
     script.look();
     script.loses().deliver(message(3, 2));
@@ -108,7 +108,7 @@ describe('reading', () => {
     expect(script.page({ after: 5, through: 9, live: true, events: [message(6, 1)] }).look()).toEqual([]);
   });
 
-  test('an own message that was acknowledged and not delivered is read', () => {
+  test('an own message that was acknowledged but never delivered is fetched', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0)).post('a').acks(1, 1, 2);
     script.look();
@@ -119,7 +119,7 @@ describe('reading', () => {
   });
 });
 
-describe('the past', () => {
+describe('history', () => {
   test('a joined room shows its last messages first, and all other rooms wait for them', () => {
     const script = new Script({ history: 2 }).online();
     script.deliver(ownJoin(1, 0, 'quiet'));
@@ -137,7 +137,7 @@ describe('the past', () => {
     expect(eventsIn(shown, 'message').map(({ earlier }) => earlier)).toEqual([true, true, undefined]);
   });
 
-  test('history comes as an event, and another server is asked after a move', () => {
+  test('a history page is emitted as an event, and the query is resent after a change of server', () => {
     const script = new Script().online();
     script.look();
     const sendQuery = () =>
@@ -197,7 +197,7 @@ describe('the past', () => {
 describe('a session with the option `after`', () => {
   const firstRead = (script: Script) => requestsIn(script.look(), 'read').map(({ after }) => after);
 
-  test('gets what came after that position, and goes on from where it is at the next server', () => {
+  test('reads from that position, and from its latest position after a change of server', () => {
     const script = new Script({ after: 3 }).assigned(1).welcome({ position: 5 });
     expect(firstRead(script)).toEqual([3]);
     const shown = script.page({ after: 3, through: 5, live: true, events: [message(4, 7), message(5, 8)] }).look();
@@ -205,11 +205,11 @@ describe('a session with the option `after`', () => {
     expect(firstRead(script.assigned(2).welcome({ position: 9 }))).toEqual([5]);
   });
 
-  test('begins at the end of the log if that is earlier', () => {
+  test('starts at the end of the log if `after` is beyond it', () => {
     expect(firstRead(new Script({ after: 9 }).assigned(1).welcome({ position: 5 }))).toEqual([5]);
   });
 
-  test('does not use it again in another log', () => {
+  test('ignores `after` once the log has been rolled back', () => {
     const script = new Script({ after: 3 }).assigned(1).welcome({ position: 5 });
     script.refused('log-rolled-back').look();
     expect(firstRead(script.welcome({ position: 4 }))).toEqual([4]);

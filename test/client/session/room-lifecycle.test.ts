@@ -1,4 +1,4 @@
-/** A room is renamed or deleted: what a session tells, and what a window makes of that. On a model of a cluster. */
+/** How the session and the window handle a renamed or deleted room, against a model of a cluster. */
 import { type Command, toGroupCommands } from '../../../src/chat/commands';
 import { Client } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
@@ -73,7 +73,7 @@ describe.each([
   ['online', true],
   ['offline', false],
   ['offline', true],
-])('for somebody who is %s meanwhile (only joined rooms: %s)', (alice, onlyJoined) => {
+])('for a user who is %s during the change (onlyJoined: %s)', (alice, onlyJoined) => {
   test('a renamed room keeps its place, messages, draft and unread count', async () => {
     const { story, events, bobDoes, meanwhile, told, untilTold, troubles } = await withBob(onlyJoined);
     meanwhile(alice, say('old', 'two'), rename('old', 'next'), say('next', 'three'), rename('next', 'new'));
@@ -91,7 +91,7 @@ describe.each([
   test.each([
     ['deleted', { type: 'delete-room', room: 'old', confirmed: true }, []],
     ['renamed', rename('old', 'new'), ['new']],
-  ] as const)('a room with the name of one that was %s starts clean', async (_, end, left) => {
+  ] as const)('a new room that reuses the name of a %s room starts empty', async (_, end, left) => {
     const { story, joins, bobDoes, meanwhile, untilTold, troubles, reads } = await withBob(onlyJoined);
     client.markRead('old', 2);
     meanwhile(alice, say('old', 'two'), end, { type: 'join', room: 'old', create: true });

@@ -36,7 +36,7 @@ function answer(script: Script, ...events: readonly WireEvent[]): readonly strin
   );
 }
 
-test('a client for joined rooms shows the last messages, the join and all messages after it, each once', () => {
+test('with onlyJoined, a join emits recent messages, the join and later messages, each once', () => {
   const script = joining({ history: 2, onlyJoined: true });
   expect(shownIn(script.look())).toEqual(['@bob 1']);
   script.acks(1, 1, 13).deliver(message(14, 7), message(15, 5, { room: 'attic' }));
@@ -49,13 +49,13 @@ test('a client for joined rooms shows the last messages, the join and all messag
   expect(shownIn(script.deliver(message(16, 8)).look())).toEqual(['lobby 8']);
 });
 
-test('a client for all rooms shows their messages at once, and no message again after the join', () => {
+test('without onlyJoined, messages of all rooms are emitted at once, and not repeated after a join', () => {
   const script = joining({ history: 2 });
   expect(shownIn(script.look())).toEqual(['lobby 6', 'attic 4', '@bob 1']);
   expect(shownIn(script.acks(1, 1, 13).deliver(message(14, 7)).look())).toEqual(['join lobby 6 again', 'lobby 7']);
 });
 
-test('the join waits until all that was missed is read, so that the last messages are known', () => {
+test('rejoining a room emits the join only after the client has caught up', () => {
   const script = new Script({ onlyJoined: true })
     .online()
     .assigned(2, 'moved')
@@ -66,7 +66,7 @@ test('the join waits until all that was missed is read, so that the last message
   expect(shownIn(last.look())).toEqual(['join lobby 6 again']);
 });
 
-test('what another client of the person joins is shown only if this one was told to join it as well', () => {
+test('with onlyJoined, a room joined on another device is shown only if this client also requested it', () => {
   const script = new Script({ onlyJoined: true }).online().command({ type: 'join', room: 'lobby' }).flush();
   const other = sessionId(1, 9);
   script.deliver(

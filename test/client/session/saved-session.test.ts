@@ -1,4 +1,4 @@
-/** What a session keeps for the process after it, and how that one goes on with it. */
+/** How a session is saved, and how a restarted client resumes it. */
 
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { SavedSession } from '../../../src/client/session/saved-session';
@@ -9,7 +9,7 @@ import { eventsIn, groupsIn, message, NEXT_SESSION, ownJoin, requestsIn, Script,
 const NOTHING = { saved: undefined };
 const LOBBY = { name: 'lobby', messages: 0, read: 0 };
 
-/** What was saved, in order; undefined: that nothing is left. */
+/** The saved states, in order; undefined means that the saved session was deleted. */
 function savedIn(effects: readonly SessionEffect[]): readonly (SavedSession | undefined)[] {
   return effects.flatMap((effect) => (effect.type === 'save' ? [effect.saved] : []));
 }
@@ -20,10 +20,10 @@ function lastSaved(script: Script): SavedSession {
   return saved;
 }
 
-/** Another process, with what this one saved last. */
+/** A restarted client with this saved session. */
 function reopened(saved: SavedSession, options: ConstructorParameters<typeof Script>[0] = {}): Script {
   const script = new Script({ ...options, outbox: { saved } });
-  // The salt of the session is not a new one.
+  // A resumed session keeps its salt.
   script.salts = 1;
   return script;
 }
@@ -32,7 +32,7 @@ const texts = ({ commands }: SavedSession) =>
   commands.map((command) => ('text' in command ? command.text : command.type));
 
 describe('the session is saved', () => {
-  test('before a command is sent, and before it can be sent', () => {
+  test('when a command is queued, and again before it is sent', () => {
     const script = new Script({ outbox: NOTHING }).post('early');
     const early = lastSaved(script);
     expect(early).toMatchObject({ logId: '', position: 0, settled: 0, sent: 0 });
@@ -45,7 +45,7 @@ describe('the session is saved', () => {
     expect(saved).toBeLessThan(sent);
   });
 
-  test('once for all posts of a turn, and again when everything has an outcome', () => {
+  test('once per batch of posts, and again when all are acknowledged', () => {
     const script = new Script({ outbox: NOTHING }).online();
     script.look();
     expect(savedIn(script.post('a', 'b', 'c').look()).map((saved) => saved && texts(saved))).toEqual([['a', 'b', 'c']]);
@@ -61,13 +61,13 @@ describe('the session is saved', () => {
     expect(savedIn(script.pass(60_000).look())).toEqual([]);
   });
 
-  test('never without an outbox', () => {
+  test('only if the client has an outbox', () => {
     const script = new Script().online().post('a');
     expect(savedIn(script.acks(1, 1, 1).look())).toEqual([]);
   });
 });
 
-describe('the next process can read', () => {
+describe('the size limit of a saved session', () => {
   const limits = { window: 1000, queue: 2 * MAX_SAVED_COMMANDS, groupCommands: 1000 };
   const posts = (count: number) => Array.from({ length: count }, (_, at) => `post ${at + 1}`);
 
@@ -77,7 +77,7 @@ describe('the next process can read', () => {
     return saved.commands.length;
   }
 
-  test('all commands that may wait, and those with an outcome after one without', () => {
+  test('allows a full queue plus the commands that were acknowledged out of order', () => {
     const script = new Script({ outbox: NOTHING, limits }).online().post(...posts(MAX_SAVED_COMMANDS));
     const effects = script
       .acks(2, 999, 3)
@@ -89,7 +89,7 @@ describe('the next process can read', () => {
 });
 
 describe('closing', () => {
-  test('waits until every post has an outcome, and then leaves nothing', () => {
+  test('waits until every post has an outcome, then deletes the saved session', () => {
     const script = new Script({ outbox: NOTHING }).online().post('a');
     script.look();
     expect(groupsIn(script.did(script.session.close(0)).look())).toEqual([]);
@@ -100,7 +100,7 @@ describe('closing', () => {
     expect(savedIn(script.pass(20_000).look())).toEqual([]);
   });
 
-  test('posts what is not in the log in a new session first, if the old one has ended', () => {
+  test('first resends uncommitted posts in a new session, if the old one has ended', () => {
     const script = new Script({ outbox: NOTHING, limits: { window: 1 } }).online().post('a', 'b');
     script.did(script.session.close(0)).assigned(2, 'moved').refused('session-gone').welcome().look();
     const events = [message(1, 1, { session: SESSION, seq: 1 })];
@@ -109,14 +109,14 @@ describe('closing', () => {
     expect(script.session.ended).toBe(false);
   });
 
-  test('leaves the posts of a removed device to the next process', () => {
+  test('keeps pending posts saved if the device was removed', () => {
     const script = new Script({ outbox: NOTHING, limits: { window: 1 } }).online().post('a', 'b');
     const effects = script.refused('device-removed').look();
     expect(eventsIn(effects, 'error')).toMatchObject([{ code: 'device-removed' }, { id: 'a' }, { id: 'b' }]);
     expect(texts(savedIn(effects).at(-1) as SavedSession)).toEqual(['a', 'b']);
   });
 
-  test('leaves the posts to the next process if a refusal ended the session', () => {
+  test('keeps pending posts saved if a refusal ended the session', () => {
     const script = new Script({ outbox: NOTHING }).assigned(1).post('a');
     const saved = savedIn(script.refused('nick-in-use').look());
     expect(script.session.ended).toBe(true);
@@ -125,7 +125,7 @@ describe('closing', () => {
   });
 });
 
-describe('the next process', () => {
+describe('a restarted client', () => {
   /** 'b' has an outcome, 'a' and 'c' were sent, 'd' was not. */
   function left(): SavedSession {
     const script = new Script({ outbox: NOTHING, limits: { window: 3 } }).online();
@@ -149,7 +149,7 @@ describe('the next process', () => {
     expect(open).toMatchObject([{ resume: true, logId: 'bbbbbbbbbbbbbbbb', position: 3 }]);
     const welcomed = script.welcome({ lastSeq: 3, position: 40, rooms: [LOBBY] }).look();
     expect(eventsIn(welcomed, 'welcome')).toMatchObject([{ session: SESSION, rooms: ['lobby'] }]);
-    // One that has an outcome goes with the others: a group has no gaps.
+    // The acknowledged 'b' is resent too, because a group has no gaps.
     expect(groupsIn(welcomed)).toMatchObject([
       { session: SESSION, firstSeq: 1, texts: ['a', 'b', 'c', 'd'] },
       { session: SESSION, firstSeq: 5, texts: ['e'] },
@@ -164,7 +164,7 @@ describe('the next process', () => {
     ]);
   });
 
-  test('looks for the posts of a session that has ended, and the process after it goes on with that', () => {
+  test('searches the log for the posts of an ended session, and continues after another restart', () => {
     const script = reopened(left(), { limits: { window: 2 } });
     expect(eventsIn(script.assigned(1).refused('session-gone').look(), 'error')).toEqual([]);
     script.salts = 2;
@@ -188,7 +188,7 @@ describe('the next process', () => {
     expect(groupsIn(read)).toEqual([{ session: NEXT_SESSION, firstSeq: 1, texts: ['d'] }]);
   });
 
-  test('does not post in another log what was written for this one', () => {
+  test('does not send saved posts if the log was replaced', () => {
     const script = reopened(left()).command({ type: 'join', room: 'lobby' }).post('new');
     const other = script.assigned(1).refused('other-log').look();
     expect(eventsIn(other, 'error').map(({ id, code }) => [id, code])).toEqual([
@@ -201,7 +201,7 @@ describe('the next process', () => {
     expect(groupsIn(script.welcome().look())).toMatchObject([{ texts: ['join', 'join', 'new'] }]);
   });
 
-  test('reports the commands that it does not carry out in another log, and joins the rooms', () => {
+  test('reports the saved commands that it drops if the log was replaced, but still joins rooms', () => {
     const script = new Script({ outbox: NOTHING }).online();
     script.frame({ type: 'wait', reason: 'no-majority', connected: 1, needed: 2 });
     script
@@ -236,7 +236,7 @@ describe('the next process', () => {
     expect(groupsIn(script.welcome().look())).toMatchObject([{ session: NEXT_SESSION, texts: ['new'] }]);
   });
 
-  test('opens a session as new that no server had welcomed', () => {
+  test('opens a new session if the saved one was never accepted by a server', () => {
     const saved = lastSaved(new Script({ outbox: NOTHING }).post('a'));
     const script = reopened(saved);
     expect(requestsIn(script.assigned(1).look(), 'open')).toMatchObject([{ resume: false, logId: '', position: 0 }]);

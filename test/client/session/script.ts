@@ -1,4 +1,4 @@
-/** A session with a scripted balancer and server: a test says what they say, and looks at what the session sends. */
+/** A session with a scripted balancer and server: a test supplies their frames, and inspects the session's effects. */
 
 import type { Command } from '../../../src/chat/commands';
 import { runOf } from '../../../src/chat/messages/events';
@@ -32,7 +32,7 @@ export const LIMITS: ClientLimits = {
   resendMaxMs: 30_000,
 };
 
-/** Of the first salt, and of the one after it. */
+/** The session IDs for the first and the second salt. */
 export const SESSION = sessionId(1, 1);
 export const NEXT_SESSION = sessionId(1, 2);
 export const NONCE = new Uint8Array(NONCE_BYTES).fill(9);
@@ -64,7 +64,7 @@ export class Script {
   assignment = 0;
   private number = 0;
   salts = 0;
-  /** Whether the server says nothing by itself. */
+  /** Turns off the server's automatic response to a greeting. */
   deaf = false;
   private effects: SessionEffect[] = [];
 
@@ -107,7 +107,7 @@ export class Script {
     this.did(this.session.start(this.nowMs));
   }
 
-  /** What the session did since the last look, and forgets it. */
+  /** Returns and clears the effects since the last call. */
   look(): readonly SessionEffect[] {
     const { effects } = this;
     this.effects = [];
@@ -138,7 +138,7 @@ export class Script {
     return this.says({ type: 'page', epoch: '', runs: events.map(runOf), ...fields });
   }
 
-  /** A page that comes after so many others that were sent after it. */
+  /** Delivers a page that `overtakenBy` later payloads have overtaken. */
   late({ events = [], ...fields }: PageFields, overtakenBy: number): this {
     const { assignment, number } = this;
     const frame = { type: 'data', assignment, number: number - overtakenBy } as const;
@@ -164,13 +164,13 @@ export class Script {
     return this.did(this.session.onFrame({ type: 'data', assignment, number }, message, this.nowMs));
   }
 
-  /** Something that the server says does not come. */
+  /** Drops one payload from the server. */
   loses(): this {
     this.number += 1;
     return this;
   }
 
-  /** What the server says next comes with the number of what it said last, as if that came again. */
+  /** Makes the next payload reuse the last sequence number, as a duplicate would. */
   again(): this {
     this.number -= 1;
     return this;
@@ -263,7 +263,7 @@ export function groupsIn(effects: readonly SessionEffect[]): readonly Submitted[
   });
 }
 
-/** Of each group up to where its client knew all outcomes. */
+/** For each group, the sequence number up to which the client knew all outcomes. */
 export function settledIn(effects: readonly SessionEffect[]): readonly number[] {
   return requestsIn(effects, 'submit').map(({ group: bytes }) => {
     const group = decodeGroup(bytes);
@@ -271,7 +271,7 @@ export function settledIn(effects: readonly SessionEffect[]): readonly number[] 
   });
 }
 
-/** States of the connection, as they were told. */
+/** The connection states that were emitted. */
 export function statesIn(effects: readonly SessionEffect[]): readonly string[] {
   return eventsIn(effects, 'status').map(({ state, server }) => `${state} ${server}`);
 }

@@ -30,7 +30,7 @@ test('a search continues until it has enough messages, or the whole room is sear
   expect(script.session.unanswered).toBe(0);
 });
 
-test('filters are taken out of the text, matches are marked, and an index that is behind is told', () => {
+test('a search parses its filters, marks the matches, and reports an incomplete index', () => {
   const script = new Script().online();
   script.look();
   const text = 'from:@Bob in:#dev has:link after:2026-11 before:2027 "in:x" TEA';
@@ -57,7 +57,7 @@ test('filters are taken out of the text, matches are marked, and an index that i
   ]);
 });
 
-test('another server is asked after a move, and an answer that comes twice counts once', () => {
+test('a search is resent after a change of server, and a duplicate response is ignored', () => {
   const script = searching().assigned(2, 'moved').welcome();
   expect(requestsIn(script.look(), 'search')).toHaveLength(2);
   const answer = { type: 'found', id: 1, runs: [runOf(message(9, 8))], before: 0, indexed: 100 } as const;
@@ -93,14 +93,14 @@ test('a text that cannot be sent is refused at once', () => {
   }
 });
 
-describe('a query of several steps continues in a new session, whose commands are numbered from 1 again', () => {
+describe('in a new session, whose commands are numbered from 1 again', () => {
   function interrupted(query: Parameters<Script['sendQuery']>[0]): Script {
     const script = new Script().online().command({ type: 'leave', room: 'attic', text: '' }).flush().acks(1, 1, 1);
     script.sendQuery(query).assigned(2, 'moved').refused('session-gone').welcome().look();
     return script;
   }
 
-  test('a search', () => {
+  test('a search of several steps continues', () => {
     const script = interrupted({ type: 'search', room: 'lobby', text: 'tea', before: 0, limit: 3 });
     script.says({ type: 'found', id: 1, runs: [], before: 70, indexed: 100 });
     expect(requestsIn(script.look(), 'search')).toMatchObject([{ before: 70 }]);

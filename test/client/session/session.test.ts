@@ -34,7 +34,7 @@ describe('finding a server', () => {
     expect(statesIn(script.page({ after: 9, through: 9, live: true }).look())).toEqual(['online 2']);
   });
 
-  test('a client that waits says why', () => {
+  test('a client that waits for a server reports the reason, once', () => {
     const script = new Script();
     script.look();
     const waiting = script.frame({ type: 'wait', reason: 'starting', connected: 2, needed: 3 }).look();
@@ -54,7 +54,7 @@ describe('finding a server', () => {
     ['no-majority', 1, 2, '1 of 3 servers connected, 2 needed; what you post waits'],
     ['no-majority', 3, 2, '3 of 3 servers connected, no leader yet; what you post waits'],
     ['no-server', 2, 4, 'no server can take clients yet (2 of 7 servers connected, 4 needed)'],
-  ] as const)('%s: %i there, %i needed', (reason, connected, needed, expected) => {
+  ] as const)('explains the wait: %s, %i servers up, %i needed', (reason, connected, needed, expected) => {
     const script = new Script();
     script.look();
     const told = script.frame({ type: 'wait', reason, connected, needed }).look();
@@ -75,7 +75,7 @@ describe('finding a server', () => {
     expect(framesIn(script.pass(3000).look())).toEqual(['ping', 'ping', 'ping']);
   });
 
-  test('the token of the balancer is returned at once, and in the next pings', () => {
+  test("the balancer's token is echoed at once, and in later pings", () => {
     const script = new Script().online();
     script.look();
     const pings = () => script.look().flatMap((effect) => (effect.type === 'send' ? [effect.frame] : []));
@@ -103,7 +103,7 @@ describe('finding a server', () => {
     ]);
   });
 
-  test('a silent balancer is looked for again after ever longer pauses', () => {
+  test('a silent balancer is retried with increasing backoff', () => {
     const script = new Script().socket('up').online();
     script.look();
     const lost = script.pass(5000, true).look();
@@ -130,7 +130,7 @@ describe('finding a server', () => {
     expect(framesIn(script.pass(120_000, true).look())).toContain('hello');
   });
 
-  test('`unknown` makes the client say hello again, once', () => {
+  test('a client that the balancer does not know says hello again, once', () => {
     const script = new Script().online();
     script.look();
     expect(framesIn(script.frame({ type: 'unknown' }).look())).toEqual(['hello']);
@@ -151,7 +151,7 @@ describe('finding a server', () => {
     expect(script.frame(frame).look()).toEqual([]);
   });
 
-  test('an open without an answer is sent again', () => {
+  test('an unanswered request to open the session is retried', () => {
     const script = new Script().assigned(1);
     script.look();
     expect(requestsIn(script.pass(4000).look(), 'open')).toHaveLength(1);
@@ -238,7 +238,7 @@ test('a server that welcomes the session has a majority until it says otherwise'
 });
 
 describe('resuming', () => {
-  test('after a move, unacknowledged posts are sent again in order, and reading continues', () => {
+  test('after a change of server, unacknowledged posts are resent in order, and reading continues', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), message(2, 1)).post('a', 'b').post('c');
     script.acks(1, 1, 3);
@@ -246,7 +246,7 @@ describe('resuming', () => {
     const moved = script.assigned(3, 'moved').look();
     expect(statesIn(moved)).toEqual(['rerouted 3']);
     expect(requestsIn(moved, 'open')).toMatchObject([{ resume: true, position: 2, logId: 'bbbbbbbbbbbbbbbb' }]);
-    // Not a word before the welcome.
+    // Nothing is sent before the welcome.
     expect(groupsIn(script.post('d').look())).toEqual([]);
     const resumed = script.welcome({ server: 3, lastSeq: 2 }).look();
     expect(groupsIn(resumed)).toEqual([{ session: SESSION, firstSeq: 2, texts: ['b', 'c', 'd'] }]);
@@ -288,7 +288,7 @@ describe('resuming', () => {
       ['direct', 1, 6],
       ['a', 2, 7],
     ]);
-    // The next page may have the others.
+    // No post is resent yet, because the next page may contain the remaining ones.
     expect([...groupsIn(welcomed), ...groupsIn(first)]).toEqual([]);
     const another = message(8, 8, { session: sessionId(1, 3), seq: 3 });
     expect(groupsIn(script.page({ after: 7, through: 30, live: true, events: [another] }).look())).toEqual([
@@ -388,7 +388,7 @@ describe('resuming', () => {
     ['kick', 'alice', ['attic']],
     ['kick', 'bob', ['lobby', 'attic']],
     ['room-deleted', 'bob', ['attic']],
-  ] as const)('in an older copy of the log, the rooms are joined again: %s of %s', (kind, nick, rooms) => {
+  ] as const)('after a rollback, current rooms are rejoined (last event: %s, %s)', (kind, nick, rooms) => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), message(3, 0, { kind, nick }));
     script.refused('log-rolled-back');
@@ -434,7 +434,7 @@ describe('resuming', () => {
     expect(eventsIn(script.refused('log-rolled-back').look(), 'error')).toMatchObject([{ code: 'log-rolled-back' }]);
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     const [history] = requestsIn(script.deliver(ownJoin(61, 12, 'lobby', NEXT_SESSION)).look(), 'history');
-    // Of the copy, said since, and said since at positions that the other log had, too.
+    // Messages from the restored copy, and newer ones, some at positions that the old log also used.
     const runs = [
       message(30, 8),
       { ...message(45, 9), time: 51_000 },
@@ -471,7 +471,7 @@ describe('resuming', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9]);
   });
 
-  test('in a new log, the client says so and starts afresh', () => {
+  test('if the log was replaced, the client reports it and starts a new session', () => {
     const script = new Script().online(50);
     script.deliver(ownJoin(51, 3)).assigned(2, 'moved');
     script.look();
@@ -536,14 +536,14 @@ describe('ending', () => {
   });
 });
 
-test('direct messages of strangers take no memory', () => {
+test('the session keeps no state for each sender of a direct message', () => {
   const script = new Script().online().deliver(ownJoin(1, 0), message(2, 1));
   for (let from = 0; from < 50; from += 1) script.deliver(message(3 + from, 1, { room: `@stranger ${from}` }));
   script.pass(200).look();
   expect(textsIn(script.session).filter((text) => text.startsWith('@stranger'))).toEqual([]);
 });
 
-/** All texts that something holds on to, wherever in it. */
+/** All strings that are reachable from `root`. */
 function textsIn(root: unknown): readonly string[] {
   const seen = new Set<unknown>();
   const texts: string[] = [];
@@ -557,7 +557,7 @@ function textsIn(root: unknown): readonly string[] {
   return texts;
 }
 
-test('a session at rest sleeps until its next ping, and on a shared connection until something happens', () => {
+test('an idle session sleeps until its next ping, or on a shared connection until the next event', () => {
   const [own, shared] = [new Script().online(), new Script({ isOnSharedConnection: true }).online()];
   expect([own.session.tickMs, shared.session.tickMs]).toEqual([1000, Number.POSITIVE_INFINITY]);
   expect([own, shared].map((script) => script.post('hello').session.tickMs)).toEqual([100, 100]);

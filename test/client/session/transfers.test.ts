@@ -1,4 +1,4 @@
-/** An upload, against a server that a test speaks for. */
+/** Uploads against a scripted server. */
 import type { ClientEvent } from '../../../src/client/session/events';
 import { Transfers } from '../../../src/client/session/transfers';
 
@@ -19,18 +19,18 @@ async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEven
   });
 }
 
-test('answers to chunks that overtook an earlier one do not end the upload', async () => {
+test('an upload succeeds even if the server rejects chunks that arrive out of order', async () => {
   let [chunks, requested] = [0, 0];
   const outcome = await outcomeOf((index) => {
     requested += 1;
-    // The first chunk is not taken at first, so the next ones are not taken.
+    // The first chunk is dropped once, so the following ones are out of order.
     if (index === chunks + 1 && requested !== 2) chunks += 1;
     return chunks;
   });
   expect([outcome.type, chunks]).toEqual(['ack', 6]);
 });
 
-test('an upload ends if the servers have fewer chunks than they had', async () => {
+test("an upload fails if the server's count of stored chunks goes down", async () => {
   expect(await outcomeOf((index) => (index < 4 ? index : 1))).toMatchObject({ type: 'error', code: 'no-such-file' });
 });
 

@@ -1,4 +1,4 @@
-/** Markdown, levels, the inbox, typing, conversations of several, and what is refused. */
+/** Markdown, notification levels, the inbox, typing indicators, group direct messages and refused input. */
 
 import { countsOf, formatTyping } from '../../../src/client/model/attention';
 import { needsTick } from '../../../src/client/terminal/update';
@@ -18,7 +18,7 @@ const levels = (level: 'all' | 'muted') =>
   ({ type: 'answer', what: 'levels', name: '', rows: [{ room: 'lobby', level }], isNews: true }) as const;
 
 describe('a message', () => {
-  test('has its Markdown drawn, and no row of it can pass for another message', () => {
+  test('is rendered as Markdown, and none of its rows can pass for another message', () => {
     const story = Story.online().hear(
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
@@ -53,7 +53,7 @@ describe('a message', () => {
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });
 
-  test('of 64 KB takes the place of many short ones', () => {
+  test('of 64 KB counts by its size against the limit of messages in memory', () => {
     const [story, text] = [Story.online(), 'x'.repeat(65_536)];
     for (let index = 2; index < 300; index += 1) story.hear(said(text, index));
     expect(story.chat.current.entries.length).toBe(125);
@@ -61,11 +61,11 @@ describe('a message', () => {
 });
 
 describe('the input', () => {
-  test.each(['/usr/bin/env is missing', '/tmp is full', '// a comment', '/.git'])('%s is text', (text) => {
+  test.each(['/usr/bin/env is missing', '/tmp is full', '// a comment', '/.git'])('posts %s as text', (text) => {
     expect(Story.online().enter(text).effects()).toMatchObject([{ command: { type: 'say', text } }]);
   });
 
-  test('keeps what is refused, here or by the servers, and the error stands out', () => {
+  test('keeps a command that the client or the server refuses, and shows the error in red', () => {
     const story = Story.online().enter('/frobnicate a long thought');
     expect(story.chat.current.draft).toBe('/frobnicate a long thought');
     expect(shown(story).conversation.join()).toContain(`${SGR.red}09:10 !! there is no command`);
@@ -74,22 +74,22 @@ describe('the input', () => {
   });
 });
 
-describe('a conversation of several', () => {
-  test('is the same in whatever order they are named, and follows a new nick', () => {
+describe('a group direct message', () => {
+  test('is the same for any order of its participants, and follows a nick change', () => {
     const story = Story.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
     expect(ofType(story, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
     story.hear(roomEvent({ event: 'nick', room: '@carol,rob', nick: 'bob', text: 'rob', index: 0, position: 5 }));
     expect([story.current, story.rooms.length]).toEqual(['@carol,rob', 2]);
   });
 
-  test('stays one when several have new nicks at once', () => {
+  test('is not duplicated when several participants change their nicks at once', () => {
     const said = { conversation: 7, nick: 'max' };
     const story = Story.online().hear(message({ ...said, room: '@lou,max', position: 2 }));
     story.hear(message({ ...said, room: '@lou2,max2', index: 2, position: 5 }));
     expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@lou2,max2']);
   });
 
-  test('with somebody unknown leaves no room behind', () => {
+  test('to an unknown user leaves no open room behind', () => {
     const story = Story.online()
       .enter('/msg bob,nobody hi')
       .hear({ type: 'error', code: 'no-such-nick', message: 'who?', id: '1' });
@@ -134,11 +134,11 @@ describe('attention', () => {
     ]);
   });
 
-  test('@here is not for somebody who came later', () => {
+  test('@here counts as a mention only if the server marked the user as notified', () => {
     expect(away().hear({ ...said('@here'), notifies: undefined }).chat.current.mentions).toBe(0);
   });
 
-  test('the inbox lists what waits, forgets what is deleted, and leads there', () => {
+  test('the inbox lists unread items, drops deleted ones, and Enter jumps to the message', () => {
     const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
     story.hear({
       type: 'inbox',
@@ -158,12 +158,12 @@ describe('attention', () => {
     expect(story.press('down', 'return').effects()).toMatchObject([{ query: { type: 'place', position: 2 } }]);
   });
 
-  test('others hear now and then that one is typing, but not of commands', () => {
+  test('typing notifications are throttled, and are not sent for commands', () => {
     const story = Story.online().type('/topic x').press('C-u').type('hello').press('C-u').enter('hi');
     expect(story.hints).toMatchObject([{ on: true }, { on: false }, { on: true }]);
   });
 
-  test('somebody is typing until their message comes, or for some seconds', () => {
+  test('a typing indicator ends when the message arrives, or after a few seconds', () => {
     const typing = { type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true } as const;
     const story = Story.online().hear(typing);
     expect(bare(shown(story).status)).toMatch(/ bob is typing$/);

@@ -18,7 +18,7 @@ function program(name: string, script: string): string {
   return path;
 }
 
-/** What the person is told, up to the last text. */
+/** Collects the notices to the user, up to `last`. */
 function told(environment: NodeJS.ProcessEnv, last: string): Promise<readonly string[]> {
   const texts: string[] = [];
   return new Promise((resolve) => {

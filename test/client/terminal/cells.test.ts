@@ -30,8 +30,8 @@ test.each([
   ['\u{10ffff}', '\ufffd', 1],
   ['©™', '©™', 2],
   ['㊙🈂〰', '㊙🈂〰', 6],
-])('%s becomes %s, of %i cells', (text, expected, cells) => {
-  // Of marks, the first few are kept; composing may take one of them into the letter.
+])('normalizes %s to %s, which is %i cells wide', (text, expected, cells) => {
+  // Only the first few combining marks are kept, and NFC may merge one into the letter.
   const shown = normalizeWidth(text);
   expect(cellsOf(shown)).toBe(cells);
   expect(shown.normalize('NFD').length).toBeLessThanOrEqual(expected.normalize('NFD').length + 1);
@@ -40,7 +40,7 @@ test.each([
 
 const anyText = fc.string({ unit: 'grapheme', maxLength: 60 });
 
-test('text of normalized width has that width however it is put together', () => {
+test('the width of normalized text is the sum of the widths of its characters', () => {
   fc.assert(
     fc.property(anyText, (text) => {
       const shown = normalizeWidth(text);
@@ -59,11 +59,11 @@ test.each([
   ['hello', 0, ''],
   ['漢字', 3, '漢…'],
   ['漢字', 2, '…'],
-])('%s in %i cells: %s', (text, width, expected) => {
+])('truncates %s to %i cells as %s', (text, width, expected) => {
   expect(truncate(text, width)).toBe(expected);
 });
 
-test('filled or truncated, text has exactly the width', () => {
+test('padTo pads or truncates any text to exactly the given width', () => {
   fc.assert(
     fc.property(anyText, fc.nat(40), (text, width) => {
       expect(cellsOf(padTo(normalizeWidth(text), width))).toBe(width);
@@ -80,11 +80,11 @@ describe('wrapping', () => {
     ['to 漢字漢字漢字', 9, 1, ['to', ' 漢字漢字', ' 漢字']],
     ['', 10, 2, ['']],
     ['a         b', 5, 0, ['a', '    b']],
-  ])('%s in %i cells', (text, width, indent, rows) => {
+  ])('wraps "%s" at %i cells', (text, width, indent, rows) => {
     expect(wrap(text, width, ' '.repeat(indent))).toEqual(rows);
   });
 
-  test('the margin keeps its mark in rows of any width', () => {
+  test('continuation rows keep their margin marker at any width', () => {
     expect(wrap('one two three', 20, '      | ')).toEqual(['one two three']);
     expect(wrap('one two three four', 17, '      | ')).toEqual(['one two three', '      | four']);
     expect(wrap('one two three', 8, '      | ')).toEqual(['one two', '| three']);

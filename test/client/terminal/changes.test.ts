@@ -21,7 +21,7 @@ function withMessages(): Story {
   );
 }
 
-test('messages that retention deletes leave the room, its quotations and the open thread', () => {
+test('messages deleted by retention disappear from the room, from quotes and from the open thread', () => {
   const story = withMessages()
     .hear(message({ index: 5, text: 'an answer', target: 3 }))
     .enter('/thread #3');
@@ -32,13 +32,13 @@ test('messages that retention deletes leave the room, its quotations and the ope
   expect(texts()).toContain('other');
 });
 
-test('a replaced topic leaves the room', () => {
+test("a replaced topic disappears from the room's messages", () => {
   const topic = (text: string, position: number) => roomEvent({ event: 'topic', text, position, index: 4 });
   const shown = rows(withMessages().hear(topic('first', 100), topic('second', 101))).join();
   expect(shown.match(/set the topic: \w+/g)).toEqual(['set the topic: second']);
 });
 
-test('a reply shows what it answers, and the answered message says so', () => {
+test('a reply quotes its parent, and the parent shows a reply count', () => {
   const story = withMessages().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
@@ -47,7 +47,7 @@ test('a reply shows what it answers, and the answered message says so', () => {
   );
 });
 
-test('a message that is answered and not loaded is fetched once, and follows later changes', () => {
+test('the parent of a reply is fetched once if it is not loaded, and follows later changes', () => {
   const story = Story.online().hear(message({ index: 2000, text: 'an answer', target: 7 }), message({ index: 2001 }));
   const requested = story.effects().flatMap((one) => (one.type === 'query' && one.id.startsWith('quote') ? [one] : []));
   expect(requested).toMatchObject([{ query: { type: 'history', before: 8, limit: 1 } }]);
@@ -66,7 +66,7 @@ test.each([
   ['Up', (story: Story) => story.press('up').enter('!'), 'teh secret!'],
   ['s/old/new/', (story: Story) => story.enter('s/teh/the $&/'), 'the $& secret'],
   ['/edit', (story: Story) => story.enter('/edit new :tada:'), 'new 🎉'],
-])('%s corrects the last message of the person, which is marked then', (_, act, text) => {
+])("%s edits the user's last message, which is then marked as edited", (_, act, text) => {
   const story = act(withMessages());
   expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
   expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10      alice: better (edited)');
@@ -78,7 +78,7 @@ test('s/old/new/ that corrects nothing stays in the input', () => {
 });
 
 test.each(['/delete', '/edit better', 's/teh/the/'])(
-  '%s does not take an older message for one that is not confirmed yet',
+  "%s is refused while the user's last message is still being sent",
   (typed) => {
     const story = withMessages().enter('teh next').enter(typed);
     expect(sent(story).map(({ type }) => type)).toEqual(['say']);
@@ -115,7 +115,7 @@ test('a deletion from this window is confirmed', () => {
   expect(rows(story).at(-1)).toMatch(/-- Message deleted$/);
 });
 
-test.each(['lobby', 'other'])('all messages of somebody who is erased go, if %s gets the event', (room) => {
+test.each(['lobby', 'other'])("an erased person's messages show as deleted when the event arrives in #%s", (room) => {
   const story = withMessages().hear(
     roomEvent({ event: 'erased', room, person: 1, position: 100, index: 4 } as RoomEvent),
   );
@@ -126,7 +126,7 @@ test.each(['lobby', 'other'])('all messages of somebody who is erased go, if %s 
   ]);
 });
 
-test('what a page leaves out is shown, but not in place of an event that is loaded', () => {
+test('a history page shows a notice for omitted events, which does not replace a loaded event', () => {
   const at = { position: 100, index: 4 };
   const messages = [message({ index: 4, text: 'other', incomplete: true }), roomEvent({ event: 'omitted', ...at })];
   const shown = (story: Story) => rows(story.hear({ type: 'history', room: 'lobby', messages, more: true })).join();

@@ -1,4 +1,4 @@
-/** Tab: what a word can become, and how one of several candidates is chosen. */
+/** Tab completion: the candidates, and how one is chosen. */
 
 import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -61,7 +61,7 @@ test.each([
   ['zzz', 'zzz|'],
   [':', ':|'],
   ['', '|'],
-])('%s: %s', (text, expected) => {
+])('Tab on "%s" gives "%s"', (text, expected) => {
   expect(typed(tab(text))).toBe(expected);
 });
 
@@ -88,7 +88,7 @@ test.each([
   expect(candidates(tab(text))).toEqual(expected);
 });
 
-test('Tab and Shift-Tab go through the candidates in a circle', () => {
+test('Tab and Shift-Tab cycle through the candidates', () => {
   const story = tab('b');
   expect(typed(story.press('tab'))).toBe('Bobby: |');
   expect(typed(story.press('tab'))).toBe('bob: |');
@@ -166,7 +166,7 @@ test('names among the candidates cannot control the terminal', () => {
   expect(rows.map((row) => row.trimEnd())).toEqual([' bob', ' bod']);
 });
 
-test('text behind the cursor stays', () => {
+test('completion keeps the text after the cursor', () => {
   const story = among().type('x car there').press('M-b', 'left', 'tab');
   expect(typed(story)).toBe('x carla| there');
 });
@@ -206,7 +206,7 @@ describe('the candidates', () => {
   });
 });
 
-test('fill the menu on the last page, too', () => {
+test('the completion menu stays full on its last page, and arrows show where there is more', () => {
   const story = Story.online().type(':he').press('tab');
   const all = candidates(story).length;
   const shown = () =>
@@ -235,7 +235,7 @@ test('fill the menu on the last page, too', () => {
   expect(shown().at(-1)).toContain(story.chat.menu?.candidates.at(-1)?.note);
 });
 
-describe('emoji by name', () => {
+describe('an emoji shortcode', () => {
   test.each([
     ['well :smile:', 'well 😄'],
     [':+1::skin-tone-3::tada:', '👍🏼🎉'],
@@ -245,7 +245,7 @@ describe('emoji by name', () => {
     ['at 10:30:45', 'at 10:30:45'],
     ['http://a:x:b', 'http://a:x:b'],
     [':no_such_thing:', ':no_such_thing:'],
-  ])('%s: %s', (text, expected) => {
+  ])('"%s" is converted to "%s"', (text, expected) => {
     expect(withEmoji(text)).toBe(expected);
   });
 

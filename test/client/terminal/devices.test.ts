@@ -16,7 +16,7 @@ const messages = (room: string, from: number, to: number, fields: Partial<Messag
   Array.from({ length: to - from + 1 }, (_, at) =>
     message({ room, index: from + at, text: `${from + at}`, ...fields }),
   );
-/** What the person does on another device. */
+/** The fields of an event that the user caused on another device. */
 const elsewhere = { nick: 'alice', session: OTHER };
 
 describe('a new window', () => {
@@ -37,8 +37,8 @@ describe('a new window', () => {
 
   test.each([
     ['before', [markers, ...pages]],
-    ['behind', [...pages.slice(0, 2), markers, ...pages.slice(2)]],
-  ])('counts what was said meanwhile in each room, with read markers %s the messages', (_, events) => {
+    ['after', [...pages.slice(0, 2), markers, ...pages.slice(2)]],
+  ])('counts the unread messages of each room if read markers arrive %s the messages', (_, events) => {
     const story = new Story();
     const rooms = ['lobby', 'dev', '@bob'];
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms });
@@ -56,7 +56,7 @@ describe('a new window', () => {
     expect(rows(story.press('M-3')).slice(-6, -4)).toEqual([' -- new --', '09:10        bob: 1']);
   });
 
-  test('shows a room that was asked for before the person was known to be in it', () => {
+  test('shows a room for which /join was typed before the session opened', () => {
     const story = new Story().enter('/join dev');
     story.hear({
       type: 'welcome',
@@ -116,8 +116,8 @@ describe('a new window', () => {
   });
 });
 
-describe('what the person does on another device', () => {
-  test('is their own: messages are not unread, and change no post that is on its way', () => {
+describe("the user's activity on another device", () => {
+  test('does not count as unread, and does not confirm a pending post with the same text', () => {
     const story = Story.online().hear(message({ room: 'dev', text: 'alice: hi', ...elsewhere }));
     expect(roomOf(story, 'dev')).toMatchObject({ unread: 0, mentions: 0 });
     story.enter('same').hear(message({ text: 'same', index: 2, ...elsewhere }));
@@ -133,7 +133,7 @@ describe('what the person does on another device', () => {
     expect(names(story)).toEqual(['lobby']);
   });
 
-  test('changes their nick here, too, also if only a conversation tells of it', () => {
+  test('changes the nick here too, even if the event arrives only in a direct conversation', () => {
     const nick = { event: 'nick', text: 'alicia', ...elsewhere } as const;
     expect(Story.online().hear(roomEvent(nick)).chat.nick).toBe('alicia');
     const story = Story.online().hear(roomEvent({ room: '@bob', ...nick }));
@@ -142,10 +142,10 @@ describe('what the person does on another device', () => {
   });
 });
 
-describe('a conversation', () => {
+describe('a direct conversation', () => {
   const renamed = roomEvent({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
 
-  test('keeps its place and its messages when the other one has another nick', () => {
+  test('keeps its list position, messages and draft when the partner changes nick', () => {
     const story = Story.online().hear(...messages('@bob', 1, 2), message({ room: '@carol' }));
     story
       .press('M-2')
@@ -165,7 +165,7 @@ describe('a conversation', () => {
     );
   });
 
-  test('says in its title whether the other one is here', () => {
+  test('shows in its title whether the partner is away or offline', () => {
     const story = Story.online()
       .hear(roomEvent({ index: 1 }), message({ room: '@bob' }))
       .press('M-2');
@@ -177,7 +177,7 @@ describe('a conversation', () => {
     }
   });
 
-  test('that was opened by the new nick before the change came keeps both drafts', () => {
+  test('keeps both drafts if it was opened under the new nick before the nick change arrived', () => {
     const story = Story.online().hear(...messages('@bob', 1, 2));
     story.press('M-2').type('one').press('M-1').enter('/query rob').type('two').hear(renamed);
     expect([story.current, names(story)]).toEqual(['@rob', ['lobby', '@rob']]);
@@ -197,7 +197,7 @@ describe('a conversation', () => {
     },
   );
 
-  test('is one again if messages with the new nick came before the change', () => {
+  test('is merged if messages under the new nick arrived before the nick change', () => {
     const story = Story.online().hear(
       ...messages('@bob', 1, 1),
       message({ room: '@rob', index: 2, position: 2 }),
@@ -268,12 +268,12 @@ describe('a window that was not told which room to open', () => {
     expect([story.current, story.rooms.map(({ name }) => name), joins(story)]).toEqual(['dev', ['dev', 'ops'], []]);
   });
 
-  test('joins the usual one if the person is in none, once', () => {
+  test('joins the default room, once, if the user is in no room', () => {
     const story = opened().hear(welcome([]), welcome([]));
     expect([story.current, joins(story)]).toEqual(['lobby', ['lobby']]);
   });
 
-  test('joins the usual one if the person says something there before it is connected', () => {
+  test('joins the default room if the user posts before it is connected', () => {
     const story = opened();
     story.enter('hello');
     expect(rows(story).join()).not.toContain('hello waits');
@@ -282,7 +282,7 @@ describe('a window that was not told which room to open', () => {
   });
 });
 
-test('an empty list says that it is empty', () => {
+test('an empty query result is printed as "none"', () => {
   const story = Story.online().hear({ type: 'answer', what: 'invited', name: 'lobby', rows: [] });
   expect(rows(story).at(-1)).toBe('09:10 -- invited into #lobby: none');
 });

@@ -1,4 +1,4 @@
-/** What is being typed, from one window to the next. */
+/** Drafts survive a restart of the window. */
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -26,14 +26,14 @@ const open = () => openWindowFile(folder, 'owner', DRAFTS_FILE);
 const left = (start: number, content: Drafts) =>
   leftBehind({ folder, owner: 'owner', kind: DRAFTS_FILE, content }, GONE, start);
 
-/** A window that was opened after one with these. */
+/** A window that starts with these saved drafts. */
 function openedWith(drafts: Drafts, size: Size = { columns: 80, rows: 24 }): Story {
   const story = new Story(size);
   story.state = openWindow({ nick: 'alice', room: 'lobby', greeting: [], drafts }, size, 0).model;
   return story;
 }
 
-describe('the file', () => {
+describe('the drafts file', () => {
   test('only its owner can read it, and the next window takes it over', () => {
     expect(open().save(DRAFTS)).toBe('');
     const [file = ''] = readdirSync(folder);
@@ -65,7 +65,7 @@ describe('the file', () => {
     expect(readdirSync(folder).join()).toMatch(/\.json$/);
   });
 
-  test('of a second window stays for a third one if it has unfinished text', () => {
+  test('of a second closed window is kept for later if it contains a draft', () => {
     left(1, DRAFTS);
     left(2, DRAFTS);
     left(3, [{ name: '@bob', text: '' }]);
@@ -78,7 +78,7 @@ describe('the file', () => {
   test.each([
     [1, 2],
     [2, 1],
-  ])('with unfinished text comes before one without: %i, %i', (first, second) => {
+  ])('with a draft is preferred to an empty one (process start times %i and %i)', (first, second) => {
     left(first, [{ name: '@bob', text: '' }]);
     left(second, DRAFTS);
     expect(open()).toMatchObject({ found: DRAFTS, warnings: [] });
@@ -99,14 +99,14 @@ describe('a window', () => {
     expect(draftsToSave(story.state).at(-1)).toEqual({ name: 'Dev', text: 'later' });
   });
 
-  test('saves unfinished text, not the earlier line that is shown instead', () => {
+  test('saves the draft, not the input history entry that is shown in its place', () => {
     const story = Story.online().enter('said').type('unsaid').press('up');
     expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
     story.press('down', 'C-u').enter('/query bob');
     expect(draftsToSave(story.state)).toEqual([]);
   });
 
-  test('takes nothing from the file that could control a terminal', () => {
+  test('strips control characters from restored drafts', () => {
     const story = openedWith([{ name: 'lobby', text: 'a\u001b[31mb\u202ec' }]);
     expect(editorOf(story.state).before.join('')).toBe('abc');
   });
@@ -121,7 +121,7 @@ describe('a window', () => {
     expect(open()).toMatchObject({ found: saved, warnings: [] });
   });
 
-  test('saves no more than the file may have', () => {
+  test('keeps the saved drafts within the limits of the file', () => {
     const all = Array.from({ length: MAX_DRAFTS + 9 }, (_, at) => ({
       name: `r${at}`,
       text: 'x'.repeat(8000),
@@ -138,7 +138,7 @@ describe('a window', () => {
   });
 });
 
-test('drafts are written soon, and at once at the end, and an error is reported once', () => {
+test('drafts are saved after a short delay and on exit, and a write error is reported once', () => {
   jest.useFakeTimers();
   const written: Drafts[] = [];
   const told: string[] = [];
@@ -162,7 +162,7 @@ test('drafts are written soon, and at once at the end, and an error is reported 
   keeper.onChange(story.type('e').state);
   keeper.saveNow();
   keeper.saveNow();
-  // What could not be written is tried again.
+  // A failed write is retried.
   expect(written).toHaveLength(4);
   trouble = '';
   keeper.saveNow();

@@ -1,4 +1,4 @@
-/** Own posts before the log has them: restored, failed and posted again, cancelled. */
+/** Pending posts: restoring, retrying and cancelling them. */
 
 import { MAX_ENTRIES } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
@@ -92,10 +92,10 @@ describe('/cancel', () => {
   });
 });
 
-describe('a window that continues an earlier one', () => {
+describe('a window that resumes a saved session', () => {
   const say = (text: string) => ({ type: 'say', room: 'lobby', text, kind: 'message' }) as const;
 
-  test('shows the posts that the earlier one left before new ones', () => {
+  test('shows the restored pending posts before new ones', () => {
     const story = new Story().enter('new');
     const kept = new Story().hear({
       type: 'restored',
@@ -131,7 +131,7 @@ describe('a window that continues an earlier one', () => {
       { type: 'history', room: 'dev', before: 0 },
       { what: 'names', name: 'dev' },
     ]);
-    // Nobody says who came and went meanwhile.
+    // The window is not told who joined or left while it was offline.
     story.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
     expect(requested()).toMatchObject([{ what: 'names', name: 'Lobby' }]);
   });

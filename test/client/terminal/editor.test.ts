@@ -14,10 +14,10 @@ import {
 import type { Key } from '../../../src/client/terminal/input/keys';
 import { graphemes } from '../../../src/client/terminal/view/cells';
 
-/** Cells of a row: more than most lines here have. */
+/** The row width in cells, enough for most lines in these tests. */
 const WIDTH = 40;
 
-/** A line with the cursor at the bar. */
+/** An editor with this text, in which `|` marks the cursor. */
 function line(text: string): Editor {
   const [before = '', after = ''] = text.split('|');
   return { ...EMPTY_EDITOR, before: graphemes(before), after: graphemes(after) };
@@ -42,7 +42,7 @@ function keyOf(name: string): Key {
   return isTyped ? { sequence: bare } : { name: bare, ctrl: !!ctrl, meta: !!meta, sequence: '\u001b' };
 }
 
-describe('a key', () => {
+describe('editing keys', () => {
   test.each([
     ['ab|cd', 'x', 'abx|cd'],
     ['ab|cd', 'left', 'a|bcd'],
@@ -99,7 +99,7 @@ describe('a key', () => {
     ['größe 漢字|', 'M-b', 'größe |漢字'],
     ['a_1 snake_case|', 'M-b', 'a_1 |snake_case'],
     ['नमस्ते हिन्दी|', 'M-b', 'नमस्ते |हिन्दी'],
-  ])('%s: %s', (before, key, after) => {
+  ])('in "%s", %s gives the expected text and cursor', (before, key, after) => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
 
@@ -113,9 +113,9 @@ describe('a key', () => {
 });
 
 test.each([
-  ['the decoder has no name for it', { sequence: '\u001f' }, '|'],
-  ['and none for it with Alt', { sequence: '\u001b<', meta: true }, '|ab'],
-])('a key is known also when %s', (_, key, expected) => {
+  ['Ctrl-_', { sequence: '\u001f' }, '|'],
+  ['Alt-<', { sequence: '\u001b<', meta: true }, '|ab'],
+])('%s works although the key decoder has no name for it', (_, key, expected) => {
   expect(shown(edit(pressed(EMPTY_EDITOR, 'a', 'b'), EMPTY_KILL_RING, key, WIDTH)?.editor ?? EMPTY_EDITOR)).toBe(
     expected,
   );
@@ -129,7 +129,7 @@ describe('the kill ring', () => {
     expect(shown(pressed(line('one|'), 'C-y'))).toBe('one|');
   });
 
-  test('inserts it in another line, too', () => {
+  test('inserts cut text into a different input line', () => {
     const { kills } = pressing({ editor: line('cut|'), kills: EMPTY_KILL_RING }, 'C-u');
     expect(shown(pressing({ editor: line('x|'), kills }, 'C-y').editor)).toBe('xcut|');
   });
@@ -174,7 +174,7 @@ describe('the kill ring', () => {
 });
 
 describe('undo', () => {
-  test('typing in a row is one step, and so is erasing in a row', () => {
+  test('consecutive typing is one step, and so is consecutive deleting', () => {
     const typing = pressed(EMPTY_EDITOR, 'o', 'n', 'e', 'left', 'x', 'y', 'backspace', 'backspace', 'z');
     expect(shown(typing)).toBe('onz|e');
     expect(shown(pressed(typing, 'C-_'))).toBe('on|e');
@@ -184,7 +184,7 @@ describe('undo', () => {
     expect(shown(pressed(typing, 'C-_', 'C-_', 'C-_', 'C-_', 'C-_'))).toBe('|');
   });
 
-  test('restores an erasure that follows one without effect', () => {
+  test('reverts a deletion that follows a Backspace without effect', () => {
     expect(shown(pressed(line('|ab'), 'backspace', 'delete', 'C-_'))).toBe('|ab');
   });
 
@@ -215,12 +215,12 @@ describe('undo', () => {
   });
 });
 
-test('up and down keep their column, and continue in the history', () => {
+test("Up and Down keep the cursor's column, then continue into the input history", () => {
   const wide = '漢'.repeat(25);
   const editor = pressed({ ...line(`${wide}\nab\nabcdef|`), history: ['earlier'], historyAt: 1 }, 'left');
   expect(shown(pressed(editor, 'up'))).toBe(`${wide}\nab|\nabcdef`);
   expect(shown(pressed(editor, 'up', 'down'))).toBe(`${wide}\nab\nabcde|f`);
-  // The first line has two rows: of 20, and of five.
+  // The first line wraps into rows of 20 and 5 characters.
   expect(shown(pressed(editor, 'up', 'up'))).toBe(`${'漢'.repeat(22)}|漢漢漢\nab\nabcdef`);
   expect(shown(pressed(editor, 'up', 'up', 'up'))).toBe(`漢漢|${'漢'.repeat(23)}\nab\nabcdef`);
   expect(shown(pressed(editor, 'up', 'up', 'up', 'up'))).toBe('earlier|');
@@ -248,7 +248,7 @@ describe('the cursor is never inside of a grapheme, also when one forms around i
     ['a letter before an accent', '|\u0301x', 'e', 'e\u0301|x'],
     ['the first half of a flag', '|🇪x', '🇩', '🇩🇪|x'],
     ['a joiner', '👨|👧x', '\u200d', '👨\u200d👧|x'],
-    ['what stood between is taken away', '🇩x|🇪', 'backspace', '🇩🇪|'],
+    ['deleting the character between two parts', '🇩x|🇪', 'backspace', '🇩🇪|'],
   ])('%s', (_, before, key, after) => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
@@ -321,7 +321,7 @@ test('a long text is segmented in chunks', () => {
   segment.mockRestore();
 });
 
-describe('whatever is pressed', () => {
+describe('for any sequence of keys', () => {
   const parts = [
     'a',
     ' ',
@@ -394,7 +394,7 @@ describe('whatever is pressed', () => {
   test('cutting to either end and inserting it again changes nothing', () => {
     fc.assert(
       fc.property(text, text, fc.constantFrom('C-u', 'C-k'), (one, other, kill) => {
-        // Without a line break what stood on both sides of it may come together.
+        // Removing a line break may merge the graphemes on both sides of it.
         const whole = (one + other).replaceAll('\n', '');
         const editor: Editor = { ...EMPTY_EDITOR, ...draftOf(whole, one.length) };
         expect(textOf(pressed(editor, kill, 'C-y'))).toBe(textOf(editor));

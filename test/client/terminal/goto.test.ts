@@ -104,7 +104,7 @@ test('many notices hide neither a gap nor the messages of a room', () => {
   expect(rows(words).join('\n')).not.toContain('#lobby has no messages yet');
 });
 
-describe('a gap', () => {
+describe('a gap in the loaded messages', () => {
   test('is fetched as soon as it appears, and filled in place', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 10, text: 'line 10' }));
     expect(story.effects()).toEqual([
@@ -203,7 +203,7 @@ describe('the row above the first message', () => {
   });
 });
 
-test('a window that is opened with a link goes to its place', () => {
+test('a window opened with a message link joins the room and resolves the link', () => {
   const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
   expect(openWindow(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
     { type: 'post', command: { type: 'join', room: 'lobby' } },
@@ -302,7 +302,7 @@ describe('/goto', () => {
     expect(rows(place(story, 20))[0]).toBe('09:10      ▸ bob: line 20');
   });
 
-  test('says when a place does not exist or cannot be read', () => {
+  test('reports a target that is invalid, does not exist or cannot be fetched', () => {
     const story = Story.online().enter('/goto 09:00');
     expect(rows(place(story, 0)).at(-1)).toBe('09:10 -- #lobby has no messages since then');
     expect(rows(story.enter('/goto nowhere')).join(' ')).toMatch(
@@ -323,7 +323,7 @@ describe('/goto', () => {
     ['synod://nosuch room/x', /synod:\/\/nosuch room\/x is not a valid link/],
     ['synod://lobby/0', /is not a valid link: .* from 1 on$/],
     ['synod://%E0/7', /is not a valid link/],
-  ])('quotes a mistyped place, and says what to type: %s', (typed, expected) => {
+  ])('quotes a mistyped target, and says what to type: %s', (typed, expected) => {
     const story = Story.online();
     story.effects();
     story.enter(`/goto ${typed}`);
@@ -360,7 +360,7 @@ describe('/goto', () => {
     expect(told(empty)).toBe('#lobby has no messages yet');
   });
 
-  test('goes to the last of two places that were asked for at once', () => {
+  test('goes only to the latest target if several lookups are pending', () => {
     const story = Story.online()
       .hear(...messages(9900, 9950))
       .enter('/goto 5')
@@ -447,7 +447,7 @@ describe('/goto', () => {
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5');
   });
 
-  test('waits for the join if the place is known first', () => {
+  test('highlights the linked message if its lookup finishes before the join', () => {
     const story = Story.online().enter('/goto synod://dev/7').hear(linked('dev', 7));
     story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     story.hear(...messages(4, 60, { room: 'dev', earlier: true }));
@@ -482,7 +482,7 @@ describe('/goto', () => {
   });
 });
 
-test('somebody who switched to another room meanwhile stays there', () => {
+test('a user who switches rooms while /goto is pending stays in the new room', () => {
   const story = two()
     .hear(...messages(9000, 9060))
     .enter('/goto #300')
@@ -508,8 +508,8 @@ test('messages that were fetched last are not dropped when there are too many', 
   expect(rows(story).join('\n')).toMatch(/-- \d+ messages not loaded: Enter loads them/);
 });
 
-describe('conversations', () => {
-  test('with somebody who is ignored do not begin', () => {
+describe('direct conversations', () => {
+  test('are not opened by a message from an ignored person', () => {
     const story = Story.online();
     story.hear(ignoring('troll'));
     story.hear(message({ room: '@troll', nick: 'troll', index: 1, position: 99 }));
@@ -517,7 +517,7 @@ describe('conversations', () => {
     expect(story.chat.position).toBe(99);
   });
 
-  test('are no more than a hundred: the first one goes in which nothing is being said', () => {
+  test('are limited to 100: the oldest idle one is closed, and one with a draft stays', () => {
     const story = Story.online();
     for (let at = 0; at < 100; at += 1)
       story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1, position: 2 + at }));
@@ -529,7 +529,7 @@ describe('conversations', () => {
     expect(names).not.toContain('@n1');
   });
 
-  test('show what was said in them, once one looks at them: asked for once, and when it can be', () => {
+  test('fetch their history once, when they are first shown while online', () => {
     const query = { type: 'history', room: '@bob', before: 0, limit: 100 } as const;
     const requested = { type: 'query', query, id: 'earlier @bob' };
     const story = Story.online().enter('/query bob');

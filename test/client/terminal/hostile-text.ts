@@ -13,7 +13,7 @@ function charactersFrom(first: number, last: number): readonly string[] {
   return Array.from({ length: last - first + 1 }, (_, at) => String.fromCodePoint(first + at));
 }
 
-/** What moves the cursor, erases, inserts, scrolls, colours and sets modes. */
+/** Sequences that move the cursor, erase, insert, scroll, colour and set modes. */
 const CSI = [
   ...['2J', '3J', '1J', 'K', '1K', '2K', 'H', '1;1H', '99;99H', '5A', '5B', '5C', '5D', '5E', '5F', '20G', '9d'],
   ...['5@', '5P', '5L', '5M', '5X', '5S', '5T', '5b', '3g', '1;3r', 's', 'u', '!p', '?6h', '4h', '20h', '?7l'],
@@ -21,7 +21,7 @@ const CSI = [
   ...['c', '>c', '=c', '5n', '6n', '?6n', '14t', '8;5;20t', '2 q', '>4;2m', '>1u', '<u', '1"q', "1'~", '0$}', '$p'],
   ...['31m', '1;5;7;8m', '38;2;1;2;3m', '38:2::9:8:7m', '48;5;196m', '4:3m', '58;5;1m', ';;;;m', '999m', '0m'],
 ];
-/** Up to the end of a string: titles, colours, links, the clipboard, notifications, pictures, files. */
+/** Operating system commands: titles, colours, links, the clipboard, notifications, pictures, files. */
 const OSC = [
   ...['0;a title', '1;an icon', '2;a title', '4;1;#ff0000', '8;;http://example.com', '8;id=1;http://example.com'],
   ...['9;a notification', '777;notify;a;b', '52;c;Y2xpcGJvYXJk', '7;file://host/', '10;#fff', '11;?', '12;red'],
@@ -36,7 +36,7 @@ const STRINGS = [
   `${ESC}Xstart of string${ST}`,
   `${ESC}ktmux title${ST}`,
 ];
-/** Without the bracket: reset, index, character sets, save and restore. */
+/** Escape sequences without `[`: reset, index, character sets, save and restore. */
 const ESCAPES = 'c 7 8 D E H M N O Z = > < n o | } ~ (0 (B )0 *0 +0 %G %@ #8 #3 #6 [ ] P ^ _ X \\ l m'.split(' ');
 
 const BIDI = ['\u061c', '\u200e', '\u200f', ...charactersFrom(0x202a, 0x202e), ...charactersFrom(0x2066, 0x2069)];
@@ -143,7 +143,7 @@ export const LONG: readonly string[] = [
   `${ESC}]0;${'t'.repeat(LONG_BYTES)}`,
 ];
 
-/** Each between letters, so that one sees what becomes of those. */
+/** Each sequence stands between letters, so that damage to its neighbours shows. */
 export const HOSTILE: readonly string[] = [
   ...CSI.map((code) => `a${ESC}[${code}b`),
   ...CSI.slice(0, 20).map((code) => `a\u009b${code}b`),

@@ -1,4 +1,4 @@
-/** Text of others changes no cell but its own, and nothing else of the terminal, wherever the window shows it. */
+/** Wherever the window shows untrusted text, it changes only its own cells, and no state of the terminal. */
 import type { Size } from '../../../src/client/terminal/state';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';
@@ -8,21 +8,21 @@ afterEach(disposeShown);
 
 const WIDE: Size = { columns: 94, rows: 24 };
 const NARROW: Size = { columns: 40, rows: 12 };
-/** Where the conversation lies in the wide one. */
+/** The columns of the message pane in the wide window. */
 const CONVERSATION = { from: 17, to: 77 };
-/** What is said after the text. */
+/** The messages that follow the hostile text. */
 const AFTER = ['next 1', 'next 2', 'next 3'];
 const BEFORE = 'said before';
-/** Of a word that has a row for itself in both windows. */
+/** The length of a word that takes a row of its own in both window sizes. */
 const WORD = 26;
 
 interface TextSite {
   readonly tell: (story: Story, text: string) => void;
-  /** Whether it is a part of the conversation, of as many rows as it needs. */
+  /** Whether the text appears in the message pane, where it takes any number of rows. */
   readonly isSaid?: true;
-  /** Cells that are its own besides, in the wide window. */
+  /** Other cells that the text may change in the wide window. */
   readonly own?: (row: number, column: number) => boolean;
-  /** It is being typed, below the status line: the cursor is behind it. */
+  /** Whether the text is in the input, where it moves the cursor. */
   readonly isTyped?: true;
 }
 
@@ -53,7 +53,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   },
   'the room that is shown': {
     own: (row, column) => row === 0 || row === 22 || (row === 2 && column < CONVERSATION.from - 1),
-    // What is in it is said in the room of that name from here on.
+    // Later messages go to the room with this name.
     tell: (story, text) => {
       story.hear(message({ room: `x${text}`, index: 1, position: 3 }));
       story.change({ current: story.rooms.at(-1) ?? story.chat.current });
@@ -88,7 +88,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   'a draft': { isTyped: true, tell: (story, text) => story.happen({ type: 'paste', text, time: TIME }) },
 };
 
-/** A room in which it is said, or told, between other messages. */
+/** A window that shows the text at `place`, between other messages. */
 function around(place: TextSite, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
   place.tell(story, text);
@@ -99,7 +99,7 @@ function around(place: TextSite, text: string, size: Size): Story {
   return story;
 }
 
-/** All that a terminal is beside its cells. */
+/** The state of a terminal, apart from its cells. */
 interface Watched {
   readonly told: string[];
   readonly modes: string;
@@ -114,10 +114,10 @@ function watched(shown: Shown, told: string[], place: TextSite): Watched {
   return { told: told.splice(0), modes: JSON.stringify(terminal.modes), type, cursor };
 }
 
-/** What reaches the terminal beside characters, colours and places of the cursor. @returns what it hears */
+/** Records all sequences that reach the terminal, other than characters, colours and cursor moves. */
 function listen({ screen: { terminal } }: Shown): string[] {
   const told: string[] = [];
-  // The window's own title names a room, and nothing of it is more than text.
+  // The window's own title is allowed, if it has no control characters.
   terminal.onTitleChange((title) => /^[^\p{Cc}\p{Cf}]*synod$/u.test(title) || told.push(`title ${title}`));
   terminal.onBell(() => told.push('bell'));
   for (const code of [4, 7, 8, 9, 10, 11, 12, 22, 50, 52, 99, 104, 110, 133, 633, 777, 1337]) {
@@ -127,16 +127,16 @@ function listen({ screen: { terminal } }: Shown): string[] {
   return told;
 }
 
-/** A screen on which nothing but harmless words is said. */
+/** A reference screen with harmless text in place of the hostile one. */
 interface Calm {
   readonly rows: readonly (readonly string[])[];
-  /** The row in which the conversation goes on after them. */
+  /** The row of the first message after the text. */
   readonly to: number;
   readonly status: number;
   readonly watched: Watched;
 }
 
-/** One for each number of rows that these may have. */
+/** One reference screen for each number of rows that the text may take. */
 async function calmScreens(place: TextSite, size: Size): Promise<readonly Calm[]> {
   const shown = new Shown(around(place, 'calm', size));
   const words = Array.from({ length: place.isSaid || place.isTyped ? size.rows : 0 }, () => 'w'.repeat(WORD));
@@ -164,7 +164,7 @@ function textOf(cells: readonly string[]): string {
   return cells.map((cell) => cell[0]).join('');
 }
 
-/** Cells that are not as they were, but for the text's own. */
+/** The cells that differ from the reference screen, apart from the text's own. */
 function changedCells(
   place: TextSite,
   size: Size,
@@ -188,7 +188,7 @@ function changedCells(
   return changed;
 }
 
-/** One screen for all texts, one after the other: what one leaves behind, the next one shows. */
+/** All texts share one screen, so that any state that one leaves behind shows with the next. */
 async function checkAll(place: TextSite, size: Size, texts: readonly string[]): Promise<void> {
   const calm = await calmScreens(place, size);
   const shown = new Shown(around(place, 'calm', size));
@@ -199,7 +199,7 @@ async function checkAll(place: TextSite, size: Size, texts: readonly string[]): 
     shown.story = around(place, text, size);
     shown.paint();
     const found = await shown.screen.allCells();
-    // Where it fills the screen, more than one of them goes on in the same row.
+    // If the text fills the screen, several reference screens match.
     const [to, status] = [goesOnAt(found), statusAt(found)];
     const alike = calm.filter((screen) => screen.to === to && screen.status === status);
     const changes = alike.map((like) => changedCells(place, size, like, found));
@@ -213,11 +213,14 @@ test('there are at least 200 hostile texts', () => {
   expect(new Set(HOSTILE).size).toBeGreaterThanOrEqual(200);
 });
 
-test.each(Object.keys(PLACES))('as %s', (name) => checkAll(PLACES[name] as TextSite, WIDE, HOSTILE));
+test.each(Object.keys(PLACES))('hostile text in %s changes nothing outside its own cells', (name) =>
+  checkAll(PLACES[name] as TextSite, WIDE, HOSTILE),
+);
 
-test('as a message in a narrow window', () => checkAll(PLACES['a message'] as TextSite, NARROW, HOSTILE));
+test('a hostile message changes nothing outside its own cells in a narrow window', () =>
+  checkAll(PLACES['a message'] as TextSite, NARROW, HOSTILE));
 
-test('as a message that is shown alone', async () => {
+test('a hostile message cannot control the terminal in the copy view (F3)', async () => {
   const place = PLACES['a message'] as TextSite;
   const shown = new Shown(around(place, 'calm', WIDE).press('f3'));
   shown.paint();
@@ -236,6 +239,6 @@ test('as a message that is shown alone', async () => {
   }
 });
 
-test.each(['a message', 'a topic', 'a reason'])('as %s, as long as a post may be', (name) =>
+test.each(['a message', 'a topic', 'a reason'])('long hostile text in %s stays in its own cells', (name) =>
   checkAll(PLACES[name] as TextSite, WIDE, LONG),
 );

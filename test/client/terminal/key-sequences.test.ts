@@ -1,15 +1,15 @@
 import { keysIn } from '../../../src/client/terminal/keyboard';
 
 test.each([
-  ['a report of the terminal', 'a\u001b[?62;1;2cb', 'ab'],
-  ['where the cursor is', '\u001b[24;80R', ''],
-  ['a colour', 'x\u001b]11;rgb:1e1e/1e1e/2e2e\u001b\\y', 'xy'],
+  ['a terminal status report', 'a\u001b[?62;1;2cb', 'ab'],
+  ['a cursor position report', '\u001b[24;80R', ''],
+  ['a colour report', 'x\u001b]11;rgb:1e1e/1e1e/2e2e\u001b\\y', 'xy'],
   ['a title, ended by a bell', '\u001b]2;title\u0007z', 'z'],
   ['an answer to a device query', '\u001bP>|tmux 3.3a\u001b\\', ''],
-  ['a key of the newest protocols', '\u001b[57414u', ''],
-  ['Shift-Enter, in both ways', '\u001b[27;2;13~\u001b[13;2u', '\u001b\r\u001b\r'],
-  ['the mouse', '\u001b[<0;10;20M', ''],
-])('%s types nothing', (_, sent, kept) => {
+  ['a key in an extended keyboard protocol', '\u001b[57414u', ''],
+  ['Shift-Enter, in both encodings,', '\u001b[27;2;13~\u001b[13;2u', '\u001b\r\u001b\r'],
+  ['a mouse event', '\u001b[<0;10;20M', ''],
+])('the escape sequence of %s inserts no text', (_, sent, kept) => {
   expect(keysIn(sent)).toBe(kept);
 });
 

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
 import { Keyboard } from '../../../src/client/terminal/keyboard';
 
-/** A terminal that may be gone: then it answers with an error when its mode is set, as node's does. */
+/** A fake terminal. Once it is closed, setting its mode fails, as in Node. */
 class Terminal extends PassThrough {
   readonly isTTY = true;
   readonly modes: boolean[] = [];
@@ -80,7 +80,7 @@ test('five lines at once are a paste, even if the terminal does not mark it', as
   ]);
 });
 
-test('the mode of a terminal that another program has is not changed', () => {
+test("does not change the terminal's mode while another program is using it", () => {
   const terminal = new Terminal();
   const { keyboard } = keyboardOf(terminal);
   keyboard.start();

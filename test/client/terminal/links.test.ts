@@ -18,11 +18,11 @@ test.each([
   ['HTTPS://[::1]:80/', ['HTTPS://[::1]:80/']],
   ['file:///etc/passwd javascript:alert(1) https:// http://. xhttp://a.org 10:30', []],
   [`https://a${')'.repeat(100_000)}`, ['https://a']],
-])('the links in %.80j', (text, links) => {
+])('finds only the valid links in %.80j', (text, links) => {
   expect(linksIn(text)).toEqual(links);
 });
 
-test.each([20, 40, 80])('in %i columns no mark stands inside a link', (columns) => {
+test.each([20, 40, 80])('at %i columns, no margin marker interrupts a wrapped link', (columns) => {
   const link = `https://example.org/${'x'.repeat(90)}`;
   const story = Story.online({ columns, rows: 24 }).hear(message({ index: 2, text: `see ${link}\nand more` }));
   const rows = view(story.state, UNICODE_GLYPHS).conversation.slice(-20).join('\n');
@@ -55,7 +55,7 @@ describe('/open', () => {
     });
   });
 
-  test('a link to a message goes there', () => {
+  test('jumps to the message if the link is a message link', () => {
     const done = story().hear(message({ index: 4, position: 5, text: 'synod://lobby/2' }));
     done.effects();
     expect(done.enter('/open').effects()).toContainEqual(
@@ -64,7 +64,7 @@ describe('/open', () => {
   });
 });
 
-test("the reader's ticket is added to the link of the message's file, and to no link to another host", () => {
+test("the download ticket is added to an attachment's link, but never to a link to another host", () => {
   const plain = 'https://chat.example/files/f/a';
   const [url, foreign] = [`${plain}?ticket=1.x`, `https://evil.example/?${plain}`];
   const text = `${foreign} ${plain}`;
@@ -72,7 +72,7 @@ test("the reader's ticket is added to the link of the message's file, and to no 
   expect(withLinks([markLinks(text)], url)[0]?.match(/(?<=id=synod;)[!-~]+/g)).toEqual([foreign, url]);
 });
 
-test.each(['\ufeff', '\u2028'])("an invisible %j does not join the reader's ticket to another link", (gap) => {
+test.each(['\ufeff', '\u2028'])('an invisible %j cannot attach the download ticket to another link', (gap) => {
   const plain = 'https://chat.example/files/f/a';
   const file = { id: 'f', name: 'a', bytes: 1, type: '', url: `${plain}?ticket=1.x` };
   const line = sanitizeLine(shownText({ text: `https://evil.example/?${gap}${plain}`, file }));

@@ -34,7 +34,7 @@ test('a click on a room shows it', () => {
   expect(point(story, 'click', 1, 15).current).toBe('lobby');
 });
 
-test('the wheel scrolls what is on the screen', () => {
+test('the wheel scrolls the messages, or the help while that is open', () => {
   const story = linked().hear(
     ...Array.from({ length: 40 }, (_, at) => message({ index: 3 + at })),
     roomEvent({ index: 42, position: 43 }),
@@ -45,7 +45,7 @@ test('the wheel scrolls what is on the screen', () => {
   expect(point(story, 'wheel-up').state.overlay).toMatchObject({ top: 0 });
 });
 
-test('who drags hears how to select text', () => {
+test('dragging shows a hint on how to select text', () => {
   expect(point(linked(), 'drag').rooms[0]?.entries.at(-1)).toMatchObject({
     text: expect.stringContaining('Shift'),
   });

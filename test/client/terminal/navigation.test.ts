@@ -141,14 +141,14 @@ describe('a thread', () => {
   });
 });
 
-describe('the switcher', () => {
+describe('the quick switcher', () => {
   test('ranks whole names, prefixes, words and initials, parts, and scattered letters', () => {
     const ranked = ['#dev', '@Dévi', '#web-dev', '#do-e-vent', '#udev', '#delivery'];
     const names = ['#ved', '#delivery', '#udev', '#web-dev', '#do-e-vent', '@Dévi', '#dev'];
     expect(fuzzyFilter(names, 'dev', String)).toEqual(ranked);
   });
 
-  test('finds somebody whom only the server knows, and leaves the draft alone', () => {
+  test('finds a person who is not loaded yet, and keeps the draft', () => {
     const story = Story.online().type('draft').press('M-k').type('dmt');
     const rows = [{ ...personRow('dmitri'), admin: false, state: 'active' } as const];
     story.hear({ type: 'answer', what: 'directory', name: '', rows, id: 'switcher' });
@@ -180,7 +180,7 @@ test('the inbox has one row for a thread, moves on to the next new item, and nev
   expect(text(story)).toMatch(/^> new .*@alice 4$/m);
 });
 
-test('only what notifies somebody is drawn as a mention', () => {
+test('a mention is highlighted only if it notifies a user', () => {
   const story = Story.online().hear(
     message({ index: 2, text: '@carol @nobody', mentions: [{ person: 3, from: 0, to: 6 }] }),
   );

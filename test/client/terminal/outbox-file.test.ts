@@ -1,4 +1,4 @@
-/** Outboxes as files: whose they are, what becomes of damaged ones, and that what is read is what was written. */
+/** Outbox files: ownership, damaged files, and round trips. */
 import {
   mkdtempSync,
   readdirSync,
@@ -57,14 +57,14 @@ afterEach(() => rmSync(path.dirname(folder), { recursive: true, force: true }));
 const files = () => readdirSync(folder).sort();
 const open = (owner: string) => openWindowFile(folder, owner, OUTBOX_FILE);
 
-/** As a window leaves it that was killed. @returns the file */
+/** Writes the file that a killed window would leave, and returns its path. */
 function abandoned(content: string, pid = GONE, start = 1): string {
   const file = leftBehind({ folder, owner: NAME, kind: OUTBOX_FILE, content: KEPT }, pid, start);
   writeFileSync(file, content);
   return file;
 }
 
-test('a session is read as it was written', () => {
+test('a saved session is read back unchanged', () => {
   const { holds } = SavedSession;
   if (holds.kind !== 'checked') throw new Error('its sequence numbers are not checked');
   const sessions = (valuesOf(holds.inner) as fc.Arbitrary<SavedSession>).map((session) => {
@@ -118,7 +118,7 @@ describe('a process on another host, in another container or before the last boo
     expect(open(NAME)).toMatchObject({ found: KEPT, warnings: [] });
   });
 
-  test('until then the file stays, and a warning says what is in it', () => {
+  test('a recently touched file is left alone, and a warning says what it contains', () => {
     const file = elsewhere(1000);
     expect(open(NAME)).toMatchObject({ found: undefined, warnings: [OUTBOX_FILE.warnings.elsewhere] });
     expect(files()).toEqual([file]);
@@ -127,7 +127,7 @@ describe('a process on another host, in another container or before the last boo
     expect(open(NAME).warnings).toEqual([]);
   });
 
-  test('a window touches its file', () => {
+  test("a running window keeps its file's modification time fresh", () => {
     const window = open(NAME);
     window.touch();
     window.save(KEPT);
@@ -152,7 +152,7 @@ test.each<[Partial<SavedSession>, boolean]>([
     },
     false,
   ],
-])('of several files, the others stay if the person would miss them: %j: %s', (fields, isMissed) => {
+])('a second abandoned outbox is kept only if it has pending work: %j, kept: %s', (fields, isMissed) => {
   abandoned(encodeFile(OUTBOX_FILE, KEPT), GONE, 1);
   const other = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, sent: 2, done: [], earlier: [], ...fields }), GONE, 2);
   const { found, warnings } = open(NAME);
@@ -175,7 +175,7 @@ test('a file that was being written when its process was killed is deleted', () 
   expect(files().filter((file) => !file.endsWith('.damaged'))).toEqual([others]);
 });
 
-test('a process id that was used again does not keep a file', () => {
+test("a file is taken over even if its owner's process ID has been reused", () => {
   abandoned(encodeFile(OUTBOX_FILE, KEPT), process.ppid);
   expect(open(NAME).found).toEqual(KEPT);
 });
@@ -221,7 +221,7 @@ test('a folder that cannot be made gives a warning', () => {
   expect(outbox.save(KEPT)).toContain('ENOTDIR');
 });
 
-test('the files are in the folder for state', () => {
+test('the state folder follows XDG_STATE_HOME if that is an absolute path', () => {
   expect(stateFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/synod');
   expect(stateFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/synod$/);
 });

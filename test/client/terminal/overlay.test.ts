@@ -11,7 +11,7 @@ function conversation(story: Story): readonly string[] {
   return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 }
 
-/** All rows of what lies over the conversation, by scrolling through it. */
+/** Collects all rows of the overlay by scrolling through it. */
 function everyRow(story: Story): ReadonlySet<string> {
   const rows = new Set<string>();
   for (let shown = conversation(story), before: readonly string[] = []; shown.join() !== before.join(); ) {

@@ -10,7 +10,7 @@ import { message, OWN, roomEvent, Story } from './window-model';
 
 afterEach(disposeShown);
 
-/** A room in the middle of an evening. */
+/** A room with a typical mix of messages and events. */
 function evening(size: Size): Story {
   const story = Story.online(size);
   story.hear(
@@ -24,7 +24,7 @@ function evening(size: Size): Story {
   return story.enter('on its way').type('draft 漢');
 }
 
-test('94 × 24', async () => {
+test('at 94 × 24, draws the room list, messages, member list, status line and input', async () => {
   const shown = new Shown(evening({ columns: 94, rows: 24 }));
   expect(await shown.lines()).toEqual([
     ' #lobby · the log',
@@ -76,7 +76,7 @@ test.each([
   atOnce.destroy();
 });
 
-test('words reach the terminal in one piece', async () => {
+test('a plain message is written without escape sequences inside it', async () => {
   const shown = new Shown(
     Story.online({ columns: 80, rows: 8 }).hear(message({ index: 2, text: 'can you read this' })),
   );
@@ -115,7 +115,7 @@ describe('links', () => {
     return texts;
   }
 
-  test('every row opens the whole address', async () => {
+  test('every row of a wrapped link opens the whole URL', async () => {
     const story = Story.online({ columns: 80, rows: 12 }).hear(message({ index: 2, text: `see ${LINK}, please` }));
     const shown = new Shown(story);
     expect(painted(shown)).toEqual({ [ADDRESS]: LINK });
@@ -148,19 +148,19 @@ describe('links', () => {
     [{ TERM: 'screen-256color' }, false],
     [{ TERM: 'screen-256color', TMUX: '/tmp/tmux' }, true],
     [{ TERM: 'eterm-color' }, false],
-  ])('a terminal with %j gets them: %s', (environment, expected) => {
+  ])('a terminal with %j gets hyperlinks: %s', (environment, expected) => {
     expect(takesLinks(environment)).toBe(expected);
   });
 });
 
-test('every letter is in its cell, with the marks on it', async () => {
+test('each letter is drawn in its own cell, with its combining marks', async () => {
   const text = 'ก็ สวัสดีครับ नमस्ते за́мок שָׁלוֹם ẹ́ end';
   const shown = new Shown(Story.online({ columns: 120, rows: 8 }).hear(message({ index: 2, text })));
   const lines = await shown.lines();
   expect(lines.join('\n').normalize('NFC')).toContain(`bob: ${text.normalize('NFC')}`);
 });
 
-test('120 × 40', async () => {
+test('at 120 × 40, the message pane takes the extra width', async () => {
   const lines = await new Shown(evening({ columns: 120, rows: 40 })).lines();
   expect(lines.slice(0, 8)).toEqual([
     ' #lobby · the log',
@@ -178,7 +178,7 @@ test('120 × 40', async () => {
   ]);
 });
 
-test('40 × 12 has only the conversation', async () => {
+test('at 40 × 12, the side panes are hidden', async () => {
   expect(await new Shown(evening({ columns: 40, rows: 12 })).lines()).toEqual([
     ' #lobby · the log',
     '09:10 -- alice has joined',
@@ -195,7 +195,7 @@ test('40 × 12 has only the conversation', async () => {
   ]);
 });
 
-test('20 × 5', async () => {
+test('at 20 × 5, the title, last message, status line and input still fit', async () => {
   expect(await new Shown(evening({ columns: 20, rows: 5 })).lines()).toEqual([
     ' #lobby · the log',
     '      ◦ alice: on',
@@ -205,7 +205,7 @@ test('20 × 5', async () => {
   ]);
 });
 
-test('without colours an alarm is in reverse', async () => {
+test('without colours, an alarm is drawn in reverse video', async () => {
   const story = evening({ columns: 80, rows: 24 });
   story.hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
   const coloured = new Shown(story);
@@ -217,7 +217,7 @@ test('without colours an alarm is in reverse', async () => {
   expect((await cells(coloured)).flat().every((cell) => colourless.test(cell))).toBe(false);
   for (const cell of (await cells(plain)).flat()) assert.match(cell, colourless);
   expect((await plain.screen.cells(1))[1]).toMatch(/^R -1 -1 [1-9]\d* [1-9]/);
-  // Somebody is mentioned in this room: what is bold and red is bold.
+  // This room has a mention. Without colours, bold red becomes bold.
   expect((await plain.screen.cells(3))[2]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);
 });
 
@@ -237,7 +237,7 @@ test('notices and unconfirmed posts are dim, with colours and without', async ()
   }
 });
 
-test('a lost majority is loud, and comes first', async () => {
+test('a lost majority shows a white-on-red banner at the top', async () => {
   const story = evening({ columns: 40, rows: 12 });
   story.hear({ type: 'status', state: 'no-majority', server: 2, reason: '1 of 3 servers answers' });
   const shown = new Shown(story);
@@ -294,7 +294,7 @@ test('text that is gone leaves no cells behind', async () => {
 describe('F3', () => {
   const TEXTS = [`https://example.org/${'x'.repeat(100)}`, 'if (a) {\n    b();\n}', `${'漢'.repeat(60)} 👍🏽`];
 
-  /** What somebody copies who selects the whole screen: the terminal joins the rows that it wrapped itself. */
+  /** The text copied by selecting the whole screen. The terminal joins the rows that it wrapped itself. */
   async function selected({ screen }: Shown): Promise<string> {
     await screen.settled();
     const { active } = screen.terminal.buffer;
@@ -313,7 +313,7 @@ describe('F3', () => {
     shown.paint();
     const copied = `09:10 alice has joined\n${TEXTS.map((text) => `09:10 bob: ${text}`).join('\n')}`;
     expect((await selected(shown)).trimEnd()).toBe(copied);
-    // A selection lasts: nothing is written.
+    // Nothing is redrawn, so that the user's selection survives.
     story.hear(message({ index: 5, text: 'news' }));
     shown.paint();
     expect((await selected(shown)).trimEnd()).toBe(copied);
@@ -347,7 +347,7 @@ test('after another program wrote on the screen, every cell is drawn again', asy
   expect(await shown.lines()).toEqual(before);
 });
 
-test('the terminal is given back as it was', async () => {
+test("the terminal's original state is restored on exit", async () => {
   const shown = new Shown(evening({ columns: 80, rows: 24 }));
   shown.screen.output.write('prompt$ ');
   await shown.lines();
@@ -379,7 +379,7 @@ describe('a notification', () => {
     ['desktop', { TERM: 'rxvt-unicode' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
     ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
     ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\'],
-  ] as const)('%s on %j', (how, environment, expected) => {
+  ] as const)('has the right escape sequence for notify=%s on %j', (how, environment, expected) => {
     expect(notificationSequence({ ...notification, how }, environment)).toBe(expected);
   });
 });

@@ -22,7 +22,7 @@ test('timers run during an endless flood of events', async () => {
   }, 1);
   while (ticks < 3) {
     await pauses.next();
-    // As a socket has it on which the next message is there already.
+    // Behaves like a socket whose next message is already buffered.
     await Promise.resolve();
   }
   clearInterval(timer);

@@ -57,7 +57,7 @@ test('@oka is completed to the username of Bob Okafor', () => {
   expect(story.press('tab').chat.current.draft).toBe('@bob ');
 });
 
-test('the switcher finds him by his name', () => {
+test('the quick switcher finds a person by display name', () => {
   const { story, screen } = inLargeRoom();
   story.press('C-k').type('Okafor');
   expect(screen()).toContain('@bob Bob Okafor');

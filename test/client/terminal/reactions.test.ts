@@ -16,7 +16,7 @@ function withMessages(last = 4): Story {
   return story;
 }
 
-test('reactions stand below their message, and a picked message says who they are from', () => {
+test('reactions appear below their message, and a selected message shows who reacted', () => {
   const story = withMessages().hear(
     reaction(3, '👍'),
     reaction(3, '🎉'),
@@ -36,7 +36,7 @@ test('reactions stand below their message, and a picked message says who they ar
   expect(rows(story).slice(-3, -1)).toEqual(['09:10        bob: line 3', '                ┊ [👍 2]']);
 });
 
-test('the key begins a reaction to the picked message, and then the last message is meant again', () => {
+test('Alt-R reacts to the selected message; later commands default to the last message again', () => {
   const story = withMessages()
     .press('C-up', 'C-up', 'C-up', 'C-down', 'M-r')
     .enter('tada')
@@ -49,13 +49,13 @@ test('the key begins a reaction to the picked message, and then the last message
   ]);
 });
 
-test('a wrong name and a draft are kept from harm', () => {
+test('an unknown emoji name is rejected, and Alt-R does not overwrite the draft', () => {
   const story = withMessages().enter('/react tadda');
   expect([sent(story), rows(story).at(-1)]).toEqual([[], expect.stringContaining('there is no emoji :tadda:')]);
   expect(story.press('M-r').chat.current.draft).toBe('/react tadda');
 });
 
-test('the picked message stays in view, up and down', () => {
+test('the view scrolls up and down to keep the selected message visible', () => {
   const story = withMessages(60);
   const picked = () => rows(story).find((row) => row.includes('▸'));
   for (let index = 60; index > 5; index -= 1)
@@ -65,7 +65,7 @@ test('the picked message stays in view, up and down', () => {
   expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
 });
 
-test('the key keeps to its message, though another one comes meanwhile', () => {
+test('Alt-R keeps its target message if a new message arrives meanwhile', () => {
   const story = withMessages()
     .press('M-r')
     .hear(message({ index: 5 }))
@@ -73,7 +73,7 @@ test('the key keeps to its message, though another one comes meanwhile', () => {
   expect(sent(story)).toMatchObject([{ index: 4 }]);
 });
 
-test('a reaction finds a conversation under its earlier name, and a page brings those that were missed', () => {
+test('a reaction reaches a renamed conversation, and a history page brings missed reactions', () => {
   const chatMessage = message({ room: '@bob', index: 1, position: 9, conversation: 7 });
   const story = Story.online()
     .hear(chatMessage, reaction(1, '👍', { room: '@rob', conversation: 7 }))

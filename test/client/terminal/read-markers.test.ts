@@ -48,7 +48,7 @@ test.each(['before', 'behind'])(
   },
 );
 
-test('the servers are told what was read, once the markers are known', () => {
+test('read markers are sent for visible messages, but only after the stored ones have arrived', () => {
   const story = coming().hear(join, message({ index: 10 }));
   expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
   markers(story, 10);
@@ -79,7 +79,7 @@ test('what was read on another machine is not unread here, until it is marked un
   expect(story.rooms[1]).toMatchObject({ unread: 0, mentions: 0 });
 });
 
-test('a window that loses the focus says at once how far the person has read, once', () => {
+test('a window that loses focus sends its read marker immediately, once', () => {
   const story = Story.online().hear(sidebar({}), message({ index: 2 }));
   story.effects();
   const leave = () => story.happen({ type: 'focus', focused: false }).effects();
@@ -87,7 +87,7 @@ test('a window that loses the focus says at once how far the person has read, on
   expect(leave()).toEqual([]);
 });
 
-test('what was read before the servers answered is told, also if they have no marker at all', () => {
+test('messages read before the sidebar arrived are reported as read, even without a stored marker', () => {
   const story = Story.online().hear(message({ index: 2 }));
   story.effects();
   expect(story.hear(sidebar({})).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
@@ -138,7 +138,7 @@ describe('a room with 300 unread messages', () => {
     expect(story.enter('/latest').chat.current).toMatchObject({ unread: 0, readThrough: 401 });
   });
 
-  test.each(['here', 'elsewhere'])('keeps what was marked unread %s until the person returns to it', (where) => {
+  test.each(['here', 'elsewhere'])('keeps a "mark unread" made %s until the user returns to it', (where) => {
     const story = opened()
       .enter('/latest')
       .hear(sidebar({ read: 400 }));
@@ -151,7 +151,7 @@ describe('a room with 300 unread messages', () => {
     expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
   });
 
-  test('gets its end too if a link leads into it before it was ever shown', () => {
+  test('also loads its latest messages if it is first opened through a link', () => {
     const story = new Story().enter('/query bob');
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: ['lobby'] });
     story

@@ -12,7 +12,7 @@ const messages = (from: number, to: number, fields = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}`, ...fields }));
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 
-/** In #dev, while the log in which #lobby had 500 messages is gone. */
+/** A window that shows #dev, after a log with 500 messages in #lobby was replaced. */
 function renewed(code = 'other-log'): Story {
   const story = Story.online().hear(...messages(2, 500));
   story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
@@ -27,7 +27,7 @@ function renewed(code = 'other-log'): Story {
 }
 
 test.each(['other-log', 'log-rolled-back'])(
-  '%s: nothing of the log before is counted, and what comes is news',
+  'after %s, counts from the old log are dropped, and new messages are unread',
   (code) => {
     const story = renewed(code).hear(message({ index: 3, position: 7, text: 'alice: look' }));
     expect(status(story)).toContain('| up to date');

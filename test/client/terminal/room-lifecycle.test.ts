@@ -9,7 +9,7 @@ const wide = () => Story.online({ columns: 140, rows: 24 });
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
 const shown = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare).join('\n');
 
-test('/join of a room that does not exist makes none, and says what may be meant', () => {
+test('/join of an unknown room does not create it, and suggests similar names', () => {
   const story = wide().enter('/join carol');
   expect(story.effects()).toEqual([{ type: 'post', id: '1', command: { type: 'join', room: 'carol', create: false } }]);
   story.hear({ type: 'error', code: 'no-such-room', message: '', id: '1' });
@@ -43,7 +43,7 @@ test.each([
   expect(story.enter(typed).effects()).toMatchObject([effect]);
 });
 
-test('a deleted room closes with a sentence, and its draft is kept', () => {
+test('a deleted room closes with a notice, and its draft is kept', () => {
   const story = wide().hear(message({ room: 'dev' }));
   story.press('M-2').type('a draft');
   story.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 2 }));
@@ -63,7 +63,7 @@ test('a new password is on a line of its own', () => {
 });
 
 test.each(['/bot add x', '/webhook add x', '/people invite x guest'])(
-  '%s asks first only in a private room',
+  '%s needs confirmation only in a private room',
   (typed) => {
     const [story, invitation] = [wide(), [{ invitation: { room: 'lobby' } }]];
     expect(story.enter(typed).effects()).toMatchObject(invitation);

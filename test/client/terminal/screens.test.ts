@@ -16,22 +16,22 @@ const SIZES: readonly Size[] = [
   { columns: 40, rows: 12 },
   { columns: 20, rows: 5 },
 ];
-/** Sequences of sizes for each story. */
+/** The number of random resize sequences for each story. */
 const RUNS = 2;
-/** Of the size from the first event on, in a story that begins online. */
+/** Plays a story in an online window that has this size from the start. */
 function storyOf(name: string, size: Size): Story {
   const story = STORIES[name]?.(Story.online(size)) ?? Story.online(size);
   return story.resize(size.columns, size.rows);
 }
 
-/** With a frame, so that one sees where it ends. */
+/** Draws a frame around the screen, so that its edges show in the snapshot. */
 function framed(lines: readonly string[], { columns }: Size): string {
   const edge = `+${'-'.repeat(columns)}+`;
   return ['', edge, ...lines.map((line) => `|${line}`), edge, ''].join('\n');
 }
 
 describe.each(SIZES)('$columns x $rows', (size) => {
-  test.each(Object.keys(STORIES))('%s', async (name) => {
+  test.each(Object.keys(STORIES))('the screen matches its snapshot: %s', async (name) => {
     const shown = new Shown(storyOf(name, size));
     const lines = await shown.lines();
     const { cursorX, cursorY } = shown.screen.terminal.buffer.active;
@@ -40,7 +40,7 @@ describe.each(SIZES)('$columns x $rows', (size) => {
 });
 
 test.each(Object.keys(STORIES))(
-  'after any resizes it is the screen that a terminal of that size shows: %s',
+  'after any resizes, the screen equals a fresh one of the final size: %s',
   async (name) => {
     const size = fc.record({ columns: fc.integer({ min: 20, max: 160 }), rows: fc.integer({ min: 5, max: 50 }) });
     await fc.assert(
@@ -74,15 +74,15 @@ describe('alarms are white on red', () => {
   const LOUD = new Set(['7 1 134217728 0 0']);
 
   test.each([
-    ['a banner', 'no majority', 'Reconnecting'],
-    ['missing messages', 'messages that were not delivered', 'MESSAGES MISSING'],
-    ['an outage behind which something is missing', 'a server lost, and a message lost with it', 'server 2 failed'],
-    ['that a second Ctrl-C leaves', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],
+    ['the banner for a lost majority', 'no majority', 'Reconnecting'],
+    ['the warning about missing messages', 'messages that were not delivered', 'MESSAGES MISSING'],
+    ['the summary of an outage that lost a message', 'a server lost, and a message lost with it', 'server 2 failed'],
+    ['the warning that a second Ctrl-C quits', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],
   ])('%s', async (_, story, text) => {
     expect(await looksOf(new Shown(storyOf(story, { columns: 100, rows: 24 })), text)).toEqual(LOUD);
   });
 
-  test('a change of servers without a loss is not', async () => {
+  test('a failover is an alarm with a duplicate message, but not with a mere resend', async () => {
     const story = Story.online({ columns: 100, rows: 24 }).hear(outage({ resent: 1 }));
     expect(await looksOf(new Shown(story), 'server 2 failed')).not.toEqual(LOUD);
     const doubled = Story.online({ columns: 100, rows: 24 }).hear(outage({ doubled: 1 }), message({ index: 2 }));

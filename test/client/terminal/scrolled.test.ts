@@ -103,7 +103,7 @@ describe('the divider before new messages', () => {
   });
 });
 
-describe('the row that says what is below', () => {
+describe('the indicator of messages below the view', () => {
   test('counts messages that are not loaded', () => {
     const story = scrolledUp();
     const before = Number(/\d+/.exec(rows(story).at(-1) ?? '')?.[0]);
@@ -154,7 +154,6 @@ describe('a notice while the pane is scrolled up', () => {
   });
 });
 
-/** A room, its reader, and what may happen: what is unread is what came and was not passed. */
 test('a message is read exactly when it was visible', () => {
   const happenings = fc.array(
     fc.oneof(fc.constantFrom('hear', 'hear', 'hear', 'own', 'pageup', 'pagedown', 'blur', 'focus', 'away', 'back')),
@@ -192,7 +191,7 @@ test('a message is read exactly when it was visible', () => {
 describe('a room whose join is confirmed late', () => {
   const joinOf = (room: string) => roomEvent({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
 
-  test('is not shown to somebody who went elsewhere or is typing', () => {
+  test('is not switched to if the user has moved to another room or is typing', () => {
     const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
     story.hear(joinOf('dev'));
     expect(story.current).toBe('@bob');
@@ -201,7 +200,7 @@ describe('a room whose join is confirmed late', () => {
     expect(typing.current).toBe('lobby');
   });
 
-  test('is shown if it was the last of two', () => {
+  test('is switched to if it was the later of two joins', () => {
     const story = Story.online().enter('/join dev').enter('/join ops').hear(joinOf('dev'), joinOf('ops'));
     expect(story.current).toBe('ops');
   });

@@ -25,7 +25,7 @@ function searching(): Story {
   return story.enter('/search tea');
 }
 
-test('results have room, date and the match marked; Enter goes there, and /search comes back', () => {
+test('results show room, date and highlighted match; Enter jumps there, and /search returns', () => {
   const story = searching();
   expect(queries(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
   story.hear(found([50, 30])).press('down');
@@ -41,7 +41,7 @@ test('results have room, date and the match marked; Enter goes there, and /searc
   expect(queries(story)).toMatchObject([{ type: 'place', position: 50 }]);
 });
 
-test('at the last result older ones are fetched, and answers to an earlier search count for nothing', () => {
+test('reaching the last result fetches older ones, and results of an earlier search are ignored', () => {
   const story = searching().hear(found([50, 30], { before: 30 }));
   story.effects();
   expect(queries(story.press('down', 'down'))).toMatchObject([{ before: 30 }]);
@@ -50,7 +50,7 @@ test('at the last result older ones are fetched, and answers to an earlier searc
   expect(rows(story.enter('/search milk').hear(found([1]))).slice(1)).toEqual(['  searching']);
 });
 
-test('an index that is behind is told, and an error is not hidden behind the results', () => {
+test('an incomplete index is reported, and the results do not hide an error', () => {
   expect(rows(searching().hear(found([], { indexed: 40 })))[1]).toContain('the index is only 40 % built');
   const failed = searching().hear({
     type: 'error',
@@ -61,7 +61,7 @@ test('an index that is behind is told, and an error is not hidden behind the res
   expect(rows(failed).at(-1)).toContain('the filter has: must be has:file or has:link');
 });
 
-test('a file has its name, its size and a link; /save and /open mean the last one', () => {
+test('an attachment shows its name, size and link; /save and /open default to the latest one', () => {
   const file = { id: 'f'.repeat(32), name: '__init__.py', bytes: 2048, type: '', url: 'https://a.example/files/f/x' };
   const story = Story.online().hear(message({ index: 2, text: file.name, file }), message({ index: 3, text: 'later' }));
   expect(

@@ -29,7 +29,7 @@ function open(): Story {
   return story.press('f2');
 }
 
-test('F2 shows the servers and how many may fail, and keeps asking while it is open', () => {
+test('F2 shows the servers and how many may fail, and polls while it is open', () => {
   const story = open();
   expect(story.effects()).toEqual([QUERY]);
   expect(bare(shown(story).conversation)).toContain('asking the servers');
@@ -48,14 +48,14 @@ test('F2 says how old its report is when no server answers', () => {
   expect(bare(shown(story).conversation)[0]).toMatch(/^ Cluster 12 s ago: /);
 });
 
-test('after an error F2 asks again', () => {
+test('the server pane (F2) polls again after an error', () => {
   const story = open();
   story.effects();
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'cluster pane' });
   expect(story.happen({ type: 'tick', time: TIME }).effects()).toEqual([QUERY]);
 });
 
-test.each(['f2', 'escape'])('%s closes it, and nobody is asked any more', (key) => {
+test.each(['f2', 'escape'])('%s closes the server pane, and stops the polling', (key) => {
   const story = open().press(key);
   story.effects();
   expect(story.happen({ type: 'tick', time: TIME }).effects()).toEqual([]);
@@ -96,7 +96,7 @@ describe('missing messages', () => {
   const MISSING = { type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 } as const;
   const statusOf = (story: Story) => bare([shown(story).status])[0]?.trimEnd();
 
-  test('are a loud alarm, and the window is not up to date until they are loaded', () => {
+  test('raise an alarm, and the window is not "up to date" until they are loaded', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }), MISSING);
     expect(bare(shown(story).banner)[0]).toMatch(
@@ -111,7 +111,7 @@ describe('missing messages', () => {
     expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
   });
 
-  test('that were deleted do not count', () => {
+  test('raise no alarm if they were deleted', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }));
     story.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'gap lobby' });

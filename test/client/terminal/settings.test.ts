@@ -11,7 +11,6 @@ import { ignoring, message, OWN, roomEvent, Story, settingsNews, TIME } from './
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
 
-/** A window of somebody who prefers something. */
 function preferring(preferences: Partial<Preferences>): Story {
   const story = Story.online();
   story.change({ preferences: { ...DEFAULT_PREFERENCES, ...preferences } });
@@ -33,7 +32,7 @@ function lastNotice(story: Story): string | undefined {
   return [...entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : [])).at(-1);
 }
 
-/** The notifications among what it wanted done. */
+/** The notifications among the window's effects. */
 function notifications(story: Story): readonly string[] {
   return story
     .effects()
@@ -68,7 +67,7 @@ describe('/set', () => {
   });
 });
 
-test('without joins, nobody sees who comes and goes', () => {
+test('with joins=off, join and leave events are hidden', () => {
   const said = (story: Story) => {
     story.hear(
       roomEvent({ index: 1, position: 2 }),
@@ -88,7 +87,7 @@ test('without joins, nobody sees who comes and goes', () => {
 });
 
 test.each([{ pausedUntil: TIME + 1 }, { quietHours: { from: '09:10', to: '09:11' }, timeZone: localTimeZone() }])(
-  '%j holds back the bell until it ends, but not the count',
+  '%j silences the bell until it ends, but mentions are still counted',
   (pause) => {
     const story = Story.online().hear(settingsNews(pause), message({ room: '@bob', index: 1, position: 5 }));
     expect(notifications(story)).toEqual([]);

@@ -60,7 +60,6 @@ export class Shell {
     this.pty.write(keys);
   }
 
-  /** What the screen shows. */
   get text(): string {
     const { active } = this.terminal.buffer;
     return Array.from({ length: this.terminal.rows }, (_, row) =>
@@ -68,17 +67,17 @@ export class Shell {
     ).join('\n');
   }
 
-  /** Every cell of it: its text, and how it looks. */
+  /** The text and style of every cell. */
   get cells(): readonly (readonly string[])[] {
     return allCellsOf(this.terminal);
   }
 
-  /** Whether the screen is the one that programs borrow. */
+  /** Whether the alternate screen buffer is active. */
   get isAlternate(): boolean {
     return this.terminal.buffer.active.type === 'alternate';
   }
 
-  /** All that a program has to put back. */
+  /** The terminal modes that a program must restore. */
   get state(): { alternate: boolean; paste: boolean; cursor: boolean; focus: boolean; title: string; mouse: boolean } {
     return {
       mouse: this.terminal.modes.mouseTrackingMode !== 'none',
@@ -118,7 +117,7 @@ export class Shell {
     this.pty.kill('SIGHUP');
   }
 
-  /** Nothing of it is left. */
+  /** Kills the shell, if it still runs. */
   async dispose(): Promise<void> {
     if (!this.ended) this.pty.kill('SIGKILL');
     await this.end;

@@ -12,7 +12,7 @@ afterEach(disposeShown);
 const SIZES = { '80 x 24': [80, 24], '40 x 12': [40, 12], '20 x 5': [20, 5] } as const;
 const [USUAL, SMALL, TINY] = ['80 x 24', '40 x 12', '20 x 5'] as const;
 
-/** By colours of text and ground, then bold, reverse and dim as @xterm/headless says them. */
+/** Patterns over foreground, background, bold, reverse and dim, as @xterm/headless reports them. */
 const MARKS: readonly (readonly [pattern: RegExp, mark: string])[] = [
   [/^-1 -1 0 0 0$/, ' '],
   [/^7 1 \d{2,} 0 0$/, '#'], // white on red
@@ -21,9 +21,9 @@ const MARKS: readonly (readonly [pattern: RegExp, mark: string])[] = [
   [/^-1 -1 \d{2,} 0 0$/, 'b'], // bold
   [/^-1 -1 0 \d{2,} 0$/, '='], // in reverse
   [/^-1 -1 0 0 \d{2,}$/, 'd'], // dim
-  [/^\d{2,3} -1 0 0 0$/, 'n'], // of a nick
-  [/^\d{2,3} -1 \d{2,} 0 0$/, 'N'], // of a nick, bold
-  [/^\d{2,3} -1 0 0 \d{2,}$/, 'm'], // of a nick, dim
+  [/^\d{2,3} -1 0 0 0$/, 'n'], // nick colour
+  [/^\d{2,3} -1 \d{2,} 0 0$/, 'N'], // nick colour, bold
+  [/^\d{2,3} -1 0 0 \d{2,}$/, 'm'], // nick colour, dim
 ];
 
 function markOf(cell: string): string {
@@ -70,6 +70,6 @@ const LOOKED_AT = [
   ['Ctrl-C pressed once', TINY],
 ] as const;
 
-test.each(LOOKED_AT)('%s, %s', async (name, size) => {
+test.each(LOOKED_AT)('colours and styles match the snapshot: %s, %s', async (name, size) => {
   expect(await looksOf(storyOf(name, size))).toMatchSnapshot();
 });

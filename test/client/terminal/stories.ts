@@ -1,10 +1,10 @@
-/** What may be on the screen: one story for each pane and state. */
+/** Scenarios ("stories") for the screen snapshots: one for each pane and state. */
 import type { ClusterEvent, OutageEvent, StatusEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 const LONG_WORD = 'Donaudampfschifffahrtselektrizitätenhauptbetriebswerkbauunterbeamtengesellschaft';
 
-/** What is shown, by name: each is looked at in every size. */
+/** Each story has a snapshot in every size. */
 export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'a conversation, and rooms with unread messages': evening,
   'scrolled back, and something new below': (story) => {
@@ -93,7 +93,7 @@ export function outage(fields: Partial<OutageEvent>): OutageEvent {
   return { type: 'outage', reason: 'lost', from: 2, to: 3, afterMs: 420, lost: 0, resent: 0, doubled: 0, ...fields };
 }
 
-/** A room in the middle of an evening. */
+/** A room with a typical mix of messages and events. */
 function evening(story: Story): Story {
   story.hear(
     roomEvent({ nick: 'bob', index: 1, position: 2 }),
@@ -109,7 +109,7 @@ function evening(story: Story): Story {
   return story.enter('on its way').type('and a draft');
 }
 
-/** An evening on which something becomes of the connection. */
+/** The `evening` story, followed by this connection status. */
 function connectionIs(status: Omit<StatusEvent, 'type'>): (story: Story) => Story {
   return (story) => evening(story).hear({ type: 'status', ...status });
 }

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Shell } from './shell';
 
 const PROGRAM = `'${process.execPath}' '${path.join(__dirname, 'window-program.js')}'`;
-/** Says how it ended and how the terminal is; the sum hides the text from the echo of the command. */
+/** Prints the exit status and terminal modes. The sum keeps the echoed command from matching the end marker. */
 const AFTER = `; echo "status $?"; stty -a | grep -Eo -- '-?(icanon|echo|isig|icrnl)( |$)' | tr -d '\\n'; echo end$((40 + 2))`;
 const COOKED = /icrnl (?:icanon isig|isig icanon) echo end42/;
 
@@ -27,7 +27,7 @@ async function started(manner = '', env: Readonly<Record<string, string>> = {}):
   return [shell, Number(await shell.until(/pid (\d+)\./, true))];
 }
 
-/** The terminal is the shell's again, in order. @returns the exit status */
+/** Checks that the terminal was restored. @returns the exit status */
 async function restored(shell: Shell): Promise<number> {
   const status = Number(await shell.until(/^status (\d+)$[\s\S]*end42\s+prompt\$$/m, false));
   expect(shell.text).toMatch(COOKED);
@@ -147,11 +147,11 @@ test('Ctrl-Z returns to the shell, and fg to the window', async () => {
   expect(await restored(shell)).toBe(0);
 });
 
-test('back in the foreground it has the new size of the terminal', async () => {
+test("back in the foreground, the window uses the terminal's new size", async () => {
   const [shell] = await started();
   shell.write('draft\u001a');
   await shell.until(/Stopped[\s\S]*prompt\$$/m, false);
-  // Nobody but the shell is told.
+  // Only the shell gets the resize signal.
   shell.resize(40, 12);
   shell.write('fg\r');
   await shell.until(/^ #lobby$[\s\S]*^ alice \| #lobby.*\n> draft$/m, true);
@@ -195,7 +195,7 @@ test('the window ends when its terminal is gone', async () => {
   expect(isAlive(pid)).toBe(false);
 });
 
-test('what follows the window is still done when the terminal is gone and signals follow', async () => {
+test('cleanup after the window still finishes if the terminal closes and SIGHUP repeats', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-window-'));
   const file = path.join(folder, 'tidied');
   const [shell, pid] = await started(`tidies '${file}'`);
@@ -209,8 +209,8 @@ test('what follows the window is still done when the terminal is gone and signal
   expect(status).toBe('129');
 });
 
-describe("with the person's own editor", () => {
-  /** Says where it is and who can read it, and adds a line that is typed on the terminal. */
+describe('with an external editor', () => {
+  /** A fake editor: records the file's path and permissions, and appends a line typed on the terminal. */
   const EDITOR = `#!/bin/sh
 printf '%s ' "$1" $(stat -c %a "$1" "$(dirname "$1")") > "$0.seen"
 echo editing
@@ -224,7 +224,7 @@ printf '%s\\n' "$answer" >> "$1"
   });
   afterAll(() => rmSync(path.dirname(editor), { recursive: true }));
 
-  /** What it saw: the file, its mode, and that of its folder. */
+  /** What the editor recorded: the file, its mode, and its folder's mode. */
   function seen(): readonly string[] {
     return readFileSync(`${editor}.seen`, 'utf8').trim().split(' ');
   }
@@ -279,7 +279,7 @@ printf '%s\\n' "$answer" >> "$1"
     expect(readFileSync(path.join(folder, draft, 'message.txt'))).toHaveLength(70_000);
   });
 
-  test('Ctrl-C is meant for the editor', async () => {
+  test('Ctrl-C goes to the editor, not to the chat', async () => {
     const [shell] = await editing();
     shell.write('\u0003');
     await shell.until(/ended with[\s│┊]+SIGINT[\s\S]*^> a draft$/m, true);

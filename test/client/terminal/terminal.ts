@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import { type IUnicodeVersionProvider, Terminal } from '@xterm/headless';
 import type { Size } from '../../../src/client/terminal/state';
 
-/** As a present-day terminal has it. Not by the client's own tables: these are what is tested. */
+/** Wide characters in a modern terminal. Independent of the client's tables, which are under test. */
 const WIDE =
   /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]/;
 const WIDTHS: IUnicodeVersionProvider = {
@@ -11,7 +11,7 @@ const WIDTHS: IUnicodeVersionProvider = {
   wcwidth(code) {
     const character = String.fromCodePoint(code);
     if (code < 0x20 || (code >= 0x7f && code < 0xa0)) return 0;
-    // Vowels and endings of Korean syllables among them, as in the C library, xterm.js and tmux.
+    // Korean vowel and final jamo have no width either, as in the C library, xterm.js and tmux.
     if (code >= 0x300 && /[\p{Mn}\p{Me}\u1160-\u11ff\u200b-\u200f\u2060-\u2064\ufeff]/u.test(character)) return 0;
     const isSquareOrIdeograph = (code >= 0x1f200 && code < 0x1f266) || (code >= 0x20000 && code < 0x40000);
     return isSquareOrIdeograph || WIDE.test(character) || /\p{Emoji_Presentation}/u.test(character) ? 2 : 1;
@@ -24,7 +24,7 @@ const WIDTHS: IUnicodeVersionProvider = {
   },
 };
 
-/** A stream such as a terminal's, as wide and high as the terminal is. */
+/** A TTY stream with the terminal's size. */
 class Output extends Writable {
   readonly isTTY = true;
   constructor(
@@ -51,14 +51,13 @@ export class Screen {
     this.output = new Output(this.terminal, columns, rows);
   }
 
-  /** As a person drags the terminal's corner. */
   resize({ columns, rows }: Size): void {
     this.terminal.resize(columns, rows);
     Object.assign(this.output, { columns, rows });
     this.output.emit('resize');
   }
 
-  /** Everything written so far is on the screen. */
+  /** Waits until all output is on the screen. */
   async settled(): Promise<void> {
     await new Promise<void>((resolve) => this.output.write('', () => this.terminal.write('', resolve)));
   }
@@ -78,7 +77,7 @@ export class Screen {
     return cellsOf(this.terminal, row);
   }
 
-  /** The same of all lines. */
+  /** Like `cells`, for all lines. */
   async allCells(): Promise<readonly (readonly string[])[]> {
     await this.settled();
     return allCellsOf(this.terminal);

@@ -1,4 +1,4 @@
-/** Typing, pasting,  and editing elsewhere, as a person sees it in the window. */
+/** Typing, pasting and the external editor. */
 
 import { draftsToSave } from '../../../src/client/terminal/draft-saver';
 import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
@@ -49,7 +49,7 @@ test('a text that is too long stays in the draft, and the window says how much t
   expect(story.press('backspace', 'return').effects()).toHaveLength(1);
 });
 
-test('a command that needs a connection says that it waits; posts and commands of the window do not', () => {
+test('while offline, a command that needs a server says that it waits; posts and local commands do not', () => {
   const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
   expect(lastNotice(story.enter('/topic new'))).toBe('/topic will run when you are reconnected');
   expect(lastNotice(story.enter('/whois bob'))).toBe('/whois will run when you are reconnected');
@@ -111,7 +111,7 @@ describe('a draft', () => {
   });
 });
 
-describe("the person's own editor", () => {
+describe('an external editor', () => {
   const composed = { type: 'draft-edited', room: 'lobby', problem: '', time: TIME } as const;
 
   function composing(): Story {
@@ -158,7 +158,7 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
   expect(input(story.press('C-y'))).toEqual(['> preciousnowhere']);
 });
 
-test('saved drafts include one below a recalled line', () => {
+test('a draft is saved even while an input history entry is shown in its place', () => {
   const story = Story.online().enter('earlier').type('my draft').press('up');
   expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'my draft' }]);
   expect(draftsToSave(story.type('!').state)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!' }]);

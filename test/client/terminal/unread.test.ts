@@ -11,7 +11,7 @@ const SGR = /\u001b\[[\d;]*m/g;
 const NEW = ' -- new --';
 const GAP = /^ -- (loading )?\d+ messages?( not|$)/;
 const ROOMS = ['lobby', 'dev'] as const;
-/** Messages that are there before the window comes. */
+/** The number of messages from before the window opens. */
 const BEFORE = 30;
 
 type RoomName = (typeof ROOMS)[number];
@@ -26,23 +26,23 @@ function roomOf(story: Story, name: string): RoomModel {
   return room;
 }
 
-/** The index of the message whose last row it is; 0: of none. */
+/** The index of the message that ends in this row, or 0. */
 function indexIn(row: string): number {
   return Number(/ line (\d+)$/.exec(row)?.[1] ?? 0);
 }
 
-/** A log with two rooms, somebody's window on it, and what their eyes have met. */
+/** A log with two rooms, a window on it, and a record of the messages that were on screen. */
 class Reader {
   readonly story = Story.online({ columns: 80, rows: 14 });
   readonly said: Record<RoomName, MessageEvent[]> = { lobby: [], dev: [] };
   /** Of each room, the last message that was on the screen. */
   readonly met: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
-  /** Of each room, where the mark is to be; undefined: nowhere. */
+  /** The expected position of each room's divider, if any. */
   readonly mark: Record<RoomName, number | undefined> = { lobby: undefined, dev: undefined };
   private readonly delivered: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
   private readonly requested: { room: string; before: number; limit: number; id: string }[] = [];
   private positions = 1;
-  /** The answer that came last shows a place that was asked for. */
+  /** Whether the last response made the window jump to a message. */
   isGoing = false;
   /** A message came to the room on screen while nothing was unread there. */
   private seesArrival = false;
@@ -80,7 +80,7 @@ class Reader {
     this.said[room].push(message({ room, index, nick, session, text, position: this.next() }));
   }
 
-  /** The next of the messages that were said comes. @param skipped so many of them do not */
+  /** Delivers the next message. @param skipped how many messages are lost before it */
   deliver(room: RoomName, skipped: number): void {
     const index = this.delivered[room] + skipped + 1;
     const message = this.said[room][index - 1];
@@ -90,14 +90,14 @@ class Reader {
     this.story.hear(message);
   }
 
-  /** Somebody comes into a room, of which all messages came or were skipped. */
+  /** Delivers a join, unless the room still has undelivered messages. */
   come(room: RoomName): void {
     if (this.delivered[room] < this.said[room].length) return;
     const position = this.next();
     this.story.hear(roomEvent({ room, nick: `n${position}`, index: this.delivered[room], position }));
   }
 
-  /** Many messages are said and come. */
+  /** Posts and delivers many messages. */
   burst(room: RoomName): void {
     for (let count = 0; count < 30; count += 1) {
       this.say(room, count % 7 === 0 ? 'alice' : 'bob');
@@ -105,7 +105,7 @@ class Reader {
     }
   }
 
-  /** The query that waits longest is answered. */
+  /** Answers the oldest pending query. */
   answer(): void {
     const query = this.requested.shift();
     this.isGoing = query?.id.startsWith('goto') ?? false;
@@ -113,14 +113,14 @@ class Reader {
     this.page(query.room as RoomName, query.before, query.limit, query.id);
   }
 
-  /** Messages of the past, also of those that did not come yet. */
+  /** Delivers a history page, which may include undelivered messages. */
   page(room: RoomName, before: number, limit: number, id: string): void {
     const all = this.said[room].filter(({ index }) => before === 0 || index < before);
     const event: HistoryEvent = { type: 'history', room, messages: all.slice(-limit), more: all.length > limit, id };
     this.story.hear(event);
   }
 
-  /** What others said behind the last message that was met, and what is not here of it. */
+  /** The expected unread count: others' messages after the last one seen, and those that are not loaded. */
   unreadIn(room: RoomName): number {
     const messages = [...roomOf(this.story, room).entries].flatMap((entry) =>
       entry.type === 'message' ? [entry] : [],
@@ -132,14 +132,14 @@ class Reader {
     return missing + here.filter(({ session }) => session !== OWN).length;
   }
 
-  /** Looks at the screen, and takes down what the window tells others. */
+  /** Records the visible messages, and the read markers that the window sends. */
   look(wasScrolled: boolean): void {
     const { current } = this.story;
     const inSight = rows(this.story)
       .map(indexIn)
       .filter((index) => index > 0);
     const met = this.met[current as RoomName];
-    // Who jumps ahead has not read what is between, unless they go to the end on purpose.
+    // A jump leaves the skipped messages unread, unless the user goes to the end on purpose.
     const room = roomOf(this.story, current);
     const isHere = (index: number) =>
       [...room.entries].some((entry) => entry.type === 'message' && entry.index === index);
@@ -157,7 +157,7 @@ class Reader {
         this.requested.push({ ...effect.query, id: effect.id });
       if (effect.type !== 'read') continue;
       expect(effect.index).toBeGreaterThan(this.told[effect.room] ?? 0);
-      // What one says oneself is read, too.
+      // The user's own messages count as read.
       const beyond = this.said[effect.room as RoomName].slice(this.met[effect.room as RoomName], effect.index);
       expect(beyond.filter(({ session }) => session !== OWN)).toEqual([]);
       this.told[effect.room] = effect.index;
@@ -223,7 +223,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
 const say = (nick: string) => ({ what: 'say', room: 'lobby', nick }) as const;
 const come = (skipped: number) => ({ what: 'deliver', room: 'lobby', skipped }) as const;
 const press = (key: string) => ({ what: 'press', key }) as const;
-/** Found once: the page with the first unread message brought later ones, and the mark went to those. */
+/** Regression: the page with the first unread message had later ones too, and the divider moved to those. */
 const FOUND: readonly Step[] = [
   say('bob'),
   say('alice'),
@@ -243,7 +243,7 @@ const FOUND: readonly Step[] = [
   { what: 'answer' },
 ];
 
-test('unread is always exactly what the screen did not show, and the divider is before it', () => {
+test('exactly the messages that were never on screen are unread, and the divider precedes them', () => {
   fc.assert(
     fc.property(fc.array<Step>(step, { maxLength: 80, size: 'max' }), (steps) => {
       const reader = new Reader();
@@ -270,12 +270,12 @@ test('unread is always exactly what the screen did not show, and the divider is 
             reader.mark[name] = unread > 0 ? marked[name] : name === story.current ? reader.mark[name] : undefined;
           expect(markIn(story, name)).toEqual(markedIn(reader, name));
         }
-        // Whatever comes does not move what somebody reads further up.
+        // Incoming events must not move a view that is scrolled up.
         const isStill =
           one.what !== 'press' &&
           !(one.what === 'answer' && reader.isGoing) &&
           story.rooms.some(({ name, scrolled }) => name === story.current && scrolled);
-        // Only the mark itself moves, once what was behind it is read and something else is new; and a gap is filled.
+        // Exceptions: the divider moves on to newer unread messages, and a gap is filled.
         const last = was.rows.at(-2) ?? '';
         if (isStill && last !== NEW && !GAP.test(last)) expect(rows(story).at(-2)).toBe(last);
       }
@@ -284,7 +284,7 @@ test('unread is always exactly what the screen did not show, and the divider is 
   );
 });
 
-/** The message before which the mark stands in a room, on a screen that shows all of it. */
+/** The message that follows a room's divider, on a screen tall enough for the whole room. */
 function markIn(story: Story, name: string): readonly number[] {
   const tall = new Story();
   tall.state = { ...story.state, overlay: undefined, size: { columns: 80, rows: 400 } };
@@ -334,7 +334,7 @@ describe('the divider before new messages', () => {
     return story.hear(sidebar({ room: 'lobby', read: index }));
   }
 
-  test('is behind own messages of an earlier window', () => {
+  test("comes after the user's own messages from an earlier window", () => {
     const story = coming(7);
     story.hear(...messages(6, 7, { earlier: true }), ...messages(8, 8, { earlier: true, nick: 'alice' }));
     story.hear(...messages(9, 10, { earlier: true }), joining(10, 11));
@@ -353,7 +353,7 @@ describe('the divider before new messages', () => {
     expect(marked(story)).toEqual([]);
   });
 
-  test('is behind what was read before, in a room that was left and joined again', () => {
+  test('comes after the messages already read, in a room that was left and rejoined', () => {
     const story = coming(3);
     story.hear(...messages(2, 5, { earlier: true }), joining(5, 6), ...messages(6, 8, { position: 7 }));
     story.hear({ ...joining(8, 11), event: 'leave' });
@@ -406,7 +406,7 @@ test('/clear marks everything as read', () => {
   story.hear(...Array.from({ length: 30 }, (_, at) => message({ index: 2 + at }))).press('pageup');
   story.hear(message({ index: 32 })).enter('/clear');
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, divider: undefined, readThrough: 32, scrolled: undefined });
-  // It stays clear until the person scrolls up.
+  // The pane stays empty until the user scrolls up.
   story.enter('/query bob').effects();
   const queriesMessages = (key: string) =>
     story
@@ -416,7 +416,7 @@ test('/clear marks everything as read', () => {
   expect([queriesMessages('M-1'), queriesMessages('pageup')]).toEqual([false, true]);
 });
 
-test('the inbox says where counting has stopped', () => {
+test('the inbox shows capped unread counts with a plus sign', () => {
   const story = Story.online({ columns: 80, rows: 14 }).press('f4');
   const conversations = [{ room: '@bob', unread: 999, capped: true }] as const;
   const threads = [{ room: 'lobby', root: message({ index: 1 }), unread: 1000 }];

@@ -20,7 +20,7 @@ function nicks(story: Story): readonly string[] {
   return room(story).people.map(({ nick }) => nick);
 }
 
-/** What the window said, the last one last. */
+/** The window's notices, oldest first. */
 function notices(story: Story): readonly string[] {
   return [...room(story).entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : []));
 }
@@ -40,7 +40,7 @@ test('the window first joins its room', () => {
   expect(story.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, connection: { state: 'connecting' } });
 });
 
-test('after a join it asks for people and topic, and prints neither answer', () => {
+test('after a join, the window fetches the members and the topic without printing them', () => {
   const story = new Story().hear({
     type: 'welcome',
     session: OWN,
@@ -81,7 +81,7 @@ describe('a /retain that deletes messages', () => {
       'this would delete 3 of the 9 messages. Nothing was changed: enter /retain 1d again to confirm',
     ]);
     expect(requested(story.enter('/retain 1d'))).toEqual([['lobby', true]]);
-    // Once.
+    // A confirmation is valid only once.
     expect(requested(story.enter('/retain 1d'))).toEqual([['lobby', false]]);
   });
 
@@ -99,7 +99,7 @@ describe('a /retain that deletes messages', () => {
   });
 });
 
-describe('an own post', () => {
+describe('a pending post', () => {
   const post = { type: 'post', command: { type: 'say', room: 'lobby', text: 'hi', kind: 'message' }, id: '1' };
 
   test('is shown at once, then confirmed, then replaced by its message', () => {
@@ -125,7 +125,7 @@ describe('an own post', () => {
     expect([...room(story).entries].filter(({ type }) => type === 'message')).toHaveLength(1);
   });
 
-  test('is told from another one with the same text', () => {
+  test('is not confused with another pending post that has the same text', () => {
     const story = Story.online().enter('hi').enter('hi').hear(ack('2', 8));
     story.hear(message({ session: OWN, text: 'hi', seq: 8, index: 2, position: 8 }));
     expect(room(story).echoes).toMatchObject([{ id: '1', position: 0 }]);
@@ -185,13 +185,13 @@ describe('an own post', () => {
   });
 });
 
-test('an error that is about no post is shown in the current room', () => {
+test('an error that is unrelated to any post is shown in the current room', () => {
   const story = Story.online().enter('/topic x').hear({ type: 'error', code: 'x', message: 'no', id: '1' });
   story.hear({ type: 'error', code: 'x', message: 'neither' });
   expect(notices(story)).toEqual(['error: no', 'error: neither']);
 });
 
-describe('a message of somebody else', () => {
+describe('a message from another user', () => {
   function elsewhere(fields: Parameters<typeof message>[0]): RoomModel {
     const story = Story.online().hear(message({ room: 'dev', index: 1, ...fields }));
     return room(story, 'dev');
@@ -223,7 +223,7 @@ describe('a message of somebody else', () => {
 });
 
 describe('people', () => {
-  test('come, go and change their nicks', () => {
+  test('are updated on joins, leaves and nick changes', () => {
     const story = Story.online();
     story.hear(roomEvent({ nick: 'bob', index: 2 }), roomEvent({ nick: 'bob', index: 3 }));
     expect(nicks(story)).toEqual(['alice', 'bob']);
@@ -522,9 +522,9 @@ describe('earlier messages', () => {
 });
 
 test.each([
-  ['who joins first has nothing to ask for', roomEvent({ nick: 'alice', session: OWN, index: 0 })],
-  ['nothing is before the first message', message({ index: 1 })],
-])('%s', (_, first) => {
+  ['the user joined an empty room', roomEvent({ nick: 'alice', session: OWN, index: 0 })],
+  ['the first message is already loaded', message({ index: 1 })],
+])('PgUp fetches nothing if %s', (_, first) => {
   const story = new Story();
   story.hear(first).effects();
   expect(story.press('pageup').effects()).toEqual([]);
@@ -548,8 +548,8 @@ test('the number of kept messages is limited, also while somebody reads far abov
   expect(room(story).entries).toHaveLength(MAX_ENTRIES);
 });
 
-describe('leaving', () => {
-  test('Ctrl-C warns and keeps the draft, and leaves the second time', () => {
+describe('quitting', () => {
+  test('Ctrl-C warns and keeps the draft, and quits the second time', () => {
     const story = Story.online().type('draft').press('C-c');
     expect(story.effects()).toEqual([]);
     expect(typed(story)).toBe('draft|');
@@ -560,13 +560,13 @@ describe('leaving', () => {
     expect(story.press('C-c').effects()).toEqual([{ type: 'quit' }]);
   });
 
-  test('/quit closes the session once, and no room', () => {
+  test('/quit closes the session once, without leaving any room', () => {
     const story = Story.online().enter('/quit').enter('/quit');
     expect(story.effects()).toEqual([{ type: 'close' }]);
     expect(names(story)).toEqual(['lobby']);
   });
 
-  test('Ctrl-D leaves on an empty line only', () => {
+  test('Ctrl-D quits only on an empty line', () => {
     const story = Story.online().type('ab').press('home', 'C-d');
     expect(typed(story)).toBe('|b');
     expect(story.effects()).toEqual([]);
@@ -593,7 +593,7 @@ describe('other keys', () => {
   test.each([
     ['C-z', { type: 'suspend' }],
     ['C-l', { type: 'repaint' }],
-  ])('%s', (key, effect) => {
+  ])('%s triggers its terminal action (suspend or repaint)', (key, effect) => {
     expect(Story.online().press(key).effects()).toEqual([effect]);
   });
 

@@ -31,7 +31,7 @@ test.each([
   [77, { rooms: 16, people: 0, conversation: 60 }],
   [76, { rooms: 0, people: 0, conversation: 76 }],
   [20, { rooms: 0, people: 0, conversation: 20 }],
-])('%i columns', (columns, widths) => {
+])('at %i columns, only the side panes that fit are shown', (columns, widths) => {
   expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({ ...widths, thread: 0, banner: 0, height: 21 });
 });
 
@@ -39,12 +39,12 @@ test.each([
   ['on', { rooms: 16, people: 16, conversation: 66 }],
   ['rooms', { rooms: 16, people: 0, conversation: 83 }],
   ['off', { rooms: 0, people: 0, conversation: 100 }],
-] as const)('panes %s', (panes, widths) => {
+] as const)('the setting panes=%s decides which side panes are shown', (panes, widths) => {
   const story = Story.online({ columns: 100, rows: 24 });
   expect(layoutOf(story.change({ preferences: { ...story.chat.preferences, panes } }).state)).toMatchObject(widths);
 });
 
-test('a conversation of two, and no room, have no list of people', () => {
+test('the member list is hidden in a one-to-one conversation, and when no room is open', () => {
   const story = Story.online({ columns: 100, rows: 24 });
   expect(layoutOf(story.enter('/query bob').state)).toMatchObject({ people: 0, conversation: 83 });
   expect(layoutOf(story.press('M-1').state)).toMatchObject({ people: 16, conversation: 66 });
@@ -153,7 +153,7 @@ describe('the input', () => {
 });
 
 describe('the status line', () => {
-  test('says who, where, and that the window is up to date', () => {
+  test('shows the nick, the room, "up to date" and the number of unconfirmed posts', () => {
     const story = Story.online().hear(message({ index: 2, position: 42 }));
     expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby \| up to date +F1 help$/);
     story.enter('hi');
@@ -201,7 +201,7 @@ describe('the status line', () => {
     expect(bare(shownOf(story.state).status)).toContain(' alice | #lobby');
   });
 
-  test('shows the trouble itself where there is no row for a banner', () => {
+  test('shows the connection problem if the window is too short for a banner', () => {
     const story = Story.online({ columns: 60, rows: 7 }).enter('hi');
     story.hear({ type: 'status', state: 'no-majority', server: 0, reason: 'for many reasons '.repeat(9) });
     const { status, banner } = shownOf(story.state);
@@ -261,7 +261,7 @@ describe('the banner', () => {
     expect(shownOf(story.state).banner[0]).toContain(`${RED} Reconnecting`);
   });
 
-  test('has details that say for how long, also after the reason changed', () => {
+  test('has details with the duration of the problem, even after its reason changed', () => {
     const story = Story.online().hear({ type: 'status', state: 'connecting', server: 0, reason: 'lost' });
     story.happen({ type: 'tick', time: TIME + 75_400 });
     expect(detailsOf(story)).toBe('not connected for 75 s: lost');
@@ -277,7 +277,7 @@ describe('the banner', () => {
     expect(detailsOf(story)).toBe('no server available for 25 h: x');
   });
 
-  test('counts the time of each trouble from its own start', () => {
+  test('times each connection problem from its own start', () => {
     const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
     story.hear({ type: 'status', state: 'online', server: 3, reason: '' });
     const event = { type: 'status', state: 'connecting', server: 0, reason: 'y' } as const;
@@ -290,7 +290,7 @@ describe('the banner', () => {
     [119.5, '2 min'],
     [7199, '119 min'],
     [7200, '2 h'],
-  ])('formats %d s for people', (seconds, expected) => {
+  ])('formats %d s as a readable duration', (seconds, expected) => {
     const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
     story.happen({ type: 'tick', time: TIME + seconds * 1000 });
     expect(detailsOf(story)).toBe(`no server available for ${expected}: x`);
@@ -334,7 +334,7 @@ describe('the banner', () => {
   });
 });
 
-describe('a line of the log', () => {
+describe('a message', () => {
   const rowWith = (story: Story, text: string) =>
     shownOf(story.state).conversation.find((row) => bare(row).includes(text)) ?? '';
   const [DIM, REVERSE] = ['\u001b[2m', '\u001b[7m'];
@@ -353,7 +353,7 @@ describe('a line of the log', () => {
     expect(rowWith(story, 'long ago')).not.toContain(DIM);
   });
 
-  test('has its nick in reverse when it mentions the person, but not in a conversation of two', () => {
+  test('has its nick in reverse video if it mentions the user, except in a one-to-one conversation', () => {
     const story = Story.online().hear(
       message({ index: 2, text: 'a word to @alice' }),
       message({ index: 3, text: 'a word to nobody' }),
@@ -451,7 +451,7 @@ describe('scrolling', () => {
     return shownOf(story.state).conversation.map(bare);
   }
 
-  /** All rows, as a terminal without an end would show them. */
+  /** All rows, as an infinitely tall terminal would show them. */
   function allRows(story: Story): readonly string[] {
     const high = new Story();
     high.state = { ...story.state, size: { columns: 40, rows: 1000 } };
@@ -465,7 +465,7 @@ describe('scrolling', () => {
     expect(inSight(story)).toEqual(all.slice(-10));
     const seen = new Set(inSight(story));
     let pages = 0;
-    // A day ends with a dash, what is above the first message does not.
+    // A date row ends with a dash; the row above the first message does not.
     while (!/^ -- .*[^-]$/.test(inSight(story)[0] ?? '')) {
       story.press('pageup');
       const rows = inSight(story);
@@ -535,7 +535,7 @@ describe('no text can produce a row that looks like a message of somebody else',
     ' 7 messages below: PgDn, Alt-End ',
     'NO MAJORITY for 3 s: the servers are lost',
   ];
-  /** After a line break, and where the row before is full, with whatever is before it there. */
+  /** Tries to put the forgery at the start of a row: after a line break, or by filling the row before. */
   const hostile = (forgery: string, width: number) => [
     `hi\n${forgery}`,
     `hi\r\n\n${forgery}`,

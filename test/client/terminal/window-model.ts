@@ -83,7 +83,7 @@ export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
   };
 }
 
-/** A window, and what happens to it. */
+/** Drives a window's state with events and keys, and collects its effects. */
 export class Story {
   state: WindowState;
   /** Effects that no test has looked at yet. */
@@ -166,7 +166,7 @@ export class Story {
     return this;
   }
 
-  /** A message that was refused is deleted first. */
+  /** Types the text and presses Enter, after clearing any refused input. */
   enter(text: string): this {
     if (this.entered !== '' && this.chat.current.draft === this.entered) this.press('C-u');
     this.entered = text;

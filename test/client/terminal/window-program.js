@@ -1,14 +1,14 @@
-// The real window on a client that is not there: for the tests of what becomes of the terminal.
-//   window-program.js [never-ends POSTS [kept] | tidies FILE]
-// What is typed is said at once; the first line names the process. "throw" and "reject" make the program fail.
-// SIGUSR2 has somebody else say something.
+// The real window with a fake client, for the tests that the terminal is restored.
+// Usage: window-program.js [never-ends POSTS [kept] | tidies FILE]
+// Posts are confirmed at once; the first line names the process. "throw" and "reject" make the program fail. SIGUSR2
+// delivers a message from another user.
 'use strict';
 const { writeFileSync } = require('node:fs');
 require('../../cli/typescript');
 const { showWindow } = require('../../../src/client/terminal/window');
 const { DEFAULT_PREFERENCES } = require('../../../src/config/preferences');
 
-// As main.ts has it.
+// The same handlers as in main.ts.
 for (const failure of ['uncaughtException', 'unhandledRejection']) {
   process.once(failure, (error) => {
     process.stderr.write(`failed: ${error.message}\n`);
@@ -69,12 +69,12 @@ const own = {
   keepDrafts: () => '',
 };
 
-// With the mouse on, there is more to put back.
+// With the mouse on, there are more terminal modes to restore.
 const preferences = { ...DEFAULT_PREFERENCES, mouse: 'on' };
 showWindow({ nick, room, greeting: [], preferences, wallMs: () => Date.now(), connect, ...own }).then(
   async (status) => {
     if (manner === 'tidies') {
-      // As `synod demo` does, whose servers have to be ended.
+      // Slow cleanup, as when `synod demo` stops its servers.
       await new Promise((resolve) => setTimeout(resolve, 500));
       writeFileSync(file, `${status}`);
     }

@@ -1,4 +1,4 @@
-/** What a client asks about the servers, and how it says the answers. */
+/** The cluster status query, and how its result is formatted. */
 
 import { parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { plainFormat } from '../../../src/client/headless/formats';
@@ -27,7 +27,7 @@ describe('/status', () => {
     expect(parseJsonInput('{"type":"cluster","id":"c"}', 'lobby').action).toEqual(action);
   });
 
-  test('/status is asked at once, even if posts have no outcome', () => {
+  test('is sent at once, even while posts are unconfirmed', () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'garden' }).flush();
     script.did(script.session.sendQuery({ type: 'place', room: 'garden', time: 0, position: 7 }, script.nowMs));
@@ -41,7 +41,7 @@ describe('/status', () => {
   });
 });
 
-describe('the answer', () => {
+describe('the cluster status', () => {
   test('comes once, as an event with the id of the query', () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
@@ -52,7 +52,7 @@ describe('the answer', () => {
     expect(eventsIn(told, 'cluster')).toEqual([{ ...CLUSTER, id: 'c' }]);
   });
 
-  test('has no leader without a ballot', () => {
+  test('names no leader before the first ballot', () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs));
     script.says({ type: 'cluster', id: 1, server: 1, ballot: { counter: 0, server: 0 }, servers: [] });
@@ -81,7 +81,7 @@ test('the servers are a table below their summary', () => {
     '  2       leader    20         0    1        -',
     '  3       silent    20         7    2        61 s',
   ]);
-  // Where the table does not fit.
+  // A width at which the table does not fit.
   const [, , first, second] = clusterLines({ ...CLUSTER, servers: [one, two, late] }, 30);
   expect([first, second]).toEqual([
     expect.stringMatching(/^1 \w+: round \d+, lag \d+, clients \d+$/),
@@ -112,15 +112,15 @@ describe('how many servers may fail', () => {
     [4, 7, '4 of 7 servers are up; one more failure stops posting'],
     [3, 7, 'posting has stopped: 3 of 7 servers are up, 4 are needed'],
     [1, 7, 'posting has stopped: 1 of 7 servers is up, 4 are needed'],
-  ])('%d of %d: %s', (there, all, expected) => {
+  ])('with %d of %d servers up, reports "%s"', (there, all, expected) => {
     expect(clusterHealth({ servers: up(there, all), leader: 1 })).toBe(expected);
   });
 
-  test.each(['new', 'recovering', 'restoring'] as const)('a server that is %s does not count', (state) => {
+  test.each(['new', 'recovering', 'restoring'] as const)('a server in the state %s does not count as up', (state) => {
     expect(clusterHealth({ servers: up(2, 3, state), leader: 1 })).toContain('2 of 3');
   });
 
-  test.each(['catching-up', 'candidate', 'leader'] as const)('a server that is %s does', (state) => {
+  test.each(['catching-up', 'candidate', 'leader'] as const)('a server in the state %s counts as up', (state) => {
     expect(clusterHealth({ servers: up(2, 3, state), leader: 1 })).toContain('all 3');
   });
 

@@ -9,7 +9,7 @@ test('a person is ignored under any nick, and whoever had their nick before is n
   expect(isIgnored(ignored, { nick: 'Troll', author: 9 })).toBe(false);
 });
 
-test('without a number the nick counts, in upper or lower case', () => {
+test('a message without an author ID is matched by nick, ignoring case', () => {
   const nicks = ['TROLL', 'ΩΜΈΓΑ', 'strauss', 'trol', 'alice', ''];
   expect(nicks.filter((nick) => isIgnored(ignored, { nick }))).toEqual(nicks.slice(0, 3));
 });

@@ -37,7 +37,7 @@ test.each([
   ['**https://a.example**', '<b:https://a.example>'],
   ['```\nno end', '<code:no end>'],
   ['\\*not italic\\*', '*not italic*'],
-])('%j is drawn', (text, expected) => expect(drawn(blocksOf(text))).toBe(expected));
+])('%j is parsed as Markdown', (text, expected) => expect(drawn(blocksOf(text))).toBe(expected));
 
 test.each([
   '__init__ and snake_case_name',
@@ -56,7 +56,7 @@ test.each([
   '  indented `\n\tat frame (a.js:1) \\\n    next',
 ])('%j stays as it was typed', (text) => expect(drawn(blocksOf(text))).toBe(text));
 
-test('no word is lost, however marks are mixed and nested', () => {
+test('no word is lost, however Markdown syntax is mixed and nested', () => {
   const marks = ['*', '**', '_', '`', '> ', '>', '- ', '1. ', '\n', '\n\n', ' ', '\t', '[', ']', '\\', 'word'];
   fc.assert(
     fc.property(
@@ -76,7 +76,7 @@ test.each(['>', '> ', '*', '- '])('64 KB of %j stay as they are', (mark) => {
   expect(drawn(blocksOf(text))).toBe(text);
 });
 
-test('code comes back exactly, whatever it contains', () => {
+test('a code block preserves any content exactly', () => {
   const code = fc.string({ unit: fc.constantFrom('`', '```', '\n', '\t', ' ', 'a', '*', '>', '~~~', ':tada:') });
   fc.assert(fc.property(code, (text) => expect(copiedOf(asCodeBlock(text))).toBe(text)));
   expect(withEmoji(':tada: `:tada:`\n```\n:tada:\n```')).toBe('🎉 `:tada:`\n```\n:tada:\n```');
@@ -87,7 +87,7 @@ test('a draft is in a block of code until its fence is closed', () => {
   expect(drafts.map(isInCodeBlock)).toEqual([true, true, false, false, false, true, false]);
 });
 
-test('what a program has printed is posted as a terminal shows it; of too much, the end', () => {
+test('program output is posted without escape sequences, and only its end if it is too long', () => {
   expect(messageOf('\u001b[31merror\u001b[0m\r\n10%\r100%\n\tat x\n', true, 100)).toBe('```\nerror\n100%\n\tat x\n```');
   const long = messageOf(Array.from({ length: 999 }, (_, at) => `é ${at}`).join('\n'), true, 64);
   expect(long).toBe('[the start was left out]\n```\né 995\né 996\né 997\né 998\n```');
@@ -97,7 +97,7 @@ test.each([
   ['**bold**, `code` and [a plan](https://example.org)', 'bold, code and a plan'],
   ['> quoted\n\n1. one\n2. two\n```js\nlet a\n```', 'quoted 1. one 2. two let a'],
   ['2*3*4 and snake_case_name', '2*3*4 and snake_case_name'],
-])('an excerpt has the words without the marks: %j', (text, expected) => {
+])('an excerpt has the text without Markdown syntax: %j', (text, expected) => {
   expect(plainOf(text)).toBe(expected);
 });
 
@@ -111,4 +111,4 @@ test.each([
   ['https://ann@www.example.org mailto:ann@example.org', ['https://ann@www.example.org', 'mailto:ann@example.org']],
   ['git@github.com:a/b.git ssh://git@a.example redis://a:b@c.example @ann@social.example', []],
   ['zod@4.1.0 logo@2x.png root@host /srv/www.example.org www.conf awww.so.cute', []],
-])('the links in %j', (text, links) => expect(linksIn(text)).toEqual(links));
+])('finds the links in %j', (text, links) => expect(linksIn(text)).toEqual(links));

@@ -27,7 +27,7 @@ test.each([
   ['\ud800x\udfff', '\ufffdx\ufffd'],
   ['{red-fg}x{/}', '{red-fg}x{/}'],
   ['👨‍👩‍👧 漢字 é', '👨‍👩‍👧 漢字 é'],
-])('%j', (text, expected) => {
+])('keeps only the printable text of %j', (text, expected) => {
   expect(sanitize(text)).toBe(expected);
 });
 
@@ -36,11 +36,11 @@ test('an escape sequence without an end removes nothing of the next line', () =>
   expect(sanitize('\u001b[31\nnext')).toBe('\nnext');
 });
 
-test('on one line, a line break becomes a mark', () => {
+test('in single-line mode, a line break becomes a visible symbol', () => {
   expect(sanitizeLine('a\nb')).toBe('a ⏎ b');
 });
 
-test('the result never has anything that a terminal obeys, and a second pass changes nothing', () => {
+test('sanitized text never has control characters, and a second pass changes nothing', () => {
   const unit = fc.oneof(
     fc.constantFrom(...'\u001b\u009b\u009d\u0090\u009c\u0007[]P\\;?0123m(hH\n\t'),
     fc.string({ unit: 'binary', minLength: 1, maxLength: 1 }),
