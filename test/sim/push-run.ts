@@ -1,6 +1,7 @@
 /** The simulator's cluster with real clients and real senders of pushes. A fifth of all pushes fails, and is retried. */
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
+import type { Limits } from '../../src/config/limits';
 import type { OidcConfig } from '../../src/config/schema';
 import { type Deliver, PushSender } from '../../src/gateway/push/sender';
 import { webMessage } from '../../src/gateway/push/web-message';
@@ -27,9 +28,10 @@ export class PushRun {
   constructor(
     seed: number,
     readonly plan = planOf(seed, { servers: 3, kinds: FAULT_KINDS.filter((_, at) => (at + seed) % 3 === 0) }),
+    limits?: Limits,
   ) {
     this.cluster = new VirtualCluster({ ...plan, clients: 0 }, new Trace(false));
-    const { config } = this.cluster;
+    const config = { ...this.cluster.config, ...(limits && { limits }) };
     const signIn = { oidc: {} as OidcConfig, rules: { ...RULES, checkIntervalMs: 1000 } };
     this.cluster.config = { ...config, signIn, access: { ...config.access, gatewayKey: personKey(GATEWAY) } };
     this.random = streamOf(seed, 46);

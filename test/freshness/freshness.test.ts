@@ -1,0 +1,88 @@
+/** After any command, sleep, restart or failover, an open client shows what a fresh one shows. `shown.ts` says what is compared. */
+import fc from 'fast-check';
+import { DESCRIPTIONS } from './commands';
+import { INCIDENTS, Scene, type Step } from './scene';
+import type { Aspect } from './shown';
+
+/** Aspects that still differ, each with an example. Once one is fixed, its example belongs in `EXAMPLES`. */
+const STILL_DIFFERENT: readonly (readonly [readonly Aspect[], readonly Step[]])[] = [
+  [
+    ['own name', 'authors', 'thread participants', 'members'],
+    [
+      ['dan', { type: 'nick', nick: 'rob' }],
+      ['ann', { type: 'nick', nick: 'dan' }],
+    ],
+  ],
+  [['following'], [['bea', { type: 'follow', room: 'dev', index: 1, on: false }]]],
+  [
+    ['messages', 'reactions and pins'],
+    [
+      ['dan', { type: 'leave', room: 'dev', text: '' }],
+      ['dan', { type: 'leave', room: 'ops', text: '' }],
+      ['ann', { type: 'erase-person', who: 'dan', confirmed: true }],
+    ],
+  ],
+  [
+    ['sidebar'],
+    [
+      ['sleep', 0],
+      ['ann', { type: 'kick', room: 'dev', who: 'gus', text: '' }],
+      ['ann', { type: 'delete-room', room: 'dev', confirmed: true }],
+    ],
+  ],
+];
+
+const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {};
+
+const NEVER_APPLIED: Readonly<Record<string, string>> = {
+  'remove-device': 'each person has only one device',
+};
+
+const FREQUENT = ['say', 'say', 'say', 'direct', 'edit', 'delete', 'react', 'join', 'leave', 'nick', ...INCIDENTS];
+const step = fc.tuple(fc.constantFrom(...DESCRIPTIONS.keys(), ...FREQUENT, ...FREQUENT), fc.nat(999_999));
+
+async function play(steps: readonly Step[], tries?: number) {
+  const scene = new Scene(steps.some(([kind]) => kind === 'failover') ? 3 : 1);
+  try {
+    await scene.start();
+    const refused = [];
+    for (const one of steps) if (!(await scene.take(one, tries))) refused.push(one[0]);
+    return { refused, story: scene.story, differences: await scene.differences() };
+  } finally {
+    scene.close();
+  }
+}
+
+/** @returns the kinds of commands that were refused */
+async function check(steps: readonly Step[], tries?: number): Promise<readonly string[]> {
+  const { refused, story, differences } = await play(steps, tries);
+  const found = differences.filter(({ aspect }) => !STILL_DIFFERENT.some(([known]) => known.includes(aspect)));
+  if (found.length > 0) throw new Error([...story, '', ...found.slice(0, 10).map(({ text }) => text)].join('\n'));
+  return refused;
+}
+
+test('an open client shows what a fresh one shows after a random sequence of commands and outages', () => {
+  const sequences = fc.noBias(fc.array(fc.noShrink(step), { maxLength: 40, size: 'max' }));
+  return fc.assert(
+    fc.asyncProperty(sequences, async (steps) => void (await check(steps))),
+    { numRuns: 2 },
+  );
+});
+
+test('every public command is applied with invented arguments, unless it is listed with a reason', async () => {
+  const isDestructive = (type: string) => Number(/^(remove|erase|delete|retain|leave|kick|mute|make-guest)/.test(type));
+  const types = [...DESCRIPTIONS.keys()].sort((a, b) => isDestructive(a) - isDestructive(b));
+  const refused = await check(
+    types.map((type, seed) => [type, seed]),
+    40,
+  );
+  expect(refused.toSorted()).toEqual(Object.keys(NEVER_APPLIED));
+});
+
+for (const [situation, steps] of Object.entries(EXAMPLES))
+  test(`an open client shows what a fresh one shows after ${situation}`, async () => void (await check(steps)));
+
+test.each(STILL_DIFFERENT)('an open client still differs from a fresh one in %j', async (aspects, steps) => {
+  const { differences } = await play(steps);
+  expect([...new Set(differences.map(({ aspect }) => aspect))]).toEqual(expect.arrayContaining([...aspects]));
+});

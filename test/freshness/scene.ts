@@ -1,0 +1,206 @@
+/** A small team on a simulated cluster. An admin, a member and a guest keep a window open while everybody sends commands. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Command } from '../../src/chat/commands';
+import type { ChatModel } from '../../src/client/model/model';
+import type { ChatSession } from '../../src/client/session/chat-session';
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
+import { type Random, seededRandom } from '../../src/lib/prng';
+import { code } from '../chat/world';
+import { WARDEN } from '../sim/config';
+import { planOf } from '../sim/plan';
+import { PushRun } from '../sim/push-run';
+import { inventCommand, pick } from './commands';
+import { type Aspect, listedRooms, shownOfChat, shownOfRoom } from './shown';
+import { Window } from './window';
+
+/** People by their first usernames. Ann is the admin, and Gus is a guest. The first three have a window. */
+const PEOPLE = ['ann', 'bea', 'gus', 'cat', 'dan'] as const;
+type Person = (typeof PEOPLE)[number];
+
+/** A given command and its sender; or a kind of command or of incident, and the seed of its details. */
+export type Step = readonly [Person, Command] | readonly [kind: string, seed: number];
+export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait'];
+
+export interface Difference {
+  readonly aspect: Aspect;
+  readonly text: string;
+}
+
+const DEFAULTS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
+/** Retention and erasure run often enough to happen within a sequence. */
+const LIMITS = { ...DEFAULTS, server: { ...DEFAULTS.server, touchMs: 800, erasePauseMs: 1000 } };
+/** Longer than servers collect changes before they send them. */
+const SETTLE_MS = 1100;
+
+export const say = (room: string, text: string, reply = {}): Command => ({
+  type: 'say',
+  kind: 'message',
+  room,
+  text,
+  ...reply,
+});
+
+const BEGINNING: readonly Step[] = [
+  ...PEOPLE.flatMap((by) => ['dev', 'ops'].map((room): Step => [by, { type: 'join', room }])),
+  ['ann', { type: 'join', room: 'lab' }],
+  ['ann', { type: 'make-guest', who: 'gus', until: 0 }],
+  ['ann', { type: 'invite-person', nick: 'invitee', code: code('invitee') }],
+  ['ann', { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('link') }],
+  ['cat', { type: 'add-bot', nick: 'helper', room: 'dev', renew: false, code: code('helper') }],
+  ['ann', { type: 'set-moderator', room: 'dev', who: 'cat', on: true }],
+  ['cat', { type: 'direct', nick: 'bea', text: 'hello', kind: 'message' }],
+  ...['dev', 'ops'].flatMap((room): Step[] => [
+    ['cat', say(room, 'question')],
+    ['bea', say(room, 'answer', { target: 1 })],
+    ['dan', say(room, 'another answer', { target: 1 })],
+    ['dan', { type: 'react', room, index: 1, emoji: '🎉', on: true }],
+    ['dan', { type: 'pin', room, index: 1 }],
+  ]),
+];
+
+export class Scene {
+  /** What has happened since the windows were opened, for the report of a failure. */
+  readonly story: string[] = [];
+  private readonly run: PushRun;
+  private readonly sessions: readonly ChatSession[];
+  private windows: readonly Window[] = [];
+
+  constructor(servers: number) {
+    this.run = new PushRun(1, { ...planOf(1, { servers, kinds: [] }), balancers: 1 }, LIMITS);
+    this.sessions = PEOPLE.map((nick, at) => this.run.enter(nick, WARDEN.number + at));
+  }
+
+  /** Afterwards each window has shown #ops, and has a thread of #dev open. The start of #ops is too old to be loaded. */
+  async start(): Promise<void> {
+    this.run.cluster.checksRounds = false;
+    for (const step of BEGINNING) await this.take(step);
+    for (let count = 0; count < 100; count += 1) void this.sessions[0]?.post(say('ops', 'filler'));
+    await this.take(['ann', say('ops', 'late answer', { target: 1, inRoom: true })]);
+    this.windows = [0, 1, 2].map((at) => new Window(this.run, WARDEN.number + at));
+    await this.draw(this.windows, shownOfChat);
+    for (const [room, index] of [
+      ['ops', 0],
+      ['dev', 1],
+    ] as const) {
+      for (const window of this.windows) window.show(room, index);
+      await this.draw(this.windows, shownOfRoom);
+    }
+    this.story.length = 0;
+  }
+
+  close(): void {
+    for (const index of this.run.cluster.indexes.values()) index.close();
+  }
+
+  /** @param tries how many senders and arguments to try for a kind of command @returns false if all were refused */
+  async take([what, detail]: Step, tries = 8): Promise<boolean> {
+    if (typeof detail !== 'number') {
+      if (await this.send(this.sessions[PEOPLE.indexOf(what as Person)] as ChatSession, detail)) return true;
+      throw new Error(`${JSON.stringify(detail)} was refused to ${what}`);
+    }
+    const random = seededRandom(detail);
+    if (INCIDENTS.includes(what)) {
+      this.story.push(await this.cause(what, random));
+      return true;
+    }
+    for (let tried = 0; tried < tries; tried += 1) {
+      const sender = pick(random, tried % 3 === 2 ? this.sessions.slice(0, 1) : this.sessions);
+      const names = { people: this.sessions.map(({ nick }) => nick), rooms: sender.state.roomNames };
+      if (await this.send(sender, inventCommand(what, names, random))) return true;
+    }
+    return false;
+  }
+
+  private async send(sender: ChatSession, command: Command): Promise<boolean> {
+    const line = `${sender.nick}: ${JSON.stringify(command)}`;
+    const isApplied = (await this.run.settled(sender.post(command)))?.type === 'ack';
+    if (isApplied) this.story.push(line);
+    return isApplied;
+  }
+
+  /** @returns what happened */
+  private async cause(incident: string, random: Random): Promise<string> {
+    const { cluster } = this.run;
+    if (incident === 'wait') await this.wait(SETTLE_MS);
+    else if (incident === 'sleep') {
+      for (const { process } of this.windows) {
+        for (const connection of cluster.network.connections) if (connection.process === process) connection.loseSoon();
+        process.pause(SETTLE_MS);
+      }
+      await this.wait(50);
+    } else if (incident === 'look') {
+      const window = pick(random, this.windows);
+      const [room, index] = [pick(random, listedRooms(window.model))?.name, pick(random, [0, 1, 2])];
+      if (room) window.process.guard(() => window.show(room, index))();
+      return `${window.model.nick} looks at ${room}, thread ${index}`;
+    } else {
+      const killed = incident === 'restart' ? cluster.servers : [pick(random, cluster.servers)];
+      for (const slot of killed) cluster.killServer(slot);
+      await this.wait(50);
+      for (const slot of killed) cluster.startServer(slot);
+    }
+    return incident;
+  }
+
+  /** Compares each open window with a fresh one of the same person: first what is on screen, and then every room. */
+  async differences(): Promise<readonly Difference[]> {
+    await this.untilIdle(this.windows);
+    await this.wait(SETTLE_MS);
+    const found: Difference[] = [];
+    for (const open of this.windows.filter(({ client }) => !client.state.ended)) {
+      const fresh = new Window(this.run, open.key);
+      const compare = async (where: string, shown: (model: ChatModel) => object) => {
+        const [was = {}, is = {}] = await this.draw([open, fresh], shown);
+        found.push(...differencesOf(was, is, `${open.model.nick}'s ${where}`));
+      };
+      await compare('window', shownOfChat);
+      const { current, thread } = open.model;
+      const rooms = listedRooms(fresh.model).map(({ name }) => name);
+      if (rooms.includes(current.name)) {
+        fresh.show(current.name, thread?.root);
+        await compare(current.name, shownOfRoom);
+      }
+      for (const { name } of listedRooms(open.model)) {
+        if (name === current.name || !rooms.includes(name)) continue;
+        for (const window of [open, fresh]) window.show(name);
+        await compare(name, shownOfRoom);
+      }
+    }
+    return found;
+  }
+
+  /** Draws twice, because drawing a person fetches their profile. */
+  private async draw(windows: readonly Window[], shown: (model: ChatModel) => object): Promise<readonly object[]> {
+    await this.untilIdle(windows);
+    for (const { model } of windows) shown(model);
+    await this.untilIdle(windows);
+    return windows.map(({ model }) => shown(model));
+  }
+
+  private async untilIdle(windows: readonly Window[]): Promise<void> {
+    const areIdle = () => windows.every(({ isIdle }) => isIdle);
+    do {
+      await this.run.until(areIdle);
+      if (!areIdle()) throw new Error(`a window is still busy after:\n${this.story.join('\n')}`);
+      await this.wait(10);
+    } while (!areIdle());
+  }
+
+  private wait(ms: number): Promise<void> {
+    return this.run.until(() => false, ms);
+  }
+}
+
+function differencesOf(open: unknown, fresh: unknown, where: string, path: readonly string[] = []): Difference[] {
+  if (isDeepStrictEqual(open, fresh)) return [];
+  if (isRecord(open) && isRecord(fresh))
+    return Object.keys({ ...open, ...fresh }).flatMap((key) =>
+      differencesOf(open[key], fresh[key], where, [...path, key]),
+    );
+  const text = `${where}, ${path.join(', ')}: ${JSON.stringify(open)}, but fresh ${JSON.stringify(fresh)}`;
+  return [{ aspect: path[0] as Aspect, text }];
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,62 @@
+/** What the terminal and the web app display of a model, by aspect. Only this file of the test reads the model's contents. */
+import { countsOf } from '../../src/client/model/attention';
+import { answeredBy } from '../../src/client/model/message-changes';
+import { isHidden, messagesIn } from '../../src/client/model/messages';
+import type { ChatModel } from '../../src/client/model/model';
+import type { RoomModel } from '../../src/client/model/room';
+import { roomsBySection } from '../../src/client/model/settings';
+import type { MessageEvent } from '../../src/client/session/events';
+import { shownText } from '../../src/client/text/events';
+import { guestMark, type Named, namedLabel, nameOf } from '../../src/client/text/names';
+import { badgesFor } from '../../src/client/text/relevance';
+
+/** Clients load different amounts of history, so only a screenful is compared. */
+const SCREEN_MESSAGES = 30;
+
+/** A room from which the user was kicked stays open on purpose, and so does a closed conversation that was on screen. */
+export function listedRooms(model: ChatModel): readonly RoomModel[] {
+  return roomsBySection(model).filter(({ name, isKicked, counted }) => name && !isKicked && !counted?.closed);
+}
+
+export function shownOfChat(model: ChatModel) {
+  const rooms = listedRooms(model);
+  const byRoom = (show: (room: RoomModel) => unknown) => Object.fromEntries(rooms.map((one) => [one.name, show(one)]));
+  return {
+    'own name': model.nick,
+    'chat name': model.branding?.name ?? '',
+    settings: model.settings,
+    sidebar: rooms.map(({ name }) => namedLabel(model.profiles, name)),
+    unread: byRoom(countsOf),
+    topics: byRoom(({ topic }) => topic),
+    'room options': byRoom(({ isPrivate, level, counted }) => [isPrivate, level, counted?.repliesOnly === true]),
+  };
+}
+
+export function shownOfRoom(model: ChatModel) {
+  const { current, thread, profiles, settings, person } = model;
+  const drawn = (who: Named) => nameOf(profiles, who) + guestMark(profiles, who);
+  const onScreen = ({ entries }: RoomModel) =>
+    messagesIn(entries)
+      .filter((one) => !isHidden(one, { ignored: settings.ignored, joins: 'on' }))
+      .slice(-SCREEN_MESSAGES);
+  const messages = [
+    ...onScreen(current).map((one) => [`#${one.index}`, one] as const),
+    ...(thread ? onScreen(thread) : []).map((one) => [`#${one.index} in the thread`, one] as const),
+  ];
+  const byMessage = (show: (message: MessageEvent) => unknown) =>
+    Object.fromEntries(messages.map(([label, one]) => [label, show(one)]));
+  return {
+    members: current.people.map((one) => ({ ...one, name: drawn(one) })),
+    messages: byMessage((one) => [shownText(one), one.edited === true]),
+    authors: byMessage(drawn),
+    'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),
+    'thread summaries': byMessage(({ thread }) => thread && [thread.count, thread.lastTime]),
+    'thread participants': byMessage(({ thread }) => thread?.nicks),
+    quotes: onScreen(current)
+      .flatMap((one) => answeredBy(current, one) ?? [])
+      .map((one) => shownText(one)),
+    following: thread?.isFollowed,
+  };
+}
+
+export type Aspect = keyof ReturnType<typeof shownOfChat> | keyof ReturnType<typeof shownOfRoom>;
