@@ -219,7 +219,7 @@ test('in the end every living client is served, and nobody else is remembered', 
   );
 });
 
-test('the same run has the same effects', () => {
+test('the same sequence of events gives the same effects', () => {
   fc.assert(
     fc.property(steps, (taken) => expect(run(taken).effects).toEqual(run(taken).effects)),
     { numRuns: 50 },

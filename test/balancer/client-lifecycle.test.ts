@@ -45,7 +45,7 @@ describe('when a client leaves', () => {
     expect(world.effects).toEqual([]);
   });
 
-  test('each tick tests a limited number of clients, and each client once', () => {
+  test('each tick probes a limited number of connections, and each only once', () => {
     const count = 2 * PROBES_PER_TICK + 5;
     const world = World.open({ limits: { clients: count } });
     const clients = world.joinMany(count);
@@ -66,7 +66,7 @@ describe('when a client leaves', () => {
     expect(world.info().clients).toBe(count - 2);
   });
 
-  test('clients that said goodbye are tested too, because their queues count until the connection is closed', () => {
+  test('its connection is still probed after its goodbye, because its queue counts until it closes', () => {
     const world = World.open();
     const [first, second, third] = world.joinMany(3) as [FakeClient, FakeClient, FakeClient];
     world.killClient(first);
@@ -79,7 +79,7 @@ describe('when a client leaves', () => {
     }
   });
 
-  test('it is found in limited time, however many others come and go', () => {
+  test('its closed connection is detected within a few ticks, however many others come and go', () => {
     const count = 3 * PROBES_PER_TICK;
     const world = World.open({ limits: { clients: 2 * count } });
     const clients = world.joinMany(count);
@@ -94,7 +94,7 @@ describe('when a client leaves', () => {
     ).toEqual([expect.objectContaining({ frame: { type: 'unknown' } })]);
   });
 
-  test('and only its server ended the assignment, it has to say hello again', () => {
+  test('because its own server ended the assignment, it has to say hello again', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
@@ -184,7 +184,7 @@ describe('a client that does not read', () => {
     expect(client.server).toBe(2);
   });
 
-  test('does not return to that server after it was on another one', () => {
+  test('has no lasting preference for its first server after it was moved to another', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
@@ -202,7 +202,7 @@ describe('a client that does not read', () => {
     expect(client.server).toBe(3);
   });
 
-  test('is left alone, even if it waits for a server', () => {
+  test('is retried only rarely, even if it waits for a server', () => {
     const world = new World({ limits: { clientDeadAfterMs: 10 ** 9 } });
     const client = world.join('alice');
     client.runs = false;
@@ -242,7 +242,7 @@ describe('a client that does not read', () => {
     expect(triedWithin(1000)).toBe(3);
   });
 
-  test('is one of a limited number that each tick tries, until all were tried', () => {
+  test('is retried in turn with other such clients, a limited number per tick', () => {
     const count = 2 * RETRIES_PER_TICK + 1;
     const world = World.open({ limits: { clients: count } });
     const clients = world.joinMany(count);

@@ -50,7 +50,7 @@ describe('an assignment', () => {
     expect(world.info().clients).toBe(1);
   });
 
-  test('stays on the same server then, even if that one has more clients', () => {
+  test('stays on the same server after a repeated hello, even if that server has more clients', () => {
     const world = World.open();
     const [first, second, third, fourth] = world.joinMany(4) as [FakeClient, FakeClient, FakeClient, FakeClient];
     for (const client of [second, third]) world.fromClient(client, { type: 'bye', assignment: 0 });
@@ -59,7 +59,7 @@ describe('an assignment', () => {
     expect(first.server).toBe(1);
   });
 
-  test('is not on the server that the client names, once all clients are back', () => {
+  test("ignores the client's previous server once the balancer's startup period is over", () => {
     const world = World.open();
     world.pass(LIMITS.clientDeadAfterMs);
     for (let index = 0; index < 9; index += 1) world.join(`c${index}`, 2);
@@ -78,11 +78,11 @@ describe('an assignment', () => {
 describe('a hello is refused', () => {
   test.each([
     [
-      'of another version',
+      'from another protocol version',
       { version: 99 },
       `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not 99; reload the web app, or update synod`,
     ],
-    ['to another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
+    ['for another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
   ])('%s', (_, fields, reason) => {
     const world = World.open();
     const client = world.join('alice');

@@ -46,7 +46,7 @@ describe('a client that reads nothing', () => {
     expect(world.info().clients).toBe(1);
   });
 
-  test('gets no assignment, whatever it says', () => {
+  test('gets no new assignment, whatever it sends', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
@@ -66,7 +66,7 @@ describe('a client that reads nothing', () => {
     expect(waiting(client)).toBeLessThanOrEqual(ROOM + 100 * MESSAGE_BYTES);
   });
 
-  test('cannot guess the token that it would have read', () => {
+  test('cannot guess the flow-control token that proves that it has read', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
@@ -99,7 +99,7 @@ describe('a client that reads nothing', () => {
     expect(assignedTo(world)).toBe(1);
   });
 
-  test('gets none if it has read only a part', () => {
+  test('gets no new assignment after reading only part of its queue', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
@@ -110,7 +110,7 @@ describe('a client that reads nothing', () => {
     expect(assignedTo(world)).toBe(1);
   });
 
-  test('is asked again if the first request was lost', () => {
+  test('is asked again to confirm its reads if the first request was lost', () => {
     const world = World.open();
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
@@ -155,7 +155,7 @@ describe('many clients that read nothing', () => {
     expect(assignedTo(world)).toBe(1);
   });
 
-  test('do not cost a client its assignment that has little to read', () => {
+  test('do not cause a client with a short queue to lose its assignment', () => {
     const world = World.open();
     const modest = silent(world, 'modest');
     sendPages(world, modest, 1);
@@ -180,7 +180,7 @@ describe('a client that reads', () => {
     expect(client.told.filter(({ type }) => type === 'check').length).toBeGreaterThan(100);
   });
 
-  test('keeps it even if it is behind by half of its limit', () => {
+  test('keeps its assignment even if it is behind by half of its limit', () => {
     const { flow, account } = opened();
     const requested: { readonly token: number; readonly at: number }[] = [];
     for (let sent = 0; sent < 100; sent += 1) {
@@ -201,7 +201,7 @@ describe('a client that reads', () => {
   });
 });
 
-describe('tokens', () => {
+describe('flow-control tokens', () => {
   test('are valid once, and confirm everything that was sent before them', () => {
     const { flow, account } = opened();
     const tokens = [1, 2, 3].map(() => {
@@ -215,7 +215,7 @@ describe('tokens', () => {
     expect(account.read).toBe(account.sent);
   });
 
-  test('are remembered in a limited number', () => {
+  test('are stored only up to a limit', () => {
     const { flow, account } = opened();
     const tokens = Array.from({ length: 3 * MAX_CHECKS }, () => {
       flow.onSent(account, 10);

@@ -51,7 +51,7 @@ describe('a client that sends too fast', () => {
     expect(passed).toHaveLength(Math.floor((framesAtOnce - 1) / 10));
   });
 
-  test('gets back what its own server refunds', () => {
+  test('regains rate budget from refunds by its own server, and not by other servers', () => {
     const world = World.open();
     const client = world.join('alice');
     answered(world, client, framesAtOnce);
@@ -60,7 +60,7 @@ describe('a client that sends too fast', () => {
     expect(answered(world, client, 100)).toBe(7);
   });
 
-  test('makes the balancer pause now and then, and others do not', () => {
+  test('makes the balancer pause briefly, in proportion to the dropped data', () => {
     const world = World.open();
     const client = world.join('alice');
     const rests = () => world.effects.filter(({ type }) => type === 'pause').length;
@@ -87,7 +87,7 @@ describe('a client that sends too fast', () => {
     expect(world.info().clients).toBe(2);
   });
 
-  test('does not affect them before it says hello, either', () => {
+  test('does not affect other clients even before it says hello', () => {
     const world = World.open();
     const count = (peer: string, frame: Parameters<World['balancer']['onClient']>[1]) => {
       let effects = 0;
@@ -106,7 +106,7 @@ describe('a client that sends too fast', () => {
   });
 });
 
-test('a peer is forgotten when its bucket would be full again, and not before', () => {
+test('a peer is forgotten when its token bucket would be full again, and not before', () => {
   const pace = new FrameLimiter({ framesPerSec: 10, framesAtOnce: 20, frameBytes: 100 });
   for (let peer = 0; peer < 1000; peer += 1) pace.onFrame(`peer ${peer}`, 0, 0);
   for (let frame = 0; frame < 20; frame += 1) pace.onFrame('fast', 0, 1999);

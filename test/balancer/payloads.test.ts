@@ -4,7 +4,7 @@ import { type FakeClient, World } from './world';
 const BYTES = Uint8Array.of(1, 2, 3);
 
 describe('messages', () => {
-  test('go unread to the server of the assignment', () => {
+  test("are forwarded unparsed to the client's assigned server", () => {
     const world = World.open();
     const client = world.join('alice');
     world.effects.length = 0;

@@ -45,7 +45,7 @@ describe('registration', () => {
     expect(second.assigned.size).toBe(0);
   });
 
-  test('refuses it even if its beats always come just before those of the living one', () => {
+  test("refuses a duplicate server even if its heartbeats always come just before the original's", () => {
     const world = World.open();
     const second = world.startServer(1);
     for (let time = 0; time < 8; time += 1) {
@@ -70,7 +70,7 @@ describe('registration', () => {
     expect(lastOf(restarted, 'beat')).toBeDefined();
   });
 
-  test('accepts it even if beats of the killed one are read after its own', () => {
+  test("accepts a restarted server even if the killed process's heartbeats are read after its own", () => {
     const world = World.open();
     const killed = world.server(1);
     killed.connected = false;
@@ -160,7 +160,7 @@ describe('the death of a server', () => {
     expect(world.logs).toContain('server 2 closed its connection');
   });
 
-  test('is noticed at the next tick if the balancer heard of the closed connection too early', () => {
+  test('is detected at the next tick if the balancer heard of the closed connection too early', () => {
     const world = World.open();
     sixOn(world);
     world.perform(world.balancer.onDisconnect('server'));
@@ -173,7 +173,7 @@ describe('the death of a server', () => {
     expect(world.effects).toEqual([]);
   });
 
-  test('is noticed by its silence after the right time, and its clients are told how long that was', () => {
+  test('is detected by a silence timeout, and its clients are told how long it was silent', () => {
     const world = World.open();
     const clients = sixOn(world);
     world.pass(1000);
@@ -191,7 +191,7 @@ describe('the death of a server', () => {
   test.each([
     [false, 'left'],
     [true, 'differed'],
-  ])('moves its clients if it says that it leaves, and tells them why: %s', (differs, reason) => {
+  ])('moves its clients if it announces its exit, and tells them why: %s', (differs, reason) => {
     const world = World.open();
     const clients = sixOn(world);
     world.fromServer(world.server(2), { type: 'leaving', differs });
@@ -206,7 +206,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([0, 10, 10, 10, 10]);
   });
 
-  test('gives it the next new clients when it is back', () => {
+  test('is followed by the next new clients going to it when it is back', () => {
     const world = World.open();
     world.joinMany(30);
     expect(world.occupancy()).toEqual([10, 10, 10]);
@@ -218,7 +218,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([15, 10, 15]);
   });
 
-  test('makes its clients wait if no other server can serve, until one can', () => {
+  test('leaves its clients waiting until another server can serve', () => {
     const world = World.open();
     world.beat(world.server(2), { serving: false });
     world.beat(world.server(3), { serving: false });
@@ -231,7 +231,7 @@ describe('the death of a server', () => {
     expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 3, reason: 'lost' });
   });
 
-  test('was a mistake: if the server comes back, it has none of the clients that have moved', () => {
+  test('that had only hung leaves it without its moved clients when it returns', () => {
     const world = World.open();
     sixOn(world);
     const hung = world.server(2);
@@ -285,7 +285,7 @@ describe('a server that cannot serve', () => {
     expect(idle.assigned.size).toBe(0); // It was told.
   });
 
-  test('keeps them if it can serve again in time', () => {
+  test('keeps its clients if it can serve again in time', () => {
     const world = World.open();
     const clients = world.joinMany(3);
     for (const serving of [false, true, false]) {
@@ -295,7 +295,7 @@ describe('a server that cannot serve', () => {
     expect(clients[0]?.server).toBe(1);
   });
 
-  test('keeps them after a pause of the balancer, which could not hear that it can serve again', () => {
+  test('keeps its clients after a pause of the balancer, which could not hear that it can serve again', () => {
     const world = World.open();
     const clients = world.joinMany(3);
     world.beat(world.server(1), { serving: false });
@@ -305,7 +305,7 @@ describe('a server that cannot serve', () => {
     expect(clients[0]?.server).toBe(1);
   });
 
-  test('keeps them as long as no other server can serve', () => {
+  test('keeps its clients as long as no other server can serve', () => {
     const world = World.open();
     const clients = world.joinMany(3);
     for (const id of [1, 2, 3]) world.beat(world.server(id), { serving: false });

@@ -1,8 +1,8 @@
 /** A balancer beside others, and with servers that come and go. */
 import { LIMITS, lastOf, World } from './world';
 
-describe('a balancer beside others', () => {
-  test('counts their clients, and its own only once', () => {
+describe('one of several balancers', () => {
+  test("includes the other balancers' clients in a server's load, and counts its own only once", () => {
     const world = World.open({ hasSiblings: true });
     world.beat(world.server(1), { clients: 4 });
     world.joinMany(8);
@@ -22,7 +22,7 @@ describe('a balancer beside others', () => {
     expect([lastOf(client, 'info')?.info.phase, client.server]).toEqual(['waiting', 1]);
   });
 
-  test('answers for ever whoever asks how it is and reads the answers', () => {
+  test('keeps answering status requests from an unassigned peer that reads the answers', () => {
     const world = World.open({ hasSiblings: true });
     const client = world.join('anna');
     world.fromClient(client, { type: 'bye', assignment: 0 });
@@ -33,7 +33,7 @@ describe('a balancer beside others', () => {
 });
 
 describe('when the servers change', () => {
-  test('a new one may register, and a removed one loses its clients and is refused', () => {
+  test('a new server may register, and a removed one loses its clients and is refused', () => {
     const world = World.open();
     const clients = world.joinMany(6);
     expect(lastOf(world.startServer(4), 'refused')?.reason).toBe('unknown-server');
@@ -45,7 +45,7 @@ describe('when the servers change', () => {
     expect([world.info().connected, world.join('new').server]).toEqual([[2, 3, 4], 4]);
   });
 
-  test('a process that waited for a removed id does not get it', () => {
+  test("a process that was waiting to take over a removed server's ID is not registered", () => {
     const world = World.open();
     world.startServer(1);
     world.perform(world.balancer.setServers([2, 3], world.nowMs));

@@ -1,7 +1,7 @@
 import { historyOf, NOT_LINEARIZABLE, RIGHT } from './examples';
 import { violationsOf } from './history';
 
-test.each(RIGHT)('accepts %s', (_, steps, kept) => {
+test.each(RIGHT)('the history checker accepts %s', (_, steps, kept) => {
   expect(violationsOf(historyOf(steps, kept))).toEqual([]);
 });
 
@@ -17,12 +17,12 @@ test.each<readonly [string, string, string]>([
   ['order', 'a1 a1! c:a1 c:a1', 'a1'],
   ['order', 'a1 b1 a1! c:a1 c:b1', 'a1'],
   ['order,real time', 'a1 c:a1 b1 b1! c:b1', 'b1 a1'],
-])('finds "%s" in %s, if the room has %s', (kinds, steps, kept) => {
+])('reports the violation "%s" for the steps %s when the room holds %s', (kinds, steps, kept) => {
   const found = violationsOf(historyOf(steps, kept)).map((violation) => violation.split(':')[0]);
   expect([...new Set(found)].join()).toBe(kinds);
 });
 
-test('finds somebody who saw nothing at all', () => {
+test('reports a client that received no messages', () => {
   const history = historyOf('a1 a1!', 'a1').filter(({ type }) => type !== 'saw');
   expect(violationsOf(history)).toEqual(['order: line 1 is a1, and a saw nothing']);
 });

@@ -17,13 +17,13 @@ function planned(servers: readonly string[]) {
 test.each([
   ['123', 1],
   ['12345', 2],
-])('of the servers %s, up to %i are hit at once, and one balancer', (servers, f) => {
+])('a fault plan for servers %s hits at most %i of them and one balancer at once', (servers, f) => {
   const episodes = planned([...servers]);
   const max = (names: string) => Math.max(...episodes.map((hit) => [...names].filter((name) => hit.has(name)).length));
   expect([max(servers), max('ab')]).toEqual([f, 1]);
 });
 
-test('each fault comes alone early, and those of the whole cluster always do', () => {
+test('each kind of fault occurs alone early in the plan, and cluster-wide faults are never combined', () => {
   const episodes = planned([...'123']);
   const alone = episodes.slice(0, 8).flatMap((hit) => (hit.size === 1 ? [...hit.values()] : []));
   expect(new Set(alone)).toEqual(new Set(faults));

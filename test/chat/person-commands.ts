@@ -261,10 +261,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
   return { ...command, from: position + command.from, to: position + command.to };
 }
 
-/**
- * Entries that servers propose. `audited` in a rescue and `round` in an `expire` say how stale the entry is, until
- * `timed` makes them absolute.
- */
+/** Entries that servers propose. `audited` and `round` say how stale an entry is, until `timed` resolves them. */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({

@@ -106,11 +106,7 @@ test('markers are in the digests and in a snapshot', () => {
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
-  [
-    "a person's markers twice",
-    (row) => row.push(keyFor(ALICE), []),
-    'the snapshot has a person with read markers twice',
-  ],
+  ['a person twice', (row) => row.push(keyFor(ALICE), []), 'the snapshot has a person with read markers twice'],
   [
     'two markers for one room',
     ([, own]) => own.push('lobby', 2),

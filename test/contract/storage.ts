@@ -34,14 +34,14 @@ export function value(round: number, text: string, counter = 1): AcceptedValue {
 
 /** What every storage does with what Paxos must not forget. */
 export function journalContract(name: string, harness: StorageHarness): void {
-  describe(`${name}: what Paxos must not forget`, () => {
-    test('a new one holds nothing', async () => {
+  describe(`${name}: the Paxos journal`, () => {
+    test('a new journal is empty', async () => {
       const storage = await harness.create();
       expect(await storage.load()).toBeUndefined();
       await storage.close();
     });
 
-    test('one that was opened and never written is still new', async () => {
+    test('a journal that was opened but never written still counts as new', async () => {
       let storage = await harness.create();
       await storage.load();
       storage = await harness.again(storage, 'closed');
@@ -49,7 +49,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
       await storage.close();
     });
 
-    test('an empty value after another one comes back', async () => {
+    test('an empty value that follows another value is read back', async () => {
       let storage = await harness.create();
       await storage.load();
       // Its memory has no address: the CRC-32 of node takes that for a new beginning.
@@ -72,7 +72,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
       await storage.close();
     });
 
-    test('the later state and the later value of a round stay, within one write and over several', async () => {
+    test('the last write of the state or of a round wins, within one batch and across several', async () => {
       let storage = await harness.create();
       await storage.load();
       await storage.write([
@@ -89,7 +89,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
       await storage.close();
     });
 
-    test('the largest numbers and the Nop come back as they were', async () => {
+    test('the largest numbers and the Nop value are read back unchanged', async () => {
       let storage = await harness.create();
       await storage.load();
       const state: HardState = {
@@ -107,14 +107,14 @@ export function journalContract(name: string, harness: StorageHarness): void {
       await storage.close();
     });
 
-    test('a value without any state is a bug of ours', async () => {
+    test('writing a value before any Paxos state throws', async () => {
       const storage = await harness.create();
       await storage.load();
       await expect(storage.write([{ accepted: [value(0, 'lonely')] }])).rejects.toThrow('must include the Paxos state');
       await storage.close();
     });
 
-    test('what is cut off is gone for good, and the rest and the state stay', async () => {
+    test('truncated rounds are gone permanently, and later rounds and the state are kept', async () => {
       let storage = await harness.create();
       await storage.load();
       const rounds = [0, 1, 2, 3, 4, 5].map((round) => value(round, `value ${round}`));
@@ -133,7 +133,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
       await storage.close();
     });
 
-    test('any writes, with restarts between them, leave what a map would hold', async () => {
+    test('after any sequence of writes and restarts, the content matches a simple map', async () => {
       await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 10 }), check), { numRuns: 12 });
     });
   });
@@ -159,7 +159,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
 
 /** What every storage does with files that never change. */
 export function filesContract(name: string, harness: StorageHarness): void {
-  describe(`${name}: files that never change`, () => {
+  describe(`${name}: immutable files`, () => {
     const text = (...words: readonly string[]) => words.map((word) => Buffer.from(word));
     const offsetOf = (at: number, chunks: readonly Uint8Array[]) =>
       chunks.slice(0, at).reduce((sum, chunk) => sum + chunk.length + CHUNK_EXTRA_BYTES, 0);
@@ -178,7 +178,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       return to.complete(file);
     }
 
-    test('what was kept is read, chunk by chunk, and from the end', async () => {
+    test('a stored file can be read chunk by chunk, and from its end', async () => {
       const chunks = text('one', '', 'a longer one', 'x'.repeat(100_000), 'last');
       const file = await storage.keep('history', 17, chunks);
       expect(file.name).toMatch(/^history\/000000000000017-[0-9a-f]{32}$/);
@@ -193,7 +193,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       expect(await storage.list('snapshots')).toEqual([]);
     });
 
-    test('equal content has an equal name, and may be kept twice', async () => {
+    test('equal content gets the same name, and may be stored twice', async () => {
       const [one, same, other] = [text('a', 'bc'), text('a', 'bc'), text('ab', 'c')];
       const file = await storage.keep('snapshots', 1, one);
       expect(await storage.keep('snapshots', 1, same)).toEqual(file);
@@ -201,7 +201,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       expect(await storage.list('snapshots')).toHaveLength(2);
     });
 
-    test('files are there after a restart, and go when they are not named', async () => {
+    test('files are listed in order, and `removeOthers` deletes those that it is not given', async () => {
       const files: KeptFile[] = [];
       for (const start of [30, 7, 1000]) files.push(await storage.keep('history', start, text(`from ${start}`)));
       const [a, b, c] = files as [KeptFile, KeptFile, KeptFile];
@@ -213,7 +213,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       expect(await storage.readLast(a.name)).toEqual(Buffer.from('from 30'));
     });
 
-    test('a file goes from one to another in chunks, and counts once it is whole', async () => {
+    test('a file received in chunks is accepted only once it is complete and undamaged', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words', 'and more words'));
       const bytes = Buffer.concat([
@@ -240,7 +240,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       await from.close();
     });
 
-    test('a file that is completed twice at once is there', async () => {
+    test('two concurrent `complete` calls for one file both succeed', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words'));
       await storage.receive(file.name, 0, await from.readRange(file.name, 0, 100));
@@ -248,7 +248,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       await from.close();
     });
 
-    test('chunks of a file stay while it is wanted', async () => {
+    test('`removeOthers` keeps the received chunks of a file only if the file is still wanted', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words'));
       const bytes = await from.readRange(file.name, 0, 100);
@@ -262,7 +262,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       await from.close();
     });
 
-    test('a name that leads elsewhere is refused', async () => {
+    test('a malformed file name or a path traversal is refused', async () => {
       for (const name of ['history/../owner.json', '/etc/passwd', 'history/17', 'journal/000001', '']) {
         for (const call of [() => storage.readRange(name, 0, 9), () => storage.receive(name, 0, Buffer.from('x'))]) {
           await expect(call()).rejects.toMatchObject({ code: 'damaged-file' });
@@ -270,7 +270,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       }
     });
 
-    test('a range that is not what was written is refused', async () => {
+    test('a read that does not match the written chunks is reported as damage', async () => {
       const chunks = text('one', 'two');
       const file = await storage.keep('history', 0, chunks);
       for (const [offset, ...lengths] of [
@@ -287,7 +287,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
       expect(await storage.read(file.name, offsetOf(1, chunks), [3])).toEqual([chunks[1]]);
     });
 
-    test('many files are read at once', async () => {
+    test('many files can be read concurrently', async () => {
       const files: KeptFile[] = [];
       for (let start = 0; start < 50; start += 1) files.push(await storage.keep('history', start, text(`${start}`)));
       expect(await storage.list('history')).toEqual(files);

@@ -10,7 +10,7 @@ export interface TransportFixture {
 const ignore = () => {};
 
 export function transportContract(name: string, prepare: () => TransportFixture): void {
-  describe(`${name} keeps the contract of a transport`, () => {
+  describe(`${name} fulfils the transport contract`, () => {
     const opened: Transport[] = [];
     let fixture: TransportFixture;
     let address: string;
@@ -52,7 +52,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       await Promise.all(opened.splice(0).map((transport) => transport.close()));
     });
 
-    it('delivers a burst of a dealer whole and in order', async () => {
+    it('delivers a burst from a dealer socket completely and in order', async () => {
       const { heard } = await pair();
       const dealer = create().connectDealer(address, ignore, ignore);
       for (let n = 0; n < 10_000; n += 1) dealer.send([bytes('route'), bytes(String(n))]);
@@ -61,7 +61,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(new Set(heard.map(({ frames }) => frames.length))).toEqual(new Set([2]));
     });
 
-    it('delivers a burst of a router to the peer it is for, in order', async () => {
+    it('delivers a burst from a router socket to the addressed peer, in order', async () => {
       const { router, heard } = await pair();
       const got: [string[], string[]] = [[], []];
       for (const [index, mine] of got.entries()) {
@@ -78,7 +78,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       }
     });
 
-    it('hands nothing over within a send', async () => {
+    it('never calls a message handler synchronously from within `send`', async () => {
       const { router, heard } = await pair();
       let sending = false;
       let inside = 0;
@@ -132,7 +132,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       }
     });
 
-    it('tells a router which message a peer that is gone did not get', async () => {
+    it('reports to a router each message that a disconnected peer did not get', async () => {
       const { router, heard, undelivered, disconnects } = await pair();
       const dealer = create().connectDealer(address, ignore, ignore);
       dealer.send([bytes('hello')]);
@@ -144,7 +144,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(undelivered).toEqual(['gone: too,late']);
     });
 
-    it('tells of connections that come and go, and connects again', async () => {
+    it('reports connections and disconnections, and reconnects', async () => {
       const states: ConnectionState[] = [];
       const got: string[] = [];
       const server = create();
@@ -167,7 +167,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(states).toEqual(['up', 'down', 'up']);
     });
 
-    it('keeps what a dealer sends before its peer is there', async () => {
+    it("queues a dealer's messages until its peer is listening", async () => {
       const states: ConnectionState[] = [];
       const dealer = create().connectDealer(address, ignore, (state) => states.push(state));
       dealer.send([bytes('early')]);
@@ -177,7 +177,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(states).toEqual(['up']);
     });
 
-    it('publishes to all, in order, and to nobody without a complaint', async () => {
+    it('publishes to all subscribers in order, and without error if there are none', async () => {
       const publisher = await create().bindPublisher(address);
       publisher.publish(bytes('unheard'));
       const got: [string[], string[]] = [[], []];
@@ -215,7 +215,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(max).toBe(1);
     });
 
-    it('takes a late answer neither for that of the next request nor as its failure', async () => {
+    it('ignores a late reply, which neither answers nor fails the next request', async () => {
       const answers: (() => void)[] = [];
       await create().bindReplier(address, (request, answer) => {
         const reply = () => answer(bytes(`re: ${text(request)}`));
@@ -253,7 +253,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       expect(requests).toEqual(['anew']);
     });
 
-    it('fails what is asked when it is closed', async () => {
+    it('fails pending requests when it is closed', async () => {
       const requester = create().connectRequester(address);
       const requested = [
         requester.sendRequest(bytes('a'), PATIENCE_MS),
@@ -267,7 +267,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       ]);
     });
 
-    it('refuses an address that is taken, and takes it once it is free', async () => {
+    it('refuses to bind an address in use, and binds it once it is free', async () => {
       const first = create();
       await first.bindPublisher(address);
       const second = create();
@@ -276,11 +276,11 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       await expect(second.bindPublisher(address)).resolves.toBeDefined();
     });
 
-    it('refuses what is no address', async () => {
+    it('refuses a malformed address', async () => {
       await expect(create().bindPublisher('no address')).rejects.toMatchObject({ code: 'bad-address' });
     });
 
-    it('is closed twice without harm, and says nothing afterwards', async () => {
+    it('can be closed twice, and calls no handler afterwards', async () => {
       const said: string[] = [];
       const { router, heard } = await pair();
       const transport = create();

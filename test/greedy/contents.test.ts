@@ -34,7 +34,7 @@ function stepsOf(work: () => void): number {
   return steps;
 }
 
-test.each(WORST_PIECES)('a run of %j takes a few steps per character, whatever the keywords of 64 people', (piece) => {
+test.each(WORST_PIECES)('keyword matching on a long run of %j takes a few steps per character', (piece) => {
   const index = new KeywordIndex<number>();
   for (let nth = 0; nth < 64; nth += 1) index.set(nth, [worstKeyword(piece, nth), `${worstKeyword(piece, nth)}x`]);
   const text = `a${runOf(piece, 4000)}a`;
@@ -69,7 +69,7 @@ test.each([
   ['a name', fold],
   ['a message on a server', (text: string) => new KeywordIndex().ownersIn(text)],
   ['a message in a terminal', normalizeWidth],
-])('a long run of marks in %s is never normalized at once', (_, work) => {
+])('a long run of combining marks in %s is never normalized in one call', (_, work) => {
   const normalize = jest.spyOn(String.prototype, 'normalize');
   work(`a${runOf('\u0301\u0323', 2000)}`);
   expect(normalize.mock.contexts.some((text) => /(?:\u0301\u0323){16}/.test(`${text}`))).toBe(false);
@@ -108,7 +108,7 @@ describe('a server with the default rates', () => {
     ['replies', { type: 'say', kind: 'message', room: 'lobby', text, target: 1 }],
     ['edits of a missing message', { type: 'edit', room: 'lobby', index: 99, text }],
     ['direct messages', { type: 'direct', nick: 'ann', text, kind: 'message' }],
-  ])('parses a flood of %s only as far as it is paid for, serves others meanwhile, and loses none', (_, command) => {
+  ])("parses a flood of %s only at the sender's rate limit, serves others, and loses none", (_, command) => {
     const { server, parsed } = setUp();
     for (let seq = 4; seq < 44; seq += 1) server.submit(MAL, MAL, seq, [command]);
     expect(parsed.filter(([one]) => one === text).length).toBeLessThanOrEqual(AFFORDED);

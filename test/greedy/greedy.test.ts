@@ -152,7 +152,7 @@ test('whatever greedy people send, rounds and state stay within their bounds, an
   );
 });
 
-test('after one member has taken all that they can, others post, make a room and invite', () => {
+test('after one member has exhausted all their quotas, others can still post, create a room and invite', () => {
   const world = World.withTwo({ ...SMALL, people: 8, rooms: 50 });
   const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, maxBytes: 2000, others: () => ['alice'] });
   let session = BOB;

@@ -56,7 +56,7 @@ test('makeFolder fails at once if a file or a broken link is in the way, or if t
   expect(() => makeFolder('/proc/nothing/a')).toThrow('ENOENT');
 });
 
-describe('a name of a file', () => {
+describe('an escaped file name', () => {
   test.each([
     ['lobby', 'lobby'],
     ['@bob', '@bob'],
@@ -64,7 +64,7 @@ describe('a name of a file', () => {
     ['a/b', 'a%2fb'],
     ['été', 'été'],
     ['%2f', '%252f'],
-  ])('%s: %s', (name, expected) => {
+  ])('for %s is %s', (name, expected) => {
     expect(fileName(name)).toBe(expected);
   });
 

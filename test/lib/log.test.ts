@@ -10,7 +10,7 @@ function linesOf(min: LogLevel, text = 'it happened'): readonly string[] {
   return lines;
 }
 
-test('a line names its part, and its level unless that is info', () => {
+test('a log line names its component, and its level unless that is info', () => {
   expect(linesOf('debug')).toEqual([
     'server 1 debug: it happened\n',
     'server 1: it happened\n',
@@ -33,11 +33,11 @@ test('in JSON a line is one object', () => {
   });
 });
 
-test('levels below the lowest one are dropped', () => {
+test('lines below the configured level are dropped', () => {
   expect(LEVELS.map((min) => linesOf(min).length)).toEqual([4, 3, 2, 1]);
 });
 
-test('text from others stays on one line and moves no cursor', () => {
+test("untrusted text stays on one line and cannot move the terminal's cursor", () => {
   const forged = 'nick\nserver 1 error: forged\r\u001b[2J\u0007\u0085\u2028\u2029\u009b31m end';
   const [line] = linesOf('error', forged);
   expect(line).toBe('server 1 error: nick server 1 error: forged [2J 31m end\n');

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { Throttle, TokenBucket } from '../../src/lib/rate';
 
 describe('a token bucket', () => {
-  test('gives a burst at once, then as many tokens as come in', () => {
+  test('allows a burst at once, and then only the refill rate', () => {
     const bucket = new TokenBucket(10, 3, 0);
     expect([1, 1, 1, 1].map((count) => bucket.take(count, 0))).toEqual([true, true, true, false]);
     expect([bucket.waitMs(1, 0), bucket.waitMs(3, 0), bucket.waitMs(99, 0)]).toEqual([100, 300, 300]);
@@ -11,7 +11,7 @@ describe('a token bucket', () => {
     expect([1, 2, 1].map((count) => bucket.take(count, 100_000))).toEqual([true, true, false]);
   });
 
-  test('never gives more than a burst, one large request, and the rate', () => {
+  test('never grants more than the burst, plus one large request, plus the refill', () => {
     const takes = fc.array(fc.record({ afterMs: fc.nat(500), count: fc.integer({ min: 1, max: 20 }) }));
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 30 }), takes, (rate, burst, all) => {

@@ -20,6 +20,6 @@ test.each([
   [{ name: '', size: -1 }, 'size has to be a whole number, 0 or more'],
   [{ name: '', on: null }, 'on has to be true or false'],
   [{ name: '', mode: 0 }, 'mode has to be one of a, b'],
-])('%j is refused', (object, message) => {
+])('the invalid object %j is refused with a reason', (object, message) => {
   expect(() => fromJson(FIELDS, object)).toThrow(message);
 });

@@ -23,10 +23,10 @@ test('accepts the keys that ZeroMQ creates', () => {
 });
 
 test.each([
-  ['nothing', ''],
-  ['a character short', '0'.repeat(39)],
-  ['a character long', '0'.repeat(41)],
-  ['a character that is none of Z85', `${'0'.repeat(39)}"`],
+  ['an empty text', ''],
+  ['a text one character too short', '0'.repeat(39)],
+  ['a text one character too long', '0'.repeat(41)],
+  ['a character outside Z85', `${'0'.repeat(39)}"`],
   ['more than four bytes in a group', `${'0'.repeat(35)}%nSc1`],
   ['the largest character throughout', '#'.repeat(40)],
 ])('refuses %s as a key', (_, text) => {

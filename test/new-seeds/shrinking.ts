@@ -7,7 +7,7 @@ const MAX_SEEDS = 1000;
 /** In a run with fewer, most of them may be needed. */
 const MANY_FAULTS = 20;
 
-test('a run that fails after many faults becomes one of few that fails in the same way', async () => {
+test('shrinking a failing run removes over half of its faults, and keeps the same violation', async () => {
   let whole: Awaited<ReturnType<typeof runSeeds>>;
   do {
     const from = (whole?.seed ?? 0) + 1;

@@ -96,7 +96,7 @@ describe('catch-up', () => {
   });
 });
 
-describe('a peer that has cut off the missing rounds', () => {
+describe('a peer that has truncated the missing rounds from its log', () => {
   const cutOff = (from: number, first: number) => ({ type: 'Values', from, values: [], committed: 30, first }) as const;
   const behind = (effects: Parameters<typeof ofType>[0]) =>
     ofType(effects, 'behind').map(({ peer, first }) => `${peer} from ${first}`);

@@ -191,7 +191,7 @@ describe('a cluster', () => {
   });
 });
 
-describe('the checks themselves', () => {
+describe('the invariant checks', () => {
   test('notice a replica with a broken invariant', () => {
     const broken = (change: (bench: Bench) => void) => () => {
       const bench = new Bench();

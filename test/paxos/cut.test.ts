@@ -19,8 +19,8 @@ const full = () => new Bench({ state: { promised: LED, committed: 5 }, accepted:
 /** The same, with rounds 0 to 2 cut off. */
 const short = () => new Bench({ state: { promised: LED, committed: 5 }, first: 3, accepted: held(3, 3) });
 
-describe('a log that is cut', () => {
-  test('keeps the rest, its promise and what it accepted, and writes the cut once', () => {
+describe('a truncated log', () => {
+  test('keeps later rounds, the promise and accepted values, and persists the truncation once', () => {
     const bench = full();
     const { log } = bench.replica.context.memory;
     expect(writes(bench.cut(3)).map(({ cut }) => cut)).toEqual([3]);
@@ -35,14 +35,14 @@ describe('a log that is cut', () => {
     });
   });
 
-  test('does not change if it is cut again at the same round or below', () => {
+  test('does not change if it is truncated again at the same round or below', () => {
     const bench = short();
     expect(bench.cut(3)).toEqual([]);
     expect(bench.cut(1)).toEqual([]);
     expect(bench.replica.view().first).toBe(3);
   });
 
-  test('can be cut up to the last committed round, and no further', () => {
+  test('can be truncated up to the last committed round, and no further', () => {
     const bench = full();
     expect(() => bench.replica.cut(6, bench.nowMs)).toThrow(/at round 6: only rounds below 5 are committed/);
     bench.cut(5);
@@ -52,19 +52,19 @@ describe('a log that is cut', () => {
     expect(bench.committed).toEqual(['v5']);
   });
 
-  test('commits again at the start what was committed and kept', () => {
+  test('replays its remaining committed rounds at startup', () => {
     const bench = short();
     expect(ofType(bench.done, 'commit').map(({ round }) => round)).toEqual([3, 4]);
     expect(bench.replica.view()).toMatchObject({ first: 3, committed: 5 });
   });
 
-  test('starts where it was cut, even if the stored committed count lags behind', () => {
+  test('starts at the truncation point, even if the stored committed count lags behind', () => {
     const bench = new Bench({ state: { promised: LED, committed: 1 }, first: 3, accepted: held(4, 1) });
     expect(bench.replica.view()).toMatchObject({ first: 3, committed: 3 });
     expect(bench.replica.context.memory.log.get(4)?.value).toEqual(bytes('v4'));
   });
 
-  test('answers a request for cut rounds with its first round, and still gives the others', () => {
+  test('answers a request for truncated rounds with its first round number, and still serves later rounds', () => {
     const bench = short();
     for (const from of [0, 2]) {
       const answer = bench.sendRequest(3, { type: 'RequestValue', from });
@@ -74,7 +74,7 @@ describe('a log that is cut', () => {
     expect(answer).toEqual({ type: 'Values', from: 3, values: held(3, 2), committed: 5, first: 3 });
   });
 
-  test('gives no promise to a candidate that lacks the cut rounds, and follows its leader', () => {
+  test('gives no promise to a candidate that lacks the truncated rounds, and follows its leader', () => {
     const bench = short();
     bench.step(2, beat(5));
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(9, 3), from: 2 });
@@ -88,7 +88,7 @@ describe('a log that is cut', () => {
     expect(promise?.accepted.map(({ round }) => round)).toEqual([3, 4, 5, 6]);
   });
 
-  test('gives no pre-vote to a candidate that lacks the cut rounds, even within the window', () => {
+  test('gives no pre-vote to a candidate that lacks the truncated rounds, even within the window', () => {
     const sendRequest = (bench: Bench, committed: Round) =>
       bench.sendRequest(3, { type: 'PreVote', ballot: ballot(9, 3), committed });
     expect(sendRequest(short(), 2)).toMatchObject({ granted: false, committed: 5 });
@@ -96,13 +96,13 @@ describe('a log that is cut', () => {
     expect(sendRequest(full(), 0)).toMatchObject({ granted: true });
   });
 
-  test('accepts no vote for rounds that were cut', () => {
+  test('accepts no vote for truncated rounds', () => {
     const bench = short();
     expect(sent([...bench.step(2, accept(2, 5, 'other')), ...bench.flush()], 'Accepted')).toEqual([]);
     expect(bench.ignored('cut off')).toBe(1);
   });
 
-  test('can be cut while its server leads, which continues to lead', () => {
+  test('does not stop its server from leading', () => {
     const bench = new Bench();
     const own = bench.lead();
     for (let round = 0; round < 4; round += 1) {
@@ -119,7 +119,7 @@ describe('a log that is cut', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'leader', first: 4, committed: 5 });
   });
 
-  test('can be cut many times, and uses no more memory than for what is left', () => {
+  test('uses memory only for its remaining rounds, however often it was truncated', () => {
     const log = new Log();
     for (let round = 0; round < 2000; round += 1) {
       log.set(accepted(round, LED, 'a'));
@@ -153,7 +153,7 @@ describe('a snapshot that is installed', () => {
     expect(sent(bench.flush(), 'Promise')[0]?.accepted.map(({ round }) => round)).toEqual([6, 8]);
   });
 
-  test('leaves nothing if it is beyond everything held, and the log continues', () => {
+  test('empties the log if it is beyond all stored rounds, and the log continues after it', () => {
     const bench = gapped();
     bench.install(100);
     expect(bench.replica.context.memory.log.end).toBe(100);
@@ -219,7 +219,7 @@ describe('a snapshot that is installed', () => {
     expect(sent(bench.done, 'Prepare').at(-1)).toMatchObject({ from: 3 });
   });
 
-  test('moves the limit on how far ahead rounds are noticed', () => {
+  test('advances the limit beyond which rounds are ignored as too far ahead', () => {
     const bench = gapped();
     bench.step(2, accept(2 + 65_536, 2));
     expect(bench.ignored('too far ahead')).toBe(1);

@@ -80,7 +80,7 @@ describe('the log', () => {
     expect(log.committedPage(0, TEST_LIMITS)).toHaveLength(1);
   });
 
-  test('may start above round 0 after it was cut', () => {
+  test('may start above round 0 after a truncation', () => {
     const log = new Log(100);
     log.set(accepted(100, ballot(1, 1), 'a'));
     expect([log.committed, log.end, log.get(99), log.get(100)?.round]).toEqual([100, 101, undefined, 100]);
@@ -91,7 +91,7 @@ describe('the log', () => {
 
 const NOBODY = [1, 2, 3].map(() => ({ ballot: ballot(0, 0), votes: 0 }));
 
-describe('the memory', () => {
+describe("a replica's durable state", () => {
   test('collects all changes since the last write in one write', () => {
     const memory = new Memory(0, 3, undefined);
     expect(memory.writeDue).toBe(false);
@@ -111,7 +111,7 @@ describe('the memory', () => {
     expect(memory.takeWrite()).toEqual({});
   });
 
-  test('lets changes that can wait go with the next write', () => {
+  test('defers non-urgent changes to the next write', () => {
     const memory = new Memory(0, 3, undefined);
     expect(memory.merge([0, 2, 0])).toBe(false);
     expect(memory.vector).toEqual([0, 0, 0]);
@@ -124,7 +124,7 @@ describe('the memory', () => {
     expect(memory.takeWrite().state?.vector).toEqual([1, 2, 0]);
   });
 
-  test('remembers what a peer said until that peer loses its memory', () => {
+  test("keeps a peer's highest ballot and vote count until that peer has a new incarnation", () => {
     const memory = new Memory(0, 3, undefined);
     memory.become('new', 1);
     memory.merge([0, 2, 0]);
@@ -224,10 +224,10 @@ describe('options', () => {
     ['a server that is not in the cluster', { me: 9 }],
     ['servers out of order', { servers: [2, 1, 3] }],
     ['a limit that is missing', { limits: {} as typeof TEST_LIMITS }],
-    ['a limit of nothing', { limits: { ...TEST_LIMITS, windowRounds: 0 } }],
+    ['a limit of zero', { limits: { ...TEST_LIMITS, windowRounds: 0 } }],
     ['a heartbeat slower than the election', { limits: { ...TEST_LIMITS, heartbeatMs: 500 } }],
     ['a pipeline longer than the window', { limits: { ...TEST_LIMITS, pipelineRounds: 9 } }],
-  ])('%s is a contradiction', (_, change) => {
+  ])('%s is refused', (_, change) => {
     expect(() => checkOptions(options)).not.toThrow();
     expect(() => checkOptions({ ...options, ...change })).toThrow(expect.objectContaining({ code: 'bad-options' }));
   });

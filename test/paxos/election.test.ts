@@ -161,14 +161,14 @@ describe('a pre-vote', () => {
     expect(bench.sendRequest(3, preVote(5, 3))).toMatchObject({ granted: true });
   });
 
-  test('is asked again at once in a higher ballot if a promise was in the way', () => {
+  test('is retried at once in a higher ballot if a peer had promised a higher one', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     const effects = bench.step(2, refusal(1, { promised: ballot(7, 3) }));
     expect(sent(effects, 'PreVote')).toMatchObject([{ ballot: ballot(8, 1) }, { ballot: ballot(8, 1) }]);
   });
 
-  test('is asked again after a random wait, in the same ballot, if too many servers refused', () => {
+  test('is retried after a random wait, in the same ballot, if too many servers refused', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, refusal(1));
@@ -209,7 +209,7 @@ describe('a pre-vote', () => {
     expect(bench.replica.view().leader).toBe(0);
   });
 
-  test('is soon asked again of a peer that refused, because it may just have started', () => {
+  test('is soon requested again from a peer that refused, because it may just have started', () => {
     const bench = new Bench();
     bench.waitFor('PreVote');
     bench.step(2, refusal(1));
@@ -227,7 +227,7 @@ describe('a pre-vote', () => {
     expect(bench.replica.view().role).toBe('candidate');
   });
 
-  test('is asked again of peers that did not answer', () => {
+  test('is requested again from peers that did not answer', () => {
     const bench = new Bench({ servers: 5 });
     bench.waitFor('PreVote');
     bench.step(2, { ...refusal(1), granted: true });
@@ -371,7 +371,7 @@ describe('a leader', () => {
 });
 
 describe('a promise to a candidate that failed', () => {
-  test('is reported to the leader below it, once the candidate has had its time', () => {
+  test('is reported to a leader with a lower ballot, once the candidate has timed out', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
@@ -391,7 +391,7 @@ describe('a promise to a candidate that failed', () => {
     expect(sent(bench.step(2, heartbeat(1, 2)), 'Alive')).toEqual([]);
   });
 
-  test('makes that leader ask for pre-votes and lead again in a higher ballot', () => {
+  test('makes a leader with a lower ballot request pre-votes and lead again in a higher one', () => {
     const bench = new Bench();
     bench.lead();
     const effects = bench.step(2, alive(4, 3, 9));
@@ -402,7 +402,7 @@ describe('a promise to a candidate that failed', () => {
   });
 });
 
-describe('a change of role says why', () => {
+describe('a change of role reports its reason', () => {
   const lastReason = (bench: Bench) => ofType(bench.done, 'role').at(-1)?.reason;
 
   test('when a candidate gets no majority of promises', () => {
@@ -427,7 +427,7 @@ describe('a change of role says why', () => {
     expect(lastReason(bench)).toBe('the leader stepped down');
   });
 
-  test('when a leader turns out to be an older copy of itself', () => {
+  test('when a leader finds that its disk was rolled back to an older copy', () => {
     const bench = new Bench();
     bench.lead();
     bench.vote(2, ballot(1, 1), 0, 0, [2, 1, 1]);

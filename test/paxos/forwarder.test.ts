@@ -44,7 +44,7 @@ describe('a follower', () => {
     expect(forwards(bench.step(2, { type: 'Taken', serial: 2 }))).toEqual(['3:c']);
   });
 
-  test('drops everything if the leader changes, because it is proposed again', () => {
+  test('drops its queued commands when the leader changes, because the caller proposes them again', () => {
     const bench = follower();
     bench.propose('a');
     bench.propose('b');
@@ -62,7 +62,7 @@ describe('a follower', () => {
     expect(forwards(bench.propose('1234', '5678', '9'))).toEqual(['1:1234,5678']);
   });
 
-  test('has no leader any more if that one says that it does not lead', () => {
+  test('forgets its leader when that server says that it does not lead', () => {
     const bench = follower();
     bench.propose('a');
     bench.step(2, { type: 'NotLeader', serial: 9, leader: NO_BALLOT });
@@ -111,7 +111,7 @@ describe('a server that gets forwarded commands', () => {
     expect(bench.sendRequest(3, forward(4, 'a'))).toEqual({ type: 'NotLeader', serial: 4, leader: ballot(1, 2) });
   });
 
-  test('does not take what it has no room for', () => {
+  test('refuses them if its backlog is full', () => {
     const bench = new Bench({ limits: { capacityBytes: 1 } });
     bench.lead();
     for (const text of ['a', 'b', 'c']) bench.propose(text);

@@ -62,7 +62,7 @@ describe('an overloaded server', () => {
     expect(cluster.runUntil(() => slow.applied.length === other.applied.length)).toBe(true);
   });
 
-  test('holds up the cluster if the majority needs it, and no longer', () => {
+  test('stalls the cluster only while the majority needs its vote', () => {
     const cluster = healthy(3, 1);
     const [dead, slow] = cluster.living.filter((node) => node !== cluster.leader());
     cluster.crash(dead!.id);
@@ -84,7 +84,7 @@ function countElections(cluster: Cluster): () => number {
 }
 
 describe('a leader whose heartbeats are answered, but which commits nothing', () => {
-  test.each([3, 5])('gives way for good if its Accepts are lost, among %i servers', (count) => {
+  test.each([3, 5])('is replaced permanently if its Accepts are lost, among %i servers', (count) => {
     const cluster = healthy(count, count);
     const leader = cluster.leader()!.id;
     const elections = countElections(cluster);
@@ -95,7 +95,7 @@ describe('a leader whose heartbeats are answered, but which commits nothing', ()
     expect(elections()).toBe(1);
   });
 
-  test('gives way if its disk hangs and it reaches only one of two followers', () => {
+  test('is replaced if its disk hangs and it reaches only one of two followers', () => {
     const cluster = healthy(3, 1);
     const leader = cluster.leader()!.id;
     const [near, far] = cluster.servers.filter((id) => id !== leader);
@@ -122,7 +122,7 @@ describe('a leader whose heartbeats are answered, but which commits nothing', ()
         cluster.slowDisks.set(cluster.leader()!.id, 3500);
       },
     ],
-  ])('stays if %s', (_, slowDown) => {
+  ])('keeps leading if %s', (_, slowDown) => {
     const cluster = healthy(3, 1);
     const leader = cluster.leader()!;
     const elections = countElections(cluster);

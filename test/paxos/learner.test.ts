@@ -155,7 +155,7 @@ describe('the learner', () => {
     expect(bench.replica.learner.counting).toBeLessThanOrEqual(65_536);
   });
 
-  test('commits again at the start what was committed before, once', () => {
+  test('replays the committed rounds once at startup', () => {
     const held = ['a', 'b', 'c'].map((text, round) => accepted(round, ballot(1, 2), text));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });
     expect(ofType(bench.done, 'commit').map(({ value }) => Buffer.from(value).toString())).toEqual(['a', 'b']);

@@ -22,7 +22,7 @@ test.each([
   ['the leader', { type: 'Heartbeat', ballot: OLD, committed: 2, beat: 1, clients: 0 }],
   ['votes', { type: 'Accepted', ballot: OLD, rounds: [{ from: 0, to: 1 }], vector: [1, 1, 1], votes: 0 }],
   ['catch-up', { ...TOLD, values: VALUES }],
-] as const)('nothing after a change is committed by %s, and it stays void after a restart', (_, message) => {
+] as const)('old rounds after a membership change are not committed by %s, even after a restart', (_, message) => {
   const bench = server('first');
   for (const value of VALUES) bench.step(2, { type: 'Accept', ...value, committed: 0 });
   bench.flush();
@@ -38,13 +38,13 @@ test.each([
   ['voter', 'first', 'first'],
   ['starting', 'first', 'second'],
   ['recovering', 'second', 'second'],
-])('a server enters as %s with its %s disk and %s process', (standing, disk, process) => {
+])('a server enters a new generation as %s with its %s disk and %s process', (standing, disk, process) => {
   const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
   bench.step(2, TOLD);
   expect(bench.replica.view().standing).toBe(standing);
 });
 
-test('a ticket is given out once it is durable', () => {
+test('a server issues its ticket for a membership change only once the ticket is durable', () => {
   const [effect, ...others] = new Bench().replica.issueTicket('first', 0);
   expect(effect).toMatchObject({ type: 'persist', write: { state: { members: { disk: 'first' } } } });
   expect(others).toEqual([]);
@@ -62,14 +62,14 @@ test('a member of a later generation gets no promise and no vote', () => {
   expect(bench.replica.view().behind).toBe(1);
 });
 
-test('the candidate asks a member again as soon as that has entered the generation', () => {
+test('a candidate requests a pre-vote again as soon as a member enters the new generation', () => {
   const bench = server('first');
   bench.step(2, TOLD);
   const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0, busy: false });
   expect(ofType(effects, 'request')).toMatchObject([{ type: 'request', to: 4, message: { type: 'PreVote' } }]);
 });
 
-test('a machine that was rolled back to before the change, with its process, notices what it forgot', () => {
+test('a server rolled back, with its process, to before a membership change detects it and stops voting', () => {
   const bench = server('first');
   bench.step(2, TOLD);
   bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 1, beat: 1, clients: 0 });
@@ -80,7 +80,7 @@ test('a machine that was rolled back to before the change, with its process, not
   expect(bench.replica.view().standing).toBe('starting');
 });
 
-test('a founder with an empty disk that was not told of the change asks for a snapshot', () => {
+test('a founding server with an empty disk that missed the membership change requests a snapshot', () => {
   const bench = server('second', { empty: true });
   bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 9, beat: 1, clients: 0 });
   bench.waitFor('RequestValue');
@@ -88,7 +88,7 @@ test('a founder with an empty disk that was not told of the change asks for a sn
   expect(ofType(effects, 'behind')).toHaveLength(1);
 });
 
-test('a removed server does not vote, and still tells what is committed', () => {
+test('a removed server does not vote, but still serves committed values', () => {
   const bench = server('first', { me: 3 });
   bench.step(2, TOLD);
   bench.step(4, { type: 'Accept', ballot: NEW, round: 1, value: bytes('x'), committed: 1 });
@@ -105,6 +105,6 @@ test.each([
   expect(bench.replica.view().role).toBe('follower');
 });
 
-test('ballots show their generation', () => {
+test('a formatted ballot is prefixed with its generation, except in generation 0', () => {
   expect([OLD, NEW].map(showBallot)).toEqual(['1.2', '1:1.4']);
 });

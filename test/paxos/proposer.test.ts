@@ -37,7 +37,7 @@ describe('the proposer', () => {
     expect(acceptsOf(bench.jump(wake?.afterMs ?? 0))).toEqual(['1:b c']);
   });
 
-  test('collects them also after a batch of several commands, but not after a single one: that may be all there is', () => {
+  test('waits for more commands after a batch of several, but not after a single command', () => {
     const bench = new Bench();
     const own = bench.lead();
     const commit = (round: number) => [...bench.flush(), ...bench.vote(2, own, round)];
@@ -180,7 +180,7 @@ describe('the proposer', () => {
     expect(acceptsOf(bench.done.slice(after))).toEqual(['4:nop', '5:nop', '6:g', '7:new']);
   });
 
-  test('proposes nothing on a follower, which keeps nothing without a leader', () => {
+  test('neither proposes nor queues a command on a follower without a leader', () => {
     const bench = new Bench();
     expect(bench.propose('a')).toEqual([]);
     expect(bench.replica.proposer.backlogBytes(1)).toBe(0);

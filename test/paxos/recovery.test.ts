@@ -109,7 +109,7 @@ describe('a recovering server', () => {
     expect(sent(bench.flush(), 'Recover')).toEqual([recover(2), recover(2)]);
   });
 
-  test('votes once f+1 voters have told everything, and not before', () => {
+  test('votes once f+1 voters have sent their complete state, and not before', () => {
     const bench = recovering(5);
     const vector = [2, 1, 1, 1, 1];
     bench.step(2, told(2, vector));
@@ -146,7 +146,7 @@ describe('a recovering server', () => {
     expect(bench.replica.context.memory.log.get(4)?.value).toEqual(bytes('e'));
   });
 
-  test('asks a peer for everything again that has just become a voter', () => {
+  test('requests the complete state again from a peer that has just become a voter', () => {
     const bench = recovering();
     bench.step(3, told(2, [2, 1, 1]));
     bench.step(2, told(2, [2, 1, 1], { standing: 'recovering' }));
@@ -177,7 +177,7 @@ describe('a recovering server', () => {
     }
   });
 
-  test('takes a higher number and asks again if it had another incarnation in between', () => {
+  test('takes a higher incarnation number and asks again if it had another incarnation in between', () => {
     const bench = recovering();
     bench.flush();
     bench.step(2, told(2, [2, 1, 1]));
@@ -206,7 +206,7 @@ describe('a recovering server', () => {
   });
 });
 
-describe('a recovering server whose peers have cut their logs', () => {
+describe('a recovering server whose peers have truncated their logs', () => {
   const vector = [2, 1, 1, 1, 1];
   const standing = (bench: Bench) => bench.replica.view().standing;
   const values = (from: number, to: number) => ({
@@ -230,7 +230,7 @@ describe('a recovering server whose peers have cut their logs', () => {
     return bench;
   };
 
-  test('does not vote before it has committed the rounds that they cut off', () => {
+  test('does not vote before it has committed the truncated rounds', () => {
     const bench = toldFromFour();
     bench.wait(400);
     expect(standing(bench)).toBe('recovering');
@@ -244,7 +244,7 @@ describe('a recovering server whose peers have cut their logs', () => {
     expect(bench.replica.context.memory.promised).toEqual(ballot(7, 3));
   });
 
-  test('votes after it installed a snapshot of those rounds, and keeps what they told about later ones', () => {
+  test("votes after installing a snapshot of the truncated rounds, and keeps the peers' later values", () => {
     const bench = toldFromFour();
     bench.install(3);
     bench.wait(20);
@@ -256,7 +256,7 @@ describe('a recovering server whose peers have cut their logs', () => {
     expect(bench.replica.context.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
   });
 
-  test('counts the peers that have told enough, whatever the others have cut off', () => {
+  test('counts the peers whose answers cover its missing rounds, whatever the others have truncated', () => {
     const bench = recovering(5);
     bench.step(2, told(2, vector, { first: 4, next: 4 }));
     bench.wait(160);
@@ -268,7 +268,7 @@ describe('a recovering server whose peers have cut their logs', () => {
     expect(standing(bench)).toBe('voter');
   });
 
-  test('notices if a peer cut off rounds between two of its pages', () => {
+  test('notices if a peer truncated its log between two pages of its answer', () => {
     const bench = recovering();
     const page = [accepted(0, ballot(1, 2), 'a')];
     bench.step(2, told(2, [2, 1, 1], { accepted: page, next: 1 }));
@@ -295,8 +295,8 @@ describe('a recovering server whose peers have cut their logs', () => {
   });
 });
 
-describe('a server that is asked by one without memory', () => {
-  test('tells only what it knows of that server, as long as that one has no incarnation', () => {
+describe('a server that gets a Recover request from a peer that lost its data', () => {
+  test("sends the peer's last known incarnation but no values, while the peer has no incarnation", () => {
     const held = [accepted(0, ballot(1, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(1, 2), vector: [1, 1, 4] }, accepted: held });
     expect(bench.sendRequest(3, recover(0))).toBeUndefined();
@@ -306,7 +306,7 @@ describe('a server that is asked by one without memory', () => {
     expect(bench.replica.context.memory.vector).toEqual([1, 1, 4]);
   });
 
-  test('notes the incarnation durably before it answers, and tells its promise and what it accepted', () => {
+  test("stores the peer's incarnation durably, and then sends its promise and accepted values", () => {
     const held = [0, 1, 2, 3, 4].map((round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(3, 2) }, accepted: held });
     expect(bench.sendRequest(3, recover(2, 1))).toBeUndefined();
@@ -323,7 +323,7 @@ describe('a server that is asked by one without memory', () => {
     expect(reply?.accepted.map(({ round }) => round)).toEqual([1, 2, 3, 4]);
   });
 
-  test('names its first round if it is asked for rounds that it has cut off, and tells the others', () => {
+  test('names its first round if the requested rounds are truncated, and sends the later ones', () => {
     const held = [3, 4, 5].map((round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(3, 2), committed: 5 }, first: 3, accepted: held });
     bench.sendRequest(3, recover(2));
@@ -348,15 +348,12 @@ describe('a server that is asked by one without memory', () => {
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ vector: [0, 0, 0] }]);
   });
 
-  test.each<VoterStanding>(['new', 'recovering'])(
-    'answers while %s, and tells nothing that it accepted',
-    (standing) => {
-      const held = [accepted(0, ballot(1, 2), 'a')];
-      const bench = new Bench({ state: { standing, promised: ballot(1, 2) }, accepted: held });
-      bench.sendRequest(3, recover(2));
-      expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ standing, accepted: [], vector: [1, 1, 2] }]);
-    },
-  );
+  test.each<VoterStanding>(['new', 'recovering'])('answers while %s, but sends no accepted values', (standing) => {
+    const held = [accepted(0, ballot(1, 2), 'a')];
+    const bench = new Bench({ state: { standing, promised: ballot(1, 2) }, accepted: held });
+    bench.sendRequest(3, recover(2));
+    expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ standing, accepted: [], vector: [1, 1, 2] }]);
+  });
 
   test('asks back at once if it waits for that server, but not so often that both keep each other busy', () => {
     const bench = recovering();
@@ -538,7 +535,7 @@ describe('a server that starts with its data', () => {
       unanswered: true,
     });
 
-  test('votes once its peers know nothing about it that its disk lacks', () => {
+  test('votes once its peers confirm that its disk lacks none of its votes or promises', () => {
     const bench = starting();
     expect(bench.replica.view().standing).toBe('starting');
     expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
@@ -552,7 +549,7 @@ describe('a server that starts with its data', () => {
     ['a peer knows a later incarnation', { known: 3 }],
     ['it told a peer of a vote that is not on its disk', { known: 2, voteSummary: voteSummary(4, 3) }],
     ['it told a peer of a promise that is not on its disk', { known: 2, voteSummary: voteSummary(5, 0) }],
-  ])('is an older copy when %s: it gets what it forgot before it votes', (_, more) => {
+  ])('detects a rolled-back disk when %s, and recovers before it votes', (_, more) => {
     const bench = starting();
     bench.flush();
     bench.step(2, told(0, [more.known, 1, 1], more));
@@ -573,28 +570,25 @@ describe('a server that starts with its data', () => {
     ['new', 1],
     ['recovering', 2],
     ['outdated', 2],
-  ] as const)(
-    'is an older copy, too, if that is from when it was %s and it has voted since',
-    (standing, incarnation) => {
-      const bench = new Bench({ state: { standing, incarnation, vector: [incarnation, 1, 1] } });
-      expect(sent(bench.flush(), 'Recover')).toEqual([recover(incarnation), recover(incarnation)]);
-      const vector = [incarnation, 1, 1];
-      bench.step(2, told(incarnation, vector, { known: incarnation, voteSummary: voteSummary(4, 3) }));
-      expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
-      for (const peer of [2, 3]) bench.step(peer, told(0, vector, { known: incarnation }));
-      expect(bench.replica.view().standing).not.toBe('voter');
-      expect(stateOf(bench)).toMatchObject({ incarnation: incarnation + 1 });
-    },
-  );
+  ] as const)('detects a rollback to when it was %s, if it has voted since', (standing, incarnation) => {
+    const bench = new Bench({ state: { standing, incarnation, vector: [incarnation, 1, 1] } });
+    expect(sent(bench.flush(), 'Recover')).toEqual([recover(incarnation), recover(incarnation)]);
+    const vector = [incarnation, 1, 1];
+    bench.step(2, told(incarnation, vector, { known: incarnation, voteSummary: voteSummary(4, 3) }));
+    expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
+    for (const peer of [2, 3]) bench.step(peer, told(0, vector, { known: incarnation }));
+    expect(bench.replica.view().standing).not.toBe('voter');
+    expect(stateOf(bench)).toMatchObject({ incarnation: incarnation + 1 });
+  });
 
-  test('is told what it promised to itself as a candidate', () => {
+  test('learns from a peer the ballot that it had promised itself as a candidate', () => {
     const bench = new Bench();
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));
     expect(sent(bench.flush(), 'RecoverReply')[0]?.voteSummary).toEqual({ ballot: ballot(7, 2), votes: 0 });
   });
 
-  test('votes with a majority after waiting for a silent peer, and still reacts to what that peer knows later', () => {
+  test('votes after a timeout if one peer is silent, but stops if that peer later reveals a rollback', () => {
     const bench = starting();
     bench.flush();
     bench.step(2, told(0, [2, 1, 1], { known: 2 }));
@@ -612,7 +606,7 @@ describe('a server that starts with its data', () => {
     expect(stateOf(bench)).toMatchObject({ standing: 'outdated', incarnation: 3 });
   });
 
-  test('does not count peers without memory among those that know nothing more', () => {
+  test("does not accept a recovering peer's confirmation that its disk is up to date", () => {
     const bench = starting();
     bench.flush();
     bench.step(2, told(0, [0, 0, 0], { standing: 'recovering' }));
@@ -620,7 +614,7 @@ describe('a server that starts with its data', () => {
     expect(bench.replica.view().standing).toBe('starting');
   });
 
-  test('votes after all others have told it everything if all servers are older copies', () => {
+  test('needs answers from all peers before it votes, if most disks were rolled back', () => {
     const bench = starting(5);
     for (const peer of [2, 2, 3, 4, 5]) bench.step(peer, told(0, [3, 1, 1, 1, 1], { known: 3 }));
     const vector = [4, 2, 2, 2, 1];
@@ -631,7 +625,7 @@ describe('a server that starts with its data', () => {
     expect(bench.replica.context.memory.log.get(2)?.value).toEqual(bytes('c'));
   });
 
-  test('halts if so many servers lost their memory that no majority can tell what it was', () => {
+  test('halts if its disk was rolled back and too few peers still have their data', () => {
     const bench = starting();
     for (const peer of [2, 2, 3]) bench.step(peer, told(0, [3, 1, 1], { known: 3 }));
     for (let answers = 0; answers < 2; answers += 1) {

@@ -27,7 +27,7 @@ const DASHES = '----';
 
 const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 
-test.each(files)('%s', (name) => {
+test.each(files)('the scenario %s gives its recorded trace', (name) => {
   const path = join(FOLDER, name);
   const written = readFileSync(path, 'utf8');
   const played = play(written);
@@ -35,7 +35,7 @@ test.each(files)('%s', (name) => {
   else expect(played).toBe(written);
 });
 
-test('there are scenarios', () => {
+test('scenario files are found', () => {
   expect(files.length).toBeGreaterThanOrEqual(8);
 });
 

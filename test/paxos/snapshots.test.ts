@@ -55,7 +55,7 @@ describe('nothing that was chosen is lost', () => {
    * The steps that could lose a round: the leader and one other server choose it while the others are cut off. The
    * leader cuts its log. The other server loses its disk. Then the leader crashes, and the others ask that server.
    */
-  test('when logs are cut, a server is wiped and the leader changes, in any order', () => {
+  test('when logs are truncated, a server is wiped and the leader changes, in any order', () => {
     for (const seed of seeds(150)) {
       const random = seededRandom(seed);
       const cluster = new Cluster(seed % 3 === 0 ? 5 : 3, seed, HASTY_LIMITS).startAll();
@@ -123,7 +123,7 @@ describe('nothing that was chosen is lost', () => {
   });
 });
 
-describe('a server that lacks rounds which all others have cut off', () => {
+describe('a server that lacks rounds which all others have truncated', () => {
   /** Three servers whose logs are cut, one of which was cut off before. */
   function leftBehind(seed: number): { cluster: Cluster; leader: Node; away: Node; third: Node } {
     const cluster = new Cluster(3, seed).startAll();
@@ -179,7 +179,7 @@ describe('a server that lacks rounds which all others have cut off', () => {
     expect(away.leaders.every(({ server }) => server !== away.id)).toBe(true);
   });
 
-  test('is told so a few times only, and ignores most of what it cannot use', () => {
+  test('reports that it is behind, and requests the rounds, at a limited rate', () => {
     const { cluster, away } = leftBehind(7);
     for (const { id } of cluster.living) cluster.cutLog(id);
     cluster.transfers = false;
@@ -201,7 +201,7 @@ describe('a server that lacks rounds which all others have cut off', () => {
   });
 });
 
-describe('a server that lost its disk after all others cut their logs', () => {
+describe('a server that lost its disk after all others truncated their logs', () => {
   test('recovers with a snapshot, votes again, and can keep the cluster going', () => {
     for (const seed of seeds(10)) {
       const cluster = new Cluster(3, seed).startAll();

@@ -28,11 +28,11 @@ async function written(disk: Disk, text: string) {
   return file;
 }
 
-test('a file that was synced, and whose name was, stays', async () => {
+test('a simulated file survives a power loss once it and its folder were synced', async () => {
   expect(await outcomes(async (disk) => void (await written(disk, 'old')), start)).toEqual(['old']);
 });
 
-test('what was written since may be there, and so may anything before it', async () => {
+test('after a power loss, a file has its synced content or that of any later write', async () => {
   const act = async (disk: Disk) => {
     const file = await written(disk, 'old');
     await file.write(0, [Buffer.from('one')]);
@@ -41,7 +41,7 @@ test('what was written since may be there, and so may anything before it', async
   expect(await outcomes(act, start)).toEqual(['old', 'one', 'two']);
 });
 
-test('of two sectors each may be there without the other', async () => {
+test('a power loss keeps or loses each sector of an unsynced write independently', async () => {
   const act = async (disk: Disk) => {
     const file = await written(disk, '-'.repeat(1024));
     await file.write(0, [Buffer.alloc(1024, '+')]);
@@ -50,14 +50,14 @@ test('of two sectors each may be there without the other', async () => {
   expect(await outcomes(act, ends)).toEqual(['++', '+-', '-+', '--']);
 });
 
-test('a name may be gone until its folder was synced', async () => {
+test('a new file may vanish in a power loss until its folder was synced', async () => {
   const act = async (disk: Disk) => {
     await (await disk.open('a', true)).sync();
   };
   expect(await outcomes(act, names)).toEqual(['', 'a']);
 });
 
-test('several folders are synced at the same time', () => {
+test('overlapping syncs of two folders make the files of both durable', () => {
   const files = new VirtualFiles();
   for (const folder of ['a', 'b']) files.makeFolder(folder);
   for (const path of ['a/1', 'b/1']) files.create(path);
@@ -66,7 +66,7 @@ test('several folders are synced at the same time', () => {
   expect(names(files)).toBe('a/1 b/1');
 });
 
-test('a file that gets another name has the one or the other', async () => {
+test('after a power loss, a renamed file has either its old or its new name', async () => {
   const act = async (disk: Disk) => {
     await written(disk, 'old');
     await disk.rename('a', 'b');
@@ -74,7 +74,7 @@ test('a file that gets another name has the one or the other', async () => {
   expect(await outcomes(act, names)).toEqual(['a', 'b']);
 });
 
-test('what a failed sync was for may be gone in spite of later ones, until it is written again', () => {
+test('data whose sync failed may be lost despite later syncs, until it is written again', () => {
   const seen = (isWrittenAgain: boolean) => {
     const texts = SEEDS.map((seed) => {
       const file = new VirtualFile();

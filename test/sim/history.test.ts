@@ -39,11 +39,11 @@ const good: History = {
   ],
 };
 
-test('a history in order is in order', () => {
+test('the history checker accepts a correct history', () => {
   expect(checkHistory(good)).toEqual([]);
 });
 
-test('a post without an outcome may be there or not', () => {
+test('the history checker allows an unacknowledged post to be delivered', () => {
   const [a] = good.transcripts;
   const longer = seen('a', ...(a?.shown ?? []), message(9, 4, 'b2'));
   expect(checkHistory({ ...good, transcripts: [longer] })).toEqual([]);
@@ -51,24 +51,24 @@ test('a post without an outcome may be there or not', () => {
 
 const shown = good.transcripts[0]?.shown ?? [];
 const bad: readonly (readonly [string, Partial<History>, string])[] = [
-  ['a message twice', { transcripts: [seen('a', ...shown, message(8, 4, 'a1'))] }, 'a1 is at position 5 and at 8'],
+  ['a duplicate', { transcripts: [seen('a', ...shown, message(8, 4, 'a1'))] }, 'a1 is at position 5 and at 8'],
   [
-    'a message left out',
+    'a skipped message',
     { transcripts: [seen('a', message(5, 1, 'a1'), message(7, 3, 'a2')), seen('b', ...shown)] },
     'a saw index 3 of lobby after 1',
   ],
   [
-    'two messages at one place',
+    'two messages at one position',
     { transcripts: [seen('a', ...shown), seen('b', message(5, 1, 'b2'), ...shown.slice(1))] },
     'position 5 is a1 for one and b2 for b',
   ],
   [
-    'an order that goes back',
+    'messages delivered out of order',
     { transcripts: [seen('a', message(6, 1, 'b1'), message(5, 2, 'a1'), message(7, 3, 'a2'))] },
     'a went back from position 6 to 5',
   ],
   [
-    'a message of nobody',
+    'a message that nobody posted',
     { transcripts: [seen('a', ...shown, message(8, 4, 'ghost'))] },
     'a saw ghost, which nobody posted',
   ],
@@ -83,17 +83,17 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'c1 was acknowledged at 8, and nobody saw it',
   ],
   [
-    'an acknowledgement of another place',
+    'an acknowledgement with the wrong position',
     { posts: [acked('a1', 6, 150), acked('a2', 7, 260), acked('b1', 6, 180)] },
     'a1 was acknowledged at 6, where b1 is',
   ],
   [
-    'a session in disorder',
+    'reordered posts of one session',
     { posts: [acked('a1', 5, 150, { number: 3 }), acked('a2', 7, 260), acked('b1', 6, 180)] },
     'post 3 of a came before its post 2',
   ],
   [
-    'a message before one that had been acknowledged',
+    'a post ordered before one that was already acknowledged',
     { posts: [acked('a1', 5, 650, { atMs: 500 }), acked('a2', 7, 260), acked('b1', 6, 180)] },
     'a1 was posted after a2 had been acknowledged, and came before it',
   ],
@@ -103,7 +103,7 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'b saw index 2 of lobby after 0',
   ],
   [
-    'a room that it was not in',
+    'a message from a room that the client had not joined',
     {
       posts: [...good.posts, acked('c1', 8, 300, { room: 'attic' })],
       transcripts: [seen('a', ...shown, message(8, 1, 'c1', { room: 'attic' }))],
@@ -121,12 +121,12 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'a page of a has index 2 of lobby after 0',
   ],
   [
-    'a page of another past',
+    'a page that contradicts the delivered messages',
     { transcripts: [{ ...seen('a', ...shown), pages: [page(false, message(5, 1, 'b2'))] }] },
     'position 5 is a1 for one and b2 for a',
   ],
   [
-    'a message that was refused',
+    'a delivered message that was refused',
     {
       posts: [...good.posts, posted('c1', { refused: true })],
       transcripts: [seen('a', ...shown, message(8, 4, 'c1'))],
@@ -134,7 +134,7 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'a saw c1, which was refused',
   ],
   [
-    'a word between two that a third one sees',
+    'a direct message that a third person received',
     {
       posts: [...good.posts, acked('c1', 8, 300, { room: '@b' })],
       transcripts: [seen('a', ...shown, message(8, 1, 'c1', { room: '@c' }))],
@@ -142,7 +142,7 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'a saw c1 in @c, it was posted in @b by c',
   ],
   [
-    'a word that its addressee never sees',
+    'a direct message that its recipient never received',
     {
       posts: [...good.posts, acked('a3', 8, 300, { room: '@b' })],
       transcripts: [seen('a', ...shown, message(8, 1, 'a3', { room: '@b' })), seen('b', ...shown)],
@@ -150,12 +150,12 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'b never saw a3, which a said to @b',
   ],
   [
-    'a view that ends too early',
+    'a client that missed the last message',
     { transcripts: [seen('a', ...shown), seen('b', ...shown.slice(0, 2))] },
     'b saw lobby up to 2, it goes up to 3',
   ],
 ];
 
-test.each(bad)('finds %s', (_, change, expected) => {
+test.each(bad)('the history checker reports %s', (_, change, expected) => {
   expect(checkHistory({ ...good, ...change })).toContain(expected);
 });

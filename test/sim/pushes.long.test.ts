@@ -44,7 +44,7 @@ test.each(SEEDS)('no push is missed, and one service that hangs holds up no othe
   expect([...new Set(pushed)].sort()).toEqual(wanted.sort());
 });
 
-test('a crowd gets its pushes, while one member subscribes again and again at services that hang', async () => {
+test('many subscribers get their pushes while one member keeps subscribing at push services that hang', async () => {
   const run = new PushRun(1, planOf(1, { servers: 3, kinds: [] }));
   run.startGateway(0);
   const writer = run.enter('writer', WRITER);

@@ -40,7 +40,7 @@ function recovering() {
 afterEach(() => jest.restoreAllMocks());
 
 // Seed 518263601 found this.
-test('a server need not take over an answer that was held back until it voted again', () => {
+test('the recovery check ignores a reply that reached Paxos only after the server voted again', () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2]) {
     core.onPeer(peer, '', answer(EARLIER));
@@ -54,14 +54,14 @@ test('a server need not take over an answer that was held back until it voted ag
   expect(check).not.toThrow();
 });
 
-test('a server must take over the answers that were passed on to Paxos', () => {
+test('the recovery check fails if a server votes without adopting the replies that Paxos received', () => {
   jest.spyOn(Recovery.prototype, 'takeOver').mockImplementation(() => {});
   const { bench, check } = recovering();
   for (const peer of [5, 2, 1]) bench.step(peer, answer(EARLIER));
   expect(check).toThrow('votes again without all that it was told');
 });
 
-test('an answer that is held back does not count among the f+1', () => {
+test('the recovery check does not count a reply that has not reached Paxos among the f+1', () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2, 1]) core.onPeer(peer, 'log-id', answer(EARLIER));
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
@@ -69,7 +69,7 @@ test('an answer that is held back does not count among the f+1', () => {
   expect(check).toThrow('told by 2 voters');
 });
 
-test('an answer does not count among the f+1 after its sender has lost its memory', () => {
+test('the recovery check does not count a reply among the f+1 after its sender lost its data', () => {
   const { bench, check } = recovering();
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
   bench.step(1, { ...answer(EARLIER), vector: [1, 1, 2, 1, 2] });
@@ -78,7 +78,7 @@ test('an answer does not count among the f+1 after its sender has lost its memor
   expect(check).toThrow('told by 2 voters');
 });
 
-test('a server that is watched gets all that comes with a message', () => {
+test('instrumenting a server passes all arguments of a peer message through', () => {
   const onPeer = jest.fn();
   const core = { replica: new Bench({ servers: 3, me: 1 }).replica, restoring: {}, onPeer } as unknown as ServerCore;
   new RarePaths().watch(core);

@@ -11,7 +11,7 @@ import { Host } from './process';
 import { GATEWAY, PushRun } from './push-run';
 import { Trouble } from './trouble';
 
-test('no token is used twice, and a suspension ends sessions and pushes', async () => {
+test('no refresh token is used twice, and a suspension ends sessions and pushes', async () => {
   const run = new PushRun(1);
   const { cluster, plan } = run;
   const [used, disabled] = [[] as string[], new Set<string>()];

@@ -5,7 +5,7 @@ import { mutants } from './mutants';
 import { planOf } from './plan';
 import { simulate } from './simulation';
 
-test('the same seed is the same run, to the byte, and another seed is another run', async () => {
+test('the same seed gives a byte-identical run, and another seed a different one', async () => {
   const plan = planOf(3);
   const first = await simulate(plan, true);
   const other = await simulate(planOf(5));
@@ -21,7 +21,7 @@ test.each([
   ['a server is killed while it repairs a segment that the others have written again', 7_320_541],
   ['a server votes while no peer is subscribed to it, and is rolled back to a copy later', 11_638_872],
   ['the only other copy of a segment is left from an interrupted catch-up', 839_856_727],
-])('it is no violation if %s', async (_, seed) => {
+])('the simulator reports no violation when %s', async (_, seed) => {
   expect((await simulate(planOf(seed))).violation).toBeUndefined();
 });
 
@@ -31,7 +31,7 @@ test.each([4, 11])("posts go on while one host's links drop large packets, with 
 });
 
 test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
-  'the bug %s can still be planted',
+  'the mutant %s still matches the source',
   (_, changes) => {
     for (const { path: file, from } of changes) {
       const source = readFileSync(path.join(__dirname, '../..', file), 'utf8');

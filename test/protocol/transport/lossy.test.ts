@@ -27,7 +27,7 @@ async function hearing(policy: Omit<LossPolicy, 'random'>, seed: number) {
 }
 
 describe('the lossy transport', () => {
-  it('loses its share of messages, and counts them', async () => {
+  it('drops the configured fraction of messages, and counts them', async () => {
     const { got, lost } = await hearing({ loss: 0.3, reorder: 0, late: 1 }, 7);
     expect(got).toHaveLength(1000 - lost);
     expect(lost).toBeGreaterThan(200);
@@ -35,7 +35,7 @@ describe('the lossy transport', () => {
     expect(got).toEqual([...got].sort((a, b) => a - b));
   });
 
-  it('reorders its share of messages, within its limit', async () => {
+  it('reorders the configured fraction of messages, within its limit', async () => {
     const { got, lost } = await hearing({ loss: 0, reorder: 0.2, late: 5 }, 7);
     expect(lost).toBe(0);
     expect(got).not.toEqual([...got].sort((a, b) => a - b));
@@ -44,7 +44,7 @@ describe('the lossy transport', () => {
     expect(new Set(got).size).toBe(got.length);
   });
 
-  it('does the same again with the same seed', async () => {
+  it('behaves identically for the same seed', async () => {
     const policy = { loss: 0.1, reorder: 0.1, late: 3 };
     const [once, again, other] = [await hearing(policy, 1), await hearing(policy, 1), await hearing(policy, 2)];
     expect(again).toEqual(once);

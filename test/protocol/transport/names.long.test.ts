@@ -106,7 +106,7 @@ test.each([
   await answers(requesting(transport), '127.0.0.1');
 });
 
-test('a dealer is told that its name is unknown, and sends what waits once it is known', async () => {
+test('a dealer socket reports an unresolvable host name, and sends its queue once the name resolves', async () => {
   const heard: string[] = [];
   const states: unknown[] = [];
   await create().bindRouter(at('127.0.0.1'), {
@@ -151,11 +151,11 @@ withIpv6.each(['::1', '127.0.0.1', 'localhost'])('localhost leads to a port at %
   expect(text(answer)).toBe(host);
 });
 
-test('a name is no place to listen', async () => {
+test('listening on a host name instead of an IP address is refused', async () => {
   await expect(listenAt('127.1')).rejects.toMatchObject({ code: 'bad-address' });
 });
 
-test('each change of a name is logged once', async () => {
+test('each change in how a host name resolves is logged once', async () => {
   const lines: string[] = [];
   const name = new Name('node3', () => lookup, namesTo(createLogger('', 'info', (line) => lines.push(line))));
   const now = jest.spyOn(performance, 'now');

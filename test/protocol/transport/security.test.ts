@@ -171,7 +171,7 @@ const ANSWERS: readonly (readonly [string, string | Buffer])[] = [
 ];
 
 describe.each(KINDS)('a socket that connects to a %s', (kind) => {
-  it.each(ANSWERS)('comes back after somebody else at the address has answered %s', async (_, answer) => {
+  it.each(ANSWERS)('reconnects after a foreign server at the address has answered %s', async (_, answer) => {
     let answered = 0;
     const stranger = createServer((socket) => {
       socket.on('error', ignore);
@@ -243,7 +243,7 @@ const IMPOSTORS = {
 describe.each(KINDS)('a socket that connects to a %s', (kind) => {
   it.each([
     ['has another key', true],
-    ['speaks in the clear', false],
+    ['uses no encryption', false],
   ])('does not talk to an impostor that %s', async (_, curve) => {
     const { secretKey, publicKey } = newKeyPair();
     const keys = curve ? { curveServer: true, curveSecretKey: secretKey, curvePublicKey: publicKey } : {};
@@ -260,7 +260,7 @@ describe.each(KINDS)('a socket that connects to a %s', (kind) => {
     expect(heard).toEqual([]);
   });
 
-  it('finds the other end under its new key, and does not accept that key before it is told', async () => {
+  it("refuses the peer's new key until it is told of the change, and then reconnects", async () => {
     const first = create(member);
     const stopFirst = await PORTS[kind](first);
     const watcher = new TestSecurity(() => port);

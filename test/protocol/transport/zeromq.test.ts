@@ -262,7 +262,7 @@ describe('the ZeroMQ transport', () => {
     expect(drops).toEqual([drop, drop]);
   });
 
-  it('neither asks requests nor sends answers that are too large', async () => {
+  it('sends neither oversized requests nor oversized replies', async () => {
     await create().bindReplier(address, (_, answer) => answer(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1)));
     const requester = create().connectRequester(address);
     expect(await requester.sendRequest(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1), PATIENCE_MS)).toBeUndefined();
@@ -323,7 +323,7 @@ describe('the ZeroMQ transport', () => {
     expect(states).toEqual(['up']);
   });
 
-  it('refuses subscriptions that are longer than its own', async () => {
+  it('disconnects a subscriber with an oversized subscription, and keeps serving others', async () => {
     const publisher = await create().bindPublisher(address);
     const got: string[] = [];
     create().connectSubscriber(address, (payload) => void got.push(text(payload)), ignore);
@@ -389,7 +389,7 @@ describe('the ZeroMQ transport', () => {
     expect(drops.map(({ reason }) => reason)).toEqual(['backlog', 'backlog']);
   });
 
-  it('does not ask a request that has waited too long', async () => {
+  it('does not send a request that has been queued for too long', async () => {
     const requests: string[] = [];
     const silent = raw(new zmq.Router({ linger: 0 }));
     await silent.bind(address);

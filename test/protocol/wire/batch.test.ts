@@ -37,15 +37,20 @@ function decodeEntry(bytes: Uint8Array): Entry | { readonly bad: string } {
 /** The commands of a group: by the first of them. */
 const commandKinds = ({ commands }: Group) => commands[0]?.type ?? '';
 
-describeCodec('groups', { values: groups, kindOf: commandKinds, encode: encodeEntry, decode: decodeGroup });
-describeCodec('entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
+describeCodec('command groups', {
+  values: groups,
+  kindOf: commandKinds,
+  encode: encodeEntry,
+  decode: decodeGroup,
+});
+describeCodec('log entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
 
-describe('groups', () => {
-  test('an entry that is no group is refused', () => {
+describe('decoding a command group', () => {
+  test('refuses a log entry of another type', () => {
     for (const entry of samples(ownEntries, 30)) expect(decodeGroup(encodeEntry(entry))).toHaveProperty('bad');
   });
 
-  test('have at least one command and a sequence, and a bounded number of commands', () => {
+  test('refuses no commands, too many commands, and an out-of-range sequence number', () => {
     const many = (count: number) => group(new Array<Command>(count).fill(say('')));
     expect(decodeGroup(encodeEntry(many(MAX_GROUP_COMMANDS)))).toEqual(many(MAX_GROUP_COMMANDS));
     expect(decodeGroup(encodeEntry(many(MAX_GROUP_COMMANDS + 1)))).toHaveProperty('bad');
@@ -54,25 +59,25 @@ describe('groups', () => {
     expect(decodeGroup(encodeEntry(group([say('x')], Number.MAX_SAFE_INTEGER)))).toHaveProperty('bad');
   });
 
-  test('know the outcome of what was before them at most', () => {
+  test("refuses a `settled` number that is not below the group's first sequence number", () => {
     const known = (settled: number) => ({ ...group([say('x')], 5), settled });
     expect(decodeGroup(encodeEntry(known(4)))).toEqual(known(4));
     for (const settled of [5, 6, -1, 0.5]) expect(decodeGroup(encodeEntry(known(settled)))).toHaveProperty('bad');
   });
 
-  test('are of a session that could be one', () => {
+  test('refuses a malformed session ID', () => {
     for (const session of ['', 'alice', SESSION.toUpperCase(), `${SESSION}0`, `${SESSION.slice(1)}\n`]) {
       expect(decodeGroup(encodeEntry({ ...group([say('x')]), session }))).toHaveProperty('bad');
     }
   });
 
-  test('unknown commands and entries are refused', () => {
+  test('refuses unknown kinds of commands and entries', () => {
     const fields = unpacked(encodeEntry(group([say('x')])));
     expect(decodeGroup(packed([...fields.slice(0, 4), [[99, 'lobby']]]))).toEqual({ bad: 'commands: unknown kind' });
     expect(decodeGroup(packed([99]))).toEqual({ bad: 'entry: unknown kind' });
   });
 
-  test('half a surrogate pair never comes out', () => {
+  test('yields U+FFFD in place of a lone surrogate', () => {
     for (const half of ['\ud83d', '\ude42', `a${'\ud800'.repeat(40)}`, `${'x'.repeat(100)}\udfff`]) {
       const decoded = decodeGroup(encodeEntry(group([say(half)])));
       if ('bad' in decoded) throw new Error(decoded.bad);
@@ -81,7 +86,7 @@ describe('groups', () => {
   });
 });
 
-test('texts of every length form come back', () => {
+test('texts round-trip at each MessagePack length boundary, up to 64 KiB', () => {
   for (const length of [31, 32, 255, 256, 65_535, 65_536]) {
     const long = group([say('x'.repeat(length))]);
     expect(decodeGroup(encodeEntry(long))).toEqual(long);
@@ -89,7 +94,7 @@ test('texts of every length form come back', () => {
   expect(decodeGroup(encodeEntry(group([say('x'.repeat(65_537))])))).toHaveProperty('bad');
 });
 
-test('a touch is of a bounded number of sessions', () => {
+test('a `touch` entry with too many sessions is refused', () => {
   const touch = (count: number) => ({
     type: 'touch' as const,
     server: 1,
@@ -99,7 +104,7 @@ test('a touch is of a bounded number of sessions', () => {
   expect(decodeEntry(encodeEntry(touch(MAX_TOUCH_SESSIONS + 1)))).toHaveProperty('bad');
 });
 
-test('limits of the chat are within bounds, all of them', () => {
+test('a `limits` entry with a missing or out-of-range limit is refused', () => {
   const limits = (more: Partial<ChatLimits> = {}) => ({
     type: 'limits' as const,
     limits: { ...FIRST_LIMITS, ...more },
@@ -117,14 +122,14 @@ test('limits of the chat are within bounds, all of them', () => {
   expect(decodeEntry(packed([kind, ...values.slice(1)]))).toHaveProperty('bad');
 });
 
-describe('batches', () => {
+describe('a batch of log entries', () => {
   const batches = fc.record({
     time: fc.maxSafeNat(),
     monotonicTime: fc.maxSafeNat(),
     entries: fc.array(entries, { maxLength: 8 }),
   });
 
-  test('come back as they were', () => {
+  test('round-trips through encoding', () => {
     fc.assert(
       fc.property(batches, (batch) => {
         const encoded = batch.entries.map(encodeEntry);
@@ -135,13 +140,13 @@ describe('batches', () => {
     );
   });
 
-  test('hold the bytes of their entries unchanged', () => {
+  test('contains the bytes of its entries unchanged', () => {
     const commands = samples(entries, 5).map(encodeEntry);
     const batch = encodeBatch(AT, commands);
     for (const command of commands) expect(batch.includes(command)).toBe(true);
   });
 
-  test('an entry that does not decode is passed over, and spoils none of the others', () => {
+  test('skips an entry that cannot be decoded, and keeps the others', () => {
     const good = samples(entries, 4);
     const bad = [
       new Uint8Array(0),
@@ -159,7 +164,7 @@ describe('batches', () => {
     }
   });
 
-  test('whose lengths do not add up, or whose time is none, are refused', () => {
+  test('is refused if it ends in the middle of an entry or has an invalid time', () => {
     const bytes = encodeBatch(AT, [
       encodeEntry({ type: 'sweep' }),
       encodeEntry({ type: 'log-id', id: SESSION, version: PROTOCOL_VERSION }),
@@ -177,7 +182,7 @@ describe('batches', () => {
     expect(() => encodeBatch({ ...AT, time: 1.5 }, [])).toThrow('time');
   });
 
-  test('bytes of any kind are a batch whose entries come back as they were, or are refused', () => {
+  test('made of arbitrary bytes is either refused or round-trips', () => {
     const valid = batches.map((batch) => encodeBatch(batch, batch.entries.map(encodeEntry)));
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), mutated(valid)), (bytes) => {

@@ -8,7 +8,7 @@ const bytes = fc.uint8Array().map((some) => Buffer.from(some));
 const parcel = fc.record({ routes: fc.array(fc.record({ channel: u32, route: bytes })), payload: bytes });
 const bundle = fc.record({ connectionId: u32, number: u32, parcels: fc.array(parcel) });
 
-test('a bundle is read as it was written, and not if its last byte is missing', () => {
+test('a bundle round-trips through encoding, and is refused if its last byte is missing', () => {
   const property = fc.property(bundle, (written) => {
     const [header, body] = encodeBundle(written);
     expect(decodeBundle([header, body])).toEqual(written);
@@ -17,7 +17,7 @@ test('a bundle is read as it was written, and not if its last byte is missing', 
   fc.assert(property);
 });
 
-test('any other body is refused, or is just what its parcels make', () => {
+test('an arbitrary bundle body is either refused or re-encodes to the same bytes', () => {
   const [header] = encodeBundle({ connectionId: 1, number: 1, parcels: [] });
   const property = fc.property(fc.array(fc.constantFrom(0, 0, 0, 0, 0, 1, 8, 255), { maxLength: 40 }), (numbers) => {
     const read = decodeBundle([header, Buffer.from(numbers)]);

@@ -70,7 +70,7 @@ test('rejects a cluster status with more than 16 servers', () => {
   });
 });
 
-test('a request is small, and holds few values, whatever it says it is', () => {
+test('a request with too many bytes or too many values is refused', () => {
   const largest = encodeRequest({ type: 'submit', group: new Uint8Array(MAX_REQUEST_BYTES - 20) });
   expect(decodeRequest(largest)).not.toHaveProperty('bad');
   const beyond = encodeRequest({ type: 'submit', group: new Uint8Array(MAX_REQUEST_BYTES) });
@@ -83,7 +83,7 @@ test.each([
   ['key', 32],
   ['salt', 16],
   ['signature', 64],
-])('a %s has %d bytes', (name, count) => {
+])('the %s of an `open` request must have exactly %d bytes', (name, count) => {
   const whole = openRequest(1, new Uint8Array(32), { nick: 'alice' });
   const open = (bytes: number) => decodeRequest(encodeRequest({ ...whole, [name]: new Uint8Array(bytes) }));
   expect(open(count)).not.toHaveProperty('bad');
@@ -92,7 +92,7 @@ test.each([
   }
 });
 
-test('what is kept of a request keeps nothing of what it came in', () => {
+test('a decoded request does not keep the receive buffer in memory', () => {
   const bytes = Buffer.concat([encodeRequest({ type: 'submit', group: new Uint8Array(10) }), Buffer.alloc(100_000)]);
   const request = decodeRequest(bytes.subarray(0, bytes.length - 100_000));
   if ('bad' in request || request.type !== 'submit') throw new Error('not decoded');
@@ -100,7 +100,7 @@ test('what is kept of a request keeps nothing of what it came in', () => {
 });
 
 describe('runs of events', () => {
-  test('many messages of one speaker in a row cost one head', () => {
+  test('consecutive messages of one author share one header', () => {
     const events = Array.from({ length: 128 }, (_, at) => message(at));
     expect(runsOf(events)).toHaveLength(1);
     const one = delivered(events.slice(0, 1)).length;
@@ -119,17 +119,17 @@ describe('runs of events', () => {
     { session: 'fedcba9876543210' },
     { nick: 'bob' },
     { seq: 777 },
-  ])('an event that differs in %j begins another run, and comes back', (difference) => {
+  ])('an event that differs in %j starts a new run, and round-trips', (difference) => {
     const events = [message(0), message(1, difference)];
     expect(runsOf(events)).toHaveLength(2);
     expect(decodeMessage(delivered(events))).toEqual({ type: 'deliver', epoch: '', runs: events.map(runOf) });
   });
 
-  test('an event that no room counts is a run by itself', () => {
+  test('events other than messages, such as joins, are never merged into one run', () => {
     expect(runsOf([message(0, { kind: 'join' }), message(1, { kind: 'join' })])).toHaveLength(2);
   });
 
-  test('a run without a text, of other lengths than it says, of what is no UTF-8, of more than one uncounted event, or beyond exact numbers is refused', () => {
+  test('a run with wrong text lengths, invalid UTF-8, several non-message events or unsafe numbers is refused', () => {
     const change = (event: WireEvent, at: number, value: unknown) => {
       const fields = unpacked(delivered([event])) as [number, string, [number, string, unknown[]]];
       fields[2][2].splice(at, 1, value);
@@ -154,7 +154,7 @@ describe('runs of events', () => {
   });
 });
 
-test('acknowledgements come four numbers at a time', () => {
+test('an acknowledgement is refused unless it has four numbers and a bounded count', () => {
   const acks: ServerMessage = { type: 'acks', runs: [{ firstSeq: 1, count: 2, firstPosition: 3, round: 4 }] };
   const fields = unpacked(encodeMessage(acks)) as [number, string, unknown[]];
   for (const numbers of [

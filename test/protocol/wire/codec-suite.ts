@@ -18,14 +18,14 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
   const examples = ofEachKind(codec);
 
   describe(name, () => {
-    test('every value comes back as it was', () => {
+    test('every value round-trips through encoding', () => {
       fc.assert(
         fc.property(values, (value) => expect(decode(encode(value))).toEqual(value)),
         { numRuns: 300 },
       );
     });
 
-    test('what is cut off at any byte, or goes on after the end, is refused', () => {
+    test('truncated input and trailing bytes are refused', () => {
       for (const value of examples) {
         const bytes = encode(value);
         const taken = [...prefixes(bytes)].filter((part) => !isBad(part)).map((part) => part.length);
@@ -34,14 +34,14 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
       }
     });
 
-    test('a value of another type, and a number that does not count, is refused wherever it stands', () => {
+    test('a wrong type or an invalid number is refused in every field', () => {
       for (const value of examples) {
         const taken = [...corrupted(encode(value))].filter(({ bytes }) => !isBad(bytes)).map(({ what }) => what);
         expect({ value, taken }).toEqual({ value, taken: [] });
       }
     });
 
-    test('a field too many, a field too few is refused', () => {
+    test('an extra or a missing field is refused', () => {
       for (const value of examples) {
         const fields = unpacked(encode(value));
         expect(isBad(packed([...fields, 0]))).toBe(true);
@@ -49,7 +49,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
       }
     });
 
-    test('bytes of any kind are refused with a short reason, or are a value that comes back as it was', () => {
+    test('arbitrary bytes are refused with a short reason, or decode to a value that round-trips', () => {
       const bytes = fc.oneof(fc.uint8Array({ maxLength: 100 }), mutated(values.map(encode)));
       fc.assert(
         fc.property(bytes, (some) => {
@@ -61,7 +61,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
       );
     });
 
-    test('bytes that are no Buffer do as well', () => {
+    test('a plain Uint8Array decodes like a Buffer', () => {
       for (const value of examples) expect(decode(Uint8Array.from(encode(value)))).toEqual(value);
     });
   });
@@ -85,14 +85,14 @@ function ofEachKind<Value extends object>({ values, kindOf, encode }: CodecUnder
 
 /** The two ways in which a payload is not ours, told apart. */
 export function describeHead(name: string, bytes: Uint8Array, decode: (bytes: Uint8Array) => object | Bad): void {
-  describe(`${name}: the head`, () => {
+  describe(`${name}: the header check`, () => {
     const withField = (index: number, value: unknown) => {
       const fields = unpacked(bytes);
       fields[index] = value;
       return decode(packed(fields));
     };
 
-    test('names another version, before anything else is looked at', () => {
+    test('refuses another protocol version before it reads any other field', () => {
       const bad = `protocol version 1, not ${SUPPORTED_VERSIONS}`;
       expect(withField(0, 1)).toEqual({ bad });
       expect(decode(packed([1, 'who', 'knows', [1]]))).toEqual({ bad });
@@ -100,11 +100,11 @@ export function describeHead(name: string, bytes: Uint8Array, decode: (bytes: Ui
       expect(decode(packed([]))).toEqual({ bad: 'no version' });
     });
 
-    test('names another cluster', () => {
+    test("refuses another cluster's name", () => {
       expect(withField(1, 'elsewhere')).toEqual({ bad: 'of another cluster' });
     });
 
-    test('wants an array', () => {
+    test('refuses a payload that is not an array', () => {
       expect(decode(Uint8Array.from([0x01]))).toEqual({ bad: 'not an array' });
     });
   });

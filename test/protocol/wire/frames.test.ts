@@ -28,14 +28,14 @@ const UNIONS = [
 }[];
 
 describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
-  test('every frame comes back as it was', () => {
+  test('every frame round-trips through encoding', () => {
     fc.assert(
       fc.property(frames, (frame) => expect(decode(encode(frame))).toEqual(frame)),
       { numRuns: 500 },
     );
   });
 
-  test('a frame that is cut off or goes on is none', () => {
+  test('a frame that is truncated or has trailing bytes is refused', () => {
     for (const frame of samples(frames, 60)) {
       const bytes = encode(frame);
       // How many a fan-out is for is told by the length of its frame: cut between two of them it is another fan-out.
@@ -47,7 +47,7 @@ describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
     }
   });
 
-  test('bytes of any kind are a frame that comes back as it was, or none', () => {
+  test('arbitrary bytes are refused, or decode to a frame that round-trips', () => {
     const bytes = fc.oneof(fc.uint8Array({ maxLength: 40 }), mutated(frames.map(encode)));
     fc.assert(
       fc.property(bytes, (some) => {
@@ -58,7 +58,7 @@ describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
     );
   });
 
-  test('frames of the other unions are none', () => {
+  test('frames meant for another direction are refused', () => {
     for (const other of UNIONS) {
       if (other.decode === decode) continue;
       for (const frame of samples(other.frames, 40)) expect(decode(other.encode(frame))).toBeUndefined();
@@ -66,7 +66,7 @@ describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
   });
 });
 
-test('decodes what lies inside a larger buffer', () => {
+test('a frame is decoded from a slice of a larger buffer', () => {
   const to = [
     { assignment: 1, number: 2 },
     { assignment: 2 ** 32 - 1, number: 2 ** 32 - 1 },
@@ -76,7 +76,7 @@ test('decodes what lies inside a larger buffer', () => {
   expect(decodeServer(inside)).toEqual({ type: 'data', to });
 });
 
-test('a payload is for so many clients at most', () => {
+test('a data frame addresses at most MAX_FAN_OUT clients', () => {
   const to = Array.from({ length: MAX_FAN_OUT }, (_, index) => ({ assignment: index, number: index + 1 }));
   const bytes = encodeServer({ type: 'data', to });
   const decoded = decodeServer(bytes);
@@ -86,7 +86,7 @@ test('a payload is for so many clients at most', () => {
   expect(() => encodeServer({ type: 'data', to: [...to, { assignment: 7, number: 8 }] })).toThrow('at most');
 });
 
-test('a name that is too long for a cluster, and a long reason, are refused', () => {
+test('a cluster name over 64 characters and a reason over 255 are refused', () => {
   const hello = (cluster: string) => encodeClient({ type: 'hello', version: 1, cluster, previous: 0 });
   expect(decodeClient(hello('c'.repeat(64)))).toBeDefined();
   expect(decodeClient(hello('c'.repeat(65)))).toBeUndefined();

@@ -33,7 +33,7 @@ test('an unknown message is refused', () => {
   expect(decodePeer(packed(fields))).toEqual({ bad: 'message: unknown kind' });
 });
 
-test('a log ID is well formed, or empty', () => {
+test('a malformed log ID is refused', () => {
   for (const logId of ['0123456789abcde', '0123456789ABCDEF', '0123456789abcdef0', ' ']) {
     expect(decodePeer(encodePeer({ ...envelope({ type: 'StatusRequest' }), logId }))).toEqual({
       bad: 'logId: not a log ID',
@@ -41,7 +41,7 @@ test('a log ID is well formed, or empty', () => {
   }
 });
 
-test('a ballot stays where counters can still be counted', () => {
+test('a ballot with a counter above 2^48 or a server ID above 65,535 is refused', () => {
   const prepare = (counter: number, server: number) =>
     decodePeer(encodePeer(envelope({ type: 'Prepare', ballot: { counter, server }, from: 0 })));
   expect(prepare(2 ** 48, 65_535)).not.toHaveProperty('bad');
@@ -49,7 +49,7 @@ test('a ballot stays where counters can still be counted', () => {
   expect(prepare(1, 65_536)).toHaveProperty('bad');
 });
 
-test('a range ends where it begins or later, and comes in pairs', () => {
+test('a range of rounds that is reversed or lacks its end is refused', () => {
   const accepted = { type: 'Accepted', ballot, rounds: [{ from: 4, to: 4 }], vector: [1], votes: 0 } as const;
   const withRounds = (...rounds: number[]) => changed(accepted, (fields) => fields.splice(2, 1, rounds));
   expect(withRounds(4, 9, 12, 12)).not.toHaveProperty('bad');
@@ -57,7 +57,7 @@ test('a range ends where it begins or later, and comes in pairs', () => {
   expect(withRounds(4, 5, 6)).toHaveProperty('bad');
 });
 
-test('a vector has as many entries as a cluster may have servers', () => {
+test('a crash vector with more than 16 entries is refused', () => {
   const accepted = (length: number) => {
     const vector = new Array<number>(length).fill(1);
     return decodePeer(encodePeer(envelope({ type: 'Accepted', ballot, rounds: [], vector, votes: 0 })));
@@ -66,7 +66,7 @@ test('a vector has as many entries as a cluster may have servers', () => {
   expect(accepted(17)).toHaveProperty('bad');
 });
 
-test('a value that is kept keeps nothing of what it came in', () => {
+test('a decoded value does not keep the receive buffer in memory', () => {
   const value = new Uint8Array(10).fill(7);
   const message = { type: 'Accept', ballot, round: 1, value, committed: 0 } as const;
   const large = Buffer.concat([encodePeer(envelope(message)), Buffer.alloc(100_000)]);
@@ -75,13 +75,13 @@ test('a value that is kept keeps nothing of what it came in', () => {
   expect(decoded.message.value.buffer.byteLength).toBe(10);
 });
 
-test('a payload that is too large is not looked at', () => {
+test('an oversized payload is refused without being parsed', () => {
   expect(decodePeer(Buffer.alloc(MAX_PAYLOAD_BYTES + 1))).toEqual({
     bad: `${MAX_PAYLOAD_BYTES + 1} bytes, more than ${MAX_PAYLOAD_BYTES}`,
   });
 });
 
-test('two clusters do not understand each other', () => {
+test('a message from another cluster is refused', () => {
   const bytes = createPeerCodec('other').encodePeer(envelope({ type: 'StatusRequest' }));
   expect(decodePeer(bytes)).toEqual({ bad: 'of another cluster' });
 });

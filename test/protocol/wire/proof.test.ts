@@ -12,7 +12,7 @@ const proven = {
 };
 const signature = proofOf(person(1), proven);
 
-test('a proof is one for what was signed only', () => {
+test('a signature is valid only for its key, nonce, balancer, cluster and session', () => {
   expect(isProof(key, signature, proven)).toBe(true);
   expect(isProof(person(2).key, signature, proven)).toBe(false);
   for (const other of [
@@ -32,21 +32,21 @@ test('a proof is one for what was signed only', () => {
 });
 
 test.each([
-  ['as many equal bytes', new Uint8Array(64).fill(1)],
-  ['a bit less', signature.map((byte, at) => (at === 5 ? byte ^ 1 : byte))],
-])('a signature of %s is none', (_, forged) => {
+  ['64 identical bytes', new Uint8Array(64).fill(1)],
+  ['one flipped bit', signature.map((byte, at) => (at === 5 ? byte ^ 1 : byte))],
+])('a forged signature with %s is refused', (_, forged) => {
   expect(isProof(key, forged, proven)).toBe(false);
   // 32 bytes that are no key are not an error either.
   expect(isProof(new Uint8Array(32).fill(255), forged, proven)).toBe(false);
 });
 
-test('a session follows from the key as from the salt', () => {
+test('a session ID depends on both the key and the salt', () => {
   const ids = [sessionOf(key, salt(1)), sessionOf(key, salt(2)), sessionOf(person(2).key, salt(1))];
   expect(new Set(ids).size).toBe(3);
   for (const id of ids) expect(id).toMatch(/^[0-9a-f]{16}$/);
 });
 
-test('a key is written in one way', () => {
+test('only the canonical base64url form of a key is accepted', () => {
   const text = keyText(key);
   expect(isKeyText(text)).toBe(true);
   const last = text.slice(-1);

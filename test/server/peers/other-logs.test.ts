@@ -148,27 +148,24 @@ test('an empty server and a server with an earlier log cannot outvote the third 
 test.each([
   ['more', 40, 1],
   ['fewer', 1, 40],
-])(
-  'after a majority was rolled back to older copies, a server with %s rounds gives up its log',
-  async (_, lost, kept) => {
-    const cluster = await VirtualCluster.start({ limits: LIMITS });
-    await talk(cluster, 1, 2);
-    for (const id of cluster.ids) cluster.kill(id);
-    const copies = [await cluster.save(1), await cluster.save(2)];
-    await start(cluster, cluster.ids);
-    await talk(cluster, 2, lost);
-    for (const id of cluster.ids) cluster.kill(id);
-    for (const rollBack of copies) rollBack();
-    await start(cluster, [1, 2]);
-    await talk(cluster, 3, kept);
-    const facts = factsOf(cluster, 1);
-    await cluster.startServer(3);
-    await cluster.pass(3000);
-    expect([...cluster.damaged.keys()]).toEqual([3]);
-    expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
-    expect(cluster.leader()).not.toBe(0);
-  },
-);
+])('after a majority is rolled back, a server with %s rounds gives up its log', async (_, lost, kept) => {
+  const cluster = await VirtualCluster.start({ limits: LIMITS });
+  await talk(cluster, 1, 2);
+  for (const id of cluster.ids) cluster.kill(id);
+  const copies = [await cluster.save(1), await cluster.save(2)];
+  await start(cluster, cluster.ids);
+  await talk(cluster, 2, lost);
+  for (const id of cluster.ids) cluster.kill(id);
+  for (const rollBack of copies) rollBack();
+  await start(cluster, [1, 2]);
+  await talk(cluster, 3, kept);
+  const facts = factsOf(cluster, 1);
+  await cluster.startServer(3);
+  await cluster.pass(3000);
+  expect([...cluster.damaged.keys()]).toEqual([3]);
+  expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
+  expect(cluster.leader()).not.toBe(0);
+});
 
 test('a state continues another only if they have the same log ID, and the same epoch where both have events', () => {
   const log = (logId: string, position: number, ...epochs: readonly [string, number][]) => {

@@ -52,13 +52,13 @@ async function write(to: string): Promise<void> {
   rmSync(path.join(to, LOCK));
 }
 
-test('there is a folder of the present format', async () => {
+test('the fixtures include a data folder in the current format', async () => {
   const present = path.join(KEPT, String(FORMAT));
   if (process.env.SYNOD_REWRITE) await write(present);
   expect(existsSync(present)).toBe(true);
 });
 
-test.each(formats)('a folder of format %s has all that was written', async (format) => {
+test.each(formats)('a data folder in format %s loads with its log and snapshot intact', async (format) => {
   const copy = path.join(folder, format);
   cpSync(path.join(KEPT, format), copy, { recursive: true });
   const storage = await openStorage(copy, IDENTITY);

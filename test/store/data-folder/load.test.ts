@@ -36,18 +36,18 @@ async function remove(disk: MemoryDisk, folder: 'history' | 'snapshots', at: num
   await disk.remove(`${folder}/${name}`);
 }
 
-test('the latest snapshot counts', async () => {
+test('the latest snapshot is loaded', async () => {
   const { load } = await storeWith([5, 8]);
   expect((await load()).snapshot).toMatchObject({ round: 8, position: 6 });
 });
 
-test('if the latest snapshot is gone, the one before counts', async () => {
+test('the previous snapshot is loaded if the latest one is missing', async () => {
   const { disk, load } = await storeWith([5, 8]);
   await remove(disk, 'snapshots', 1);
   expect((await load()).snapshot?.round).toBe(5);
 });
 
-test('a segment of its own history that is missing does not stop a server, but it has to get it again', async () => {
+test("a server's own snapshot is loaded despite a missing segment, which is reported for fetching", async () => {
   const { disk, load } = await storeWith([5], { first: 5 });
   const [name] = await disk.list('history');
   await remove(disk, 'history', 0);
@@ -56,14 +56,14 @@ test('a segment of its own history that is missing does not stop a server, but i
   expect(missing).toEqual([expect.objectContaining({ name: `history/${name}` })]);
 });
 
-test('a snapshot of a peer does not count before all of its segments are there', async () => {
+test('a snapshot fetched from a peer is not loaded until all its segments have arrived', async () => {
   const { disk, load } = await storeWith([8], { committed: 3 });
   expect((await load()).snapshot?.round).toBe(8);
   await remove(disk, 'history', 0);
   expect((await load()).snapshot).toBeUndefined();
 });
 
-test('a snapshot that lacks segments gives way to an older one that has them: the log has the rest', async () => {
+test('an older, complete snapshot is preferred to a newer one that lacks segments', async () => {
   const { disk, load } = await storeWith([5], { first: 5 });
   const [own] = await disk.list('history');
   const storage = await storageOn(disk);
@@ -79,19 +79,19 @@ test('a snapshot that lacks segments gives way to an older one that has them: th
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [{ name: `history/${own}` }] });
 });
 
-test('the only snapshot after an erasure counts, though it lacks a segment and the log on disk is not as far', async () => {
+test('the only snapshot after an erasure is loaded, even if it lacks a segment and is ahead of the log', async () => {
   const { disk, load } = await storeWith([8], { first: 5, committed: 6 });
   await remove(disk, 'history', 0);
   expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: [expect.anything()] });
 });
 
-test('a snapshot that lacks segments gives way to a log that has all rounds', async () => {
+test('a snapshot that lacks segments is ignored if the log still has all rounds', async () => {
   const { disk, load } = await storeWith([5]);
   await remove(disk, 'history', 0);
   expect(await load()).toMatchObject({ snapshot: undefined, missing: [] });
 });
 
-test('a log that begins after the last snapshot counts as damage', async () => {
+test('a gap between the last snapshot and the start of the log is reported as corruption', async () => {
   const { load } = await storeWith([3], { first: 5 });
   await expect(load()).rejects.toMatchObject({
     code: 'corrupt',

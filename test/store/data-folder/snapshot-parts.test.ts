@@ -115,7 +115,7 @@ test('a part is not reused for rows that a table changed while it restored them'
   expect((await write(chat, parts)).file).toEqual((await write(chat)).file);
 });
 
-test('a server starts from a snapshot with a broken reference, because it truncated its log behind it', async () => {
+test('a snapshot with a dangling reference fails verification, but still loads at startup', async () => {
   const { state } = crowd(1).world;
   state.editPerson(keyFor(id(1))).rooms.set('nowhere', 1);
   const { storage, write } = newStore(1);
@@ -165,7 +165,7 @@ test('a part with the content of another one is found and repaired, although its
   expect(await planRepair(storage)).toBeUndefined();
 });
 
-test('an obsolete snapshot without its parts, as an abandoned transfer leaves it, is no damage', async () => {
+test('an obsolete snapshot without its parts, left by an abandoned transfer, is not reported as damage', async () => {
   const { storage } = await stopped();
   const { state } = crowd(1).world;
   const { parts } = await newStore(1).write(state);
@@ -174,7 +174,7 @@ test('an obsolete snapshot without its parts, as an abandoned transfer leaves it
   expect((await examine(storage)).problems).toEqual([]);
 });
 
-test.each(['parts', 'segments'])('missing %s of a snapshot beyond the log are an unfinished transfer', async (kind) => {
+test.each(['parts', 'segments'])('missing %s ahead of the log are reported as an unfinished transfer', async (kind) => {
   const { storage, log } = await stopped();
   const { state } = crowd(1).world;
   const parts = kind === 'parts' ? (await newStore(1).write(state)).parts : [];

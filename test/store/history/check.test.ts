@@ -25,25 +25,22 @@ const problemsOf = (...of: Parameters<typeof check>) => {
   return [...holes.map(({ from, to }) => `messages ${from} to ${to} are missing`), ...problems];
 };
 
-test.each([0, 1, MESSAGES / 2, MESSAGES])(
-  'a history of which what is up to position %d was let go is whole',
-  (floor) => {
-    expect(problemsOf(floor)).toEqual([]);
-  },
-);
+test.each([0, 1, MESSAGES / 2, MESSAGES])('a history pruned up to position %d passes the check', (floor) => {
+  expect(problemsOf(floor)).toEqual([]);
+});
 
-test('so it is when something else than a message came last', () => {
+test('a fully pruned history passes the check if its last event was not a message', () => {
   expect(problemsOf(MESSAGES, { messages: { ...room, lastPosition: MESSAGES - 1 } })).toEqual([]);
 });
 
-test('of what retention keeps nothing may be missing', () => {
+test('missing messages that retention should have kept are reported', () => {
   expect(problemsOf(1, { missing: 2 })).toEqual(['messages 106 to 154 are missing']);
   expect(problemsOf(0, { missing: 0 })).toEqual(['messages 1 to 56 are missing']);
   expect(problemsOf(1, { missing: 3 })).toEqual([`messages 155 to ${MESSAGES} are missing`]);
   expect(problemsOf(MESSAGES - 1, { missing: 0 })).toEqual([`messages ${MESSAGES} to ${MESSAGES} are missing`]);
 });
 
-test('a message that is another than it was is seen by the hash of its segment, though all checksums are right', async () => {
+test("an altered message is detected by its segment's hash, although all checksums are valid", async () => {
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
   const segmentOf = async (all: typeof events) => {

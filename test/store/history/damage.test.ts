@@ -24,7 +24,7 @@ async function flip(disk: MemoryDisk, segments: readonly SegmentInfo[], segment:
   await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
 }
 
-test('repaired segments have every message that can be read, and one of its own kind for each other', async () => {
+test('a repair keeps every readable message, and puts a `lost` placeholder in place of each other one', async () => {
   await fc.assert(
     fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
       const disk = new MemoryDisk();
@@ -85,7 +85,7 @@ test('repaired segments have every message that can be read, and one of its own 
   );
 });
 
-test('a flipped bit costs one chunk, and not all that are read with it', async () => {
+test('corruption in one chunk loses only that chunk, not the others in the same read', async () => {
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
   const history = new History([], 0);
@@ -103,7 +103,7 @@ test('a flipped bit costs one chunk, and not all that are read with it', async (
   expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
 });
 
-test('a message whose edit may be in a damaged file is marked', async () => {
+test('a message whose edit may be in a damaged file is marked as incomplete', async () => {
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
   const history = new History([], 0);
@@ -119,7 +119,7 @@ test('a message whose edit may be in a damaged file is marked', async () => {
   }
 });
 
-test('wherever bits flip, a message has its latest text and all its reactions, or is marked', async () => {
+test('after any bit flips, a message has its latest text and all its reactions, or is marked as incomplete', async () => {
   const MESSAGES = 70;
   const change = fc.record({ kind: fc.constantFrom('edit', 'tags'), target: fc.integer({ min: 1, max: MESSAGES }) });
   const segments = fc.array(fc.array(change, { minLength: 1 }), { minLength: 1, maxLength: 4 });

@@ -12,7 +12,7 @@ const shape = fc.record({
   late: fc.nat(3),
 });
 
-test('a page is the same, wherever its messages lie', () => {
+test('a page is the same however its messages are split between memory and segments', () => {
   const query = fc.record({
     room: fc.nat(ROOMS.length - 1),
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),
@@ -31,7 +31,7 @@ test('a page is the same, wherever its messages lie', () => {
   );
 });
 
-test('the last messages are those asked for, with what happened between them, and above the floor', () => {
+test('`lastMessages` returns the requested messages and the events between them, except pruned ones', () => {
   const kinds = [0, 3, 0, 0, 3, 0];
   const events = eventsFrom(kinds.map((kind) => ({ room: 0, kind, text: '' })));
   const positions = (before: number, limit: number, floor = 0) => {
@@ -46,7 +46,7 @@ test('the last messages are those asked for, with what happened between them, an
   expect(positions(1, 9)).toEqual([[], false]);
 });
 
-test('what a session missed comes page by page, in order, once, without a gap', () => {
+test("a session's missed events are paged in order, without duplicates or gaps", () => {
   const intervals = fc.uniqueArray(
     fc.record({ room: fc.nat(ROOMS.length - 1), from: fc.nat(200), length: fc.nat(300) }),
     { selector: ({ room }) => room, maxLength: ROOMS.length },
@@ -84,7 +84,7 @@ test('what a session missed comes page by page, in order, once, without a gap', 
   );
 });
 
-test('what is at a position of a room is found, wherever it lies, and nothing of another room', () => {
+test("`eventAt` finds a room's event by position in memory or segments, and never another room's", () => {
   const requested = fc.array(fc.nat(), { minLength: 3, maxLength: 8 });
   fc.assert(
     fc.property(shape, requested, ({ happenings: all, ...filling }, places) => {
@@ -102,7 +102,7 @@ test('what is at a position of a room is found, wherever it lies, and nothing of
   );
 });
 
-test('what waits to be written stays readable, and is given away in order', () => {
+test('events stay readable while they wait to be written, and segments must be stored in order', () => {
   const events = eventsFrom(Array.from({ length: 30 }, (_, at) => ({ room: 0, kind: 0, text: `${at}` })));
   const history = new History([], 0);
   const store = new Store();
@@ -127,7 +127,7 @@ test('what waits to be written stays readable, and is given away in order', () =
   ]);
 });
 
-test('a page far back is read in a few steps', () => {
+test('a page far back in a long history takes at most three reads', () => {
   const events = eventsFrom(Array.from({ length: 20_000 }, () => ({ room: 0, kind: 0, text: 'x' })));
   const { history, store } = filled(events, { every: 500, late: 0 });
   const before = store.reads;

@@ -20,7 +20,7 @@ const shape = fc.record({
   floorAt: fc.oneof(fc.constant(0), fc.nat(300)),
 });
 
-test('the first message after a time or a position, and the position of each, are those of the messages one by one', () => {
+test('lookups of a message by time, position or index match a linear scan', () => {
   fc.assert(
     fc.property(happenings, shape, (all, { floorAt, ...filling }) => {
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
@@ -43,7 +43,7 @@ test('the first message after a time or a position, and the position of each, ar
   );
 });
 
-test('of a room that has let go of everything the state says it', () => {
+test('lookups in a fully pruned room are answered from its state, without segments', () => {
   const events = eventsFrom(Array.from({ length: 50 }, () => ({ room: 0, kind: 0, text: 'x' })));
   const span = spanOf(events, 50);
   const { store, history } = filled(events, { every: 10, late: 0 });
@@ -54,7 +54,7 @@ test('of a room that has let go of everything the state says it', () => {
   expect(store.run(firstMessage(span, history, () => true))).toBe(51);
 });
 
-test('in a large room it is found in a few steps', () => {
+test('a lookup among 20,000 messages takes fewer than 15 reads', () => {
   const events = eventsFrom(Array.from({ length: 20_000 }, () => ({ room: 0, kind: 0, text: 'x' })));
   const { store, history } = filled(events, { every: 500, late: 0 });
   const span = spanOf(events, 0);

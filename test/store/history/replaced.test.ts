@@ -46,7 +46,7 @@ test('an erasure that damage has delayed does not undo a later edit', () => {
   expect(textBy(messageAt)).toBe('third');
 });
 
-test('a snapshot keeps the edits that are waiting, and those of a delayed erasure', () => {
+test('a snapshot keeps edits that await erasure, including those of a delayed erasure', () => {
   const { world, store, history, edit, editAndErase } = withMessage();
   editAndErase('second');
   world.apply(edit('third'));
@@ -62,7 +62,7 @@ test('a snapshot keeps the edits that are waiting, and those of a delayed erasur
   expect([owed[0]?.replaced, chat.unerased.replaced]).toMatchObject([[{ text: 'second' }], [{ text: 'third' }]]);
 });
 
-test('edits do not enlarge a segment without end', () => {
+test('a segment at its size limit does not grow by an edit, and the new text is still readable', () => {
   const { history, editAndErase, finish, textBy } = withMessage();
   history.segments = history.segments.map((info) => ({ ...info, bytes: MAX_GROWN_BYTES }));
   editAndErase('much longer');
@@ -70,7 +70,7 @@ test('edits do not enlarge a segment without end', () => {
   expect([textBy(messageAt), textBy(editedMessage)]).toEqual(['…', 'much longer']);
 });
 
-test('one person cannot have the whole history written again', () => {
+test("one person's pending edits can force only a limited part of the history to be rewritten", () => {
   const { world, edit } = withMessage();
   const refused = Array.from({ length: MAX_EDITED_STRETCHES + 1 }, (_, at) => {
     world.say(ALICE, 'lobby', 'more');

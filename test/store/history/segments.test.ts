@@ -36,7 +36,7 @@ const plan = fc.record({
   restart: fc.nat(20),
 });
 
-test('a server that starts again in between has the same segments, and all that is kept is there', () => {
+test('a restart does not change which segments are written, and all retained events stay readable', () => {
   fc.assert(
     fc.property(plan, ({ happenings: all, every, kept, restart }) => {
       const events = eventsFrom(all);
@@ -79,7 +79,7 @@ test('a server that starts again in between has the same segments, and all that 
   );
 });
 
-test('a segment is written again without what is below a floor, and goes when all is', () => {
+test('pruning rewrites a segment without its expired events, and deletes it once all have expired', () => {
   const events = eventsFrom(Array.from({ length: 8000 }, (_, at) => ({ room: at % 2, kind: 0, text: 'x'.repeat(90) })));
   const { history, store } = filled(events, { every: 4000, late: 0 });
   const sizes = () => history.segments.map(({ bytes }) => Math.round(bytes / 50_000));
@@ -107,7 +107,7 @@ test('erasing reads about a megabyte at a time, so that it keeps up with a busy 
   expect(store.reads - readsBefore).toBeLessThan(7);
 });
 
-test('rooms with the same hash do not get in each other’s way', () => {
+test('two rooms whose names have the same hash are read separately', () => {
   const seen = new Map<number, string>();
   let pair: readonly string[] = [];
   for (let at = 0; pair.length === 0; at += 1) {
@@ -146,7 +146,7 @@ test('rooms with the same hash do not get in each other’s way', () => {
   }
 });
 
-test('what a server wrote otherwise is refused as that, whatever it is', () => {
+test('parsing a corrupted segment throws no error other than HistoryError', () => {
   const events = eventsFrom(Array.from({ length: 300 }, (_, at) => ({ room: at, kind: at % 5, text: `größer ${at}` })));
   const { history, store } = filled(events, { every: 300, late: 0 });
   const [info] = history.segments;

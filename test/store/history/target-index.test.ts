@@ -45,7 +45,7 @@ const incompleteIn = (later: Page['runs']) =>
 const briefly = (events: readonly ChatEvent[]) =>
   events.map(({ position, target, details }) => [position, target, details]);
 
-test('wherever they lie, and no others', () => {
+test('a page includes exactly the later events that refer to its messages, wherever they are stored', () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 40 }), fc.nat()), { minLength: 1, maxLength: 25 });
   const filling = fc.record({ every: fc.integer({ min: 20, max: 200 }), late: fc.nat(2) });
   fc.assert(
@@ -62,7 +62,7 @@ test('wherever they lie, and no others', () => {
   );
 });
 
-test('an old page takes as many reads, however much was said and marked since', () => {
+test('an old page takes the same number of reads however many events were added since', () => {
   const reads = [2, 40].map((segments) => {
     const room = new Room().say(200).mark(7);
     for (let left = segments; left > 0; left -= 1) room.say(200).mark(room.messages - 50);
@@ -74,7 +74,7 @@ test('an old page takes as many reads, however much was said and marked since', 
   expect(reads).toEqual([3, 3]);
 });
 
-test('what happens while the page is read is in it', () => {
+test('a page includes reactions that arrive while it is being read', () => {
   const room = new Room().say(10).mark(3).say(30);
   const { history, store } = filled(room.events, { every: 20, late: 0 });
   const work = readPageWithLater(history, pageOf(6, 5));
@@ -91,7 +91,7 @@ test('what happens while the page is read is in it', () => {
   expect(later.length).toBeGreaterThan(2);
 });
 
-test('one author cannot crowd out the events of others', () => {
+test("one author's flood of reactions to a message does not hide those of others", () => {
   const room = new Room().say(5).mark(5, 2);
   for (let left = 2 * MAX_LATER; left > 0; left -= 1) room.mark(5);
   const { history, store } = filled(room.events, { every: 400, late: 0 });
@@ -100,7 +100,7 @@ test('one author cannot crowd out the events of others', () => {
   expect(incompleteIn(later)).toEqual([5]);
 });
 
-test('only the messages that lost events are marked', () => {
+test('only messages whose reactions were left out are marked as incomplete', () => {
   const room = new Room().say(3).mark(1).mark(3, 2);
   for (let left = MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(2);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
@@ -108,7 +108,7 @@ test('only the messages that lost events are marked', () => {
   expect(incompleteIn(store.run(readPageWithLater(history, pageOf(4, 3))).later)).toEqual([1]);
 });
 
-test('too many reactions mark a message, but a long thread neither does that nor hides a reaction', () => {
+test('too many reactions mark a message as incomplete; a long thread neither does so nor hides a reaction', () => {
   const room = new Room().say(2).mark(2);
   for (let at = 0; at <= MAX_LATER; at += 1) {
     room.mark(1, 3 + at).messages += 1;
@@ -120,7 +120,7 @@ test('too many reactions mark a message, but a long thread neither does that nor
   expect(laterOf(2).filter(({ kind }) => kind !== 'reply')).toMatchObject([{ kind: 'tags' }]);
 });
 
-test('a page says where joins are left out', () => {
+test('a page has an `omitted` marker where it leaves out join events', () => {
   const room = new Room().say(1);
   for (let left = 50; left > 0; left -= 1) room.add({ kind: 'join', text: '' });
   const { history, store } = filled(room.events, { every: 7, late: 0 });
@@ -128,7 +128,7 @@ test('a page says where joins are left out', () => {
   expect(runs.map(({ kind }) => kind)).toEqual(['message', 'omitted', 'join', 'join', 'join']);
 });
 
-test('a page that is spread over many files is read from them once', () => {
+test('requesting a page that spans many files a second time causes no further reads', () => {
   const room = new Room();
   for (let at = 1; at <= 20; at += 1) room.say(1).mark(at);
   const { history, store } = filled(room.events, { every: 2, late: 0 });
@@ -136,7 +136,7 @@ test('a page that is spread over many files is read from them once', () => {
   expect(read()).toEqual(read());
 });
 
-test('messages with very many of them make a shorter page, and the next one has the rest', () => {
+test('messages with very many reactions shorten a page, and the next page has the rest', () => {
   const room = new Room().say(100);
   for (let author = 1; author <= 30; author += 1)
     for (let index = 1; index <= 100; index += 1) room.mark(index, author);
@@ -148,7 +148,7 @@ test('messages with very many of them make a shorter page, and the next one has 
   expect([rest.more, rest.later.length]).toEqual([false, 32 * 30]);
 });
 
-test('an index goes with the events that its room has deleted', () => {
+test('the index of reactions is deleted when retention prunes its events', () => {
   const room = new Room().say(5);
   for (let left = 95; left > 0; left -= 1) room.mark(2);
   const { history, store } = filled(room.events, { every: 100, late: 0 });
@@ -157,7 +157,7 @@ test('an index goes with the events that its room has deleted', () => {
   expect(history.segments).toEqual([]);
 });
 
-test('indexes do not keep a segment whose room has deleted all of it', () => {
+test('a fully pruned segment is deleted even if it holds many indexes', () => {
   const room = new Room().say(640);
   for (let index = 1; index < 640; index += 64) room.mark(index);
   const { history, store } = filled(room.events, { every: 650, late: 0 });
@@ -165,7 +165,7 @@ test('indexes do not keep a segment whose room has deleted all of it', () => {
   expect(history.segments).toEqual([]);
 });
 
-test('many of them do not push other events out of a page', () => {
+test('many reactions do not push other events out of a page', () => {
   const room = new Room().say(1).add({ kind: 'topic', text: 'new' });
   for (let left = 50; left > 0; left -= 1) room.mark(1);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
@@ -173,7 +173,7 @@ test('many of them do not push other events out of a page', () => {
   expect(runs.map(({ kind }) => kind)).toEqual(['message', 'topic', 'tags', 'tags', 'tags']);
 });
 
-test('a page and a search have the latest text of a message, which no reactions crowd out', () => {
+test("a page and a search return a message's latest edit, however many reactions follow it", () => {
   const room = new Room().say(100);
   for (const text of ['second', 'third']) room.add({ kind: 'edit', target: 7, text }).say(50);
   for (let left = 2 * MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(7);
@@ -199,7 +199,7 @@ test('a full index hides neither an edit nor the reactions to another message', 
   expect(store.run(readPageWithLater(history, pageOf(3, 1))).later).toHaveLength(1);
 });
 
-test('earlier edits that are not erased cost a reader nothing, also after a restart', () => {
+test('many long superseded edits add few bytes to a read, even after a restart', () => {
   const LONG = 40_000;
   const room = new Room().say(4);
   for (let at = 0; at < 120; at += 1) room.add({ kind: 'edit', target: 1 + (at % 2), text: `${at}`.padEnd(LONG) });
@@ -271,7 +271,7 @@ test('a message comes with the indexes of its replies', () => {
   expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"replyIndex":301}' }]);
 });
 
-test('erasing leaves no byte of a message or its edits, and changes nothing else, however the segments lie', () => {
+test('erasing removes every byte of a message and its edits, and nothing else, for any segment layout', () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
   const gone = fc.record({ messages: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
   fc.assert(

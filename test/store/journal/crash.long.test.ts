@@ -38,7 +38,7 @@ function untilClosed(child: ChildProcess): Promise<void> {
   return new Promise((resolve) => child.once('close', () => resolve()));
 }
 
-test('what a killed server had acknowledged is there, and each batch as a whole', async () => {
+test('every acknowledged write survives a kill, and each batch is atomic', async () => {
   const folder = folders.next();
   for (const messages of [1, 300]) {
     const acknowledged = await writeUntilKilled(folder, messages);
@@ -56,7 +56,7 @@ test('what a killed server had acknowledged is there, and each batch as a whole'
   }
 });
 
-test.each(KINDS)('a file in %s that a start has found survives a loss of power', async (kind) => {
+test.each(KINDS)('a file in %s that was found at startup survives a power loss', async (kind) => {
   const options = { identity: IDENTITY, place: 'disk', journalFileBytes: 4096, randomBytes: Buffer.alloc };
   for (let seed = 1; seed <= 20; seed += 1) {
     const files = new VirtualFiles();
@@ -71,7 +71,7 @@ test.each(KINDS)('a file in %s that a start has found survives a loss of power',
   }
 });
 
-describe('a first start that was killed', () => {
+describe('after the first start on a data folder was killed', () => {
   /** What may lie in a folder when the first start ends between two of its steps. */
   const identity = (state: string) => `${JSON.stringify({ format: FORMAT, ...IDENTITY, state })}\n`;
   const steps: readonly (readonly [string, (folder: string) => Promise<void>])[] = [
@@ -91,7 +91,7 @@ describe('a first start that was killed', () => {
     for (const name of without) rmSync(path.join(folder, name));
   }
 
-  test('the next one may be of a cluster with other servers', async () => {
+  test('the next start may use a different list of servers', async () => {
     const folder = folders.next();
     await unfinished(folder, []);
     const identity = { ...IDENTITY, members: [1, 2, 3, 4, 5] };
@@ -99,7 +99,7 @@ describe('a first start that was killed', () => {
     expect(await ownerOf(new FolderDisk(folder))).toEqual({ ...identity, state: 'ready' });
   });
 
-  test.each(steps)('%s: the next one works', async (_, prepare) => {
+  test.each(steps)('%s: the next start succeeds', async (_, prepare) => {
     const folder = folders.next();
     await folders.close(await folders.open(folder));
     for (const name of readdirSync(folder)) rmSync(path.join(folder, name), { recursive: true });
@@ -112,7 +112,7 @@ describe('a first start that was killed', () => {
     expect(readFileSync(path.join(folder, 'owner.json'), 'utf8')).toContain('"ready"');
   });
 
-  test('at any moment: the next one is not refused', async () => {
+  test('at an arbitrary moment, the folder can still be opened', async () => {
     for (const delayMs of [0, 4, 9, 16]) {
       const folder = folders.next();
       const maker = spawn(

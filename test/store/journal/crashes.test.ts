@@ -122,7 +122,7 @@ function openOn(files: VirtualFiles, run: CallRunner): Promise<Storage> {
   return openDisk(diskOf(files, run), { identity: IDENTITY, place: 'disk', journalFileBytes: 8000, randomBytes });
 }
 
-test.each(['killed', 'failed', 'power loss'] as const)('%s at any call, again and again', async (ending) => {
+test.each(['killed', 'failed', 'power loss'] as const)('the journal survives repeated crashes: %s', async (ending) => {
   for (const seed of seeds(RUNS)) {
     const random = seededRandom(seed);
     const server = new Server(random);
@@ -136,7 +136,7 @@ test.each(['killed', 'failed', 'power loss'] as const)('%s at any call, again an
   }
 });
 
-test('a loss of power at any call of the first start leaves a folder that can be used', async () => {
+test('a power loss at any disk call of the first start leaves a usable folder', async () => {
   for (let calls = 1; calls <= 40; calls += 1) {
     for (const seed of seeds(20)) {
       const server = new Server(seededRandom(seed));
@@ -166,7 +166,7 @@ describe('an erasure', () => {
     return storage as Storage;
   }
 
-  test('waits for the cut, and then leaves nothing of what was cut off, also after a loss of power', async () => {
+  test('waits for the log truncation, and then leaves no truncated value on disk, even after a power loss', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     expect(await storage.erase(38, 'first')).toBe(false);
@@ -187,7 +187,7 @@ describe('an erasure', () => {
     expect(holding(files, 'secret')).toEqual([]);
   });
 
-  test('leaves alone what was put aside after it', async () => {
+  test('keeps data that was set aside after it, which only the next erasure deletes', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.erase(0, 'first');

@@ -77,13 +77,13 @@ function sizeOf(path: string): number {
   return copies.at(-1)?.files.get(path)?.size ?? 0;
 }
 
-test('the folder has all that can be damaged', async () => {
+test('the undamaged test folder loads, and has several journal files and a truncated log', async () => {
   expect(await outcome(() => {})).toBe('right');
   expect(paths().filter((path) => path.startsWith('journal/')).length).toBeGreaterThan(3);
   expect(stored?.first).toBeGreaterThan(0);
 });
 
-test('a flipped bit in any byte', async () => {
+test('a flipped bit in any byte is detected or harmless', async () => {
   const bytes = paths().flatMap((path) => Array.from({ length: sizeOf(path) }, (_, at) => ({ path, at })));
   await expectNoHarm(bytes, ({ path, at }) => (files) => {
     const file = files.get(path);
@@ -91,7 +91,7 @@ test('a flipped bit in any byte', async () => {
   });
 });
 
-test('a file that was cut at any length', async () => {
+test('a file truncated to any length is detected or harmless', async () => {
   const lengths = paths().flatMap((path) => Array.from({ length: sizeOf(path) }, (_, length) => ({ path, length })));
   await expectNoHarm(
     lengths,
@@ -101,7 +101,7 @@ test('a file that was cut at any length', async () => {
   );
 });
 
-test('a file that is missing, is there twice, or has the name of another one', async () => {
+test('a missing, duplicated or renamed file is detected or harmless', async () => {
   const pairs = paths().flatMap((path) => [...paths(), 'journal/000000099'].map((other) => ({ path, other })));
   await expectNoHarm(
     pairs,
@@ -118,7 +118,7 @@ test('a file that is missing, is there twice, or has the name of another one', a
   await expectNoHarm(paths(), (path) => (files) => files.remove(path));
 });
 
-test('a file that was rolled back to an older copy', async () => {
+test('a file rolled back to an older copy is detected or harmless', async () => {
   const older = copies.flatMap(({ files }) => [...files]);
   await expectNoHarm(
     older,

@@ -62,7 +62,7 @@ filesContract('faulty, while all is well', {
   again: async (storage) => storage,
 });
 
-test('a faulty storage fails when it is told to, is slow when it is told to, and stuck until it is let go', async () => {
+test('the FaultyStorage test double fails, delays or holds writes on demand', async () => {
   const inner = await folders.open(folders.next());
   const storage = new FaultyStorage(inner);
   await storage.load();

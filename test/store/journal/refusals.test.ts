@@ -9,42 +9,42 @@ import { expectRefused, Folders, IDENTITY, read, refusal } from './folders';
 const folders = new Folders();
 afterAll(() => folders.remove());
 
-describe('whose it is', () => {
-  test('another cluster', async () => {
+describe('the ownership check of a data folder', () => {
+  test('refuses the folder of another cluster', async () => {
     await expectRefused(await folders.filled(3), 'foreign', { ...IDENTITY, cluster: 'other' });
   });
 
-  test('another server', async () => {
+  test('refuses the folder of another server', async () => {
     await expectRefused(await folders.filled(3), 'foreign', { ...IDENTITY, server: 2 });
   });
 
-  test('a cluster of other servers', async () => {
+  test('refuses a folder that was created for another list of servers', async () => {
     await expectRefused(await folders.filled(3), 'foreign', { ...IDENTITY, members: [1, 2, 3, 4, 5] });
   });
 
-  test('a journal that was moved into the folder of another server', async () => {
+  test("refuses a journal that was moved into another server's folder", async () => {
     const folder = await folders.filled(3);
     const identity = path.join(folder, 'owner.json');
     writeFileSync(identity, readFileSync(identity, 'utf8').replace('"server":1', '"server":2'));
     await expectRefused(folder, 'corrupt', { ...IDENTITY, server: 2 });
   });
 
-  test('a refused folder is left as it was for its owner', async () => {
+  test('leaves a refused folder readable for its real owner', async () => {
     const folder = await folders.filled(3);
     await expectRefused(folder, 'foreign', { ...IDENTITY, cluster: 'other' });
     expect((await read(folder))?.accepted).toHaveLength(3);
   });
 });
 
-describe('in use', () => {
-  test('by this process', async () => {
+describe('a data folder that is in use', () => {
+  test('by this process is refused as locked', async () => {
     const folder = folders.next();
     const storage = await folders.open(folder);
     await expectRefused(folder, 'locked');
     await folders.close(storage);
   });
 
-  test('by a living process, and free again once that is killed', async () => {
+  test('by another process is refused as locked, until that process is killed', async () => {
     const folder = folders.next();
     const writer = spawn(
       process.execPath,
@@ -62,8 +62,8 @@ describe('in use', () => {
   });
 });
 
-describe('not a data folder', () => {
-  test('a folder that holds something else', async () => {
+describe('a data folder path is refused', () => {
+  test('if it holds unrelated files, which are left untouched', async () => {
     const folder = folders.next();
     mkdirSync(folder);
     writeFileSync(path.join(folder, 'thesis.tex'), 'years of work');
@@ -71,19 +71,19 @@ describe('not a data folder', () => {
     expect(readdirSync(folder)).toEqual(['thesis.tex']);
   });
 
-  test('a file', async () => {
+  test('if it is a regular file, or below one', async () => {
     const folder = folders.next();
     writeFileSync(folder, '');
     await expectRefused(folder, 'not-permitted');
     await expectRefused(path.join(folder, 'below'), 'not-permitted');
   });
 
-  test('a place where no folder can be made', async () => {
+  test('if no folder can be created there', async () => {
     await expectRefused('/proc/synod/server-1', 'not-permitted');
   });
 });
 
-describe('not permitted', () => {
+describe('opening a data folder fails with `not-permitted`', () => {
   const asUser = process.getuid?.() === 0 ? 65_534 : undefined;
   const whileUser = async (run: () => Promise<void>) => {
     if (asUser === undefined) return run();
@@ -98,7 +98,7 @@ describe('not permitted', () => {
   /** The folders of these tests are in one that only its owner may enter. */
   beforeAll(() => chmodSync(path.dirname(folders.next()), 0o755));
 
-  test('to make a folder', async () => {
+  test('if its parent folder is read-only', async () => {
     const parent = folders.next();
     mkdirSync(parent);
     chmodSync(parent, 0o555);
@@ -106,7 +106,7 @@ describe('not permitted', () => {
     chmodSync(parent, 0o755);
   });
 
-  test('to open a journal that is there', async () => {
+  test('if its journal is not writable', async () => {
     const folder = await folders.filled(3);
     const modes = [
       ['journal/000000001', 0o400],
@@ -121,19 +121,16 @@ describe('not permitted', () => {
   });
 });
 
-describe('damaged', () => {
-  test.each(['owner.json', 'journal', 'last-write'])(
-    '%s is missing, and is missed again the next time',
-    async (name) => {
-      const folder = await folders.filled(3);
-      rmSync(path.join(folder, name), { recursive: true });
-      await expectRefused(folder, 'corrupt');
-      await expectRefused(folder, 'corrupt');
-    },
-  );
+describe('a data folder is refused', () => {
+  test.each(['owner.json', 'journal', 'last-write'])('on every attempt if %s is missing', async (name) => {
+    const folder = await folders.filled(3);
+    rmSync(path.join(folder, name), { recursive: true });
+    await expectRefused(folder, 'corrupt');
+    await expectRefused(folder, 'corrupt');
+  });
 
   test.each(['', 'null', '[]', '{', `{"format":${FORMAT},"cluster":1,"server":1,"state":"ready"}`])(
-    'an owner of %p',
+    'as corrupt if owner.json contains %p',
     async (text) => {
       const folder = await folders.filled(3);
       writeFileSync(path.join(folder, 'owner.json'), text);
@@ -145,7 +142,7 @@ describe('damaged', () => {
   test.each([
     [OLDEST_FORMAT - 1, /too old .* synod export, then synod import/],
     [FORMAT + 1, /install the newer version/],
-  ])('a folder of format %d, with the next step', async (format, step) => {
+  ])('with advice if it has the unsupported format %d', async (format, step) => {
     const folder = await folders.filled(3);
     const file = path.join(folder, 'owner.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace(`"format":${FORMAT}`, `"format":${format}`));
@@ -155,7 +152,7 @@ describe('damaged', () => {
   });
 });
 
-test('a folder with its files is its owner’s alone', async () => {
+test('a new data folder is accessible only to its owner (mode 0700)', async () => {
   const folder = folders.next();
   const storage = await openStorage(folder, IDENTITY);
   expect(statSync(folder).mode & 0o777).toBe(0o700);

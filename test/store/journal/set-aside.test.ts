@@ -10,7 +10,7 @@ afterAll(() => folders.remove());
 
 const aside = (folder: string, history = false) => setAside(new FolderDisk(folder), folder, history);
 
-test('the journal is moved, each time to a folder of its own, and the history stays', async () => {
+test('setting data aside moves the journal to a new folder each time, and keeps the history in place', async () => {
   const folder = await folders.filled(3);
   const storage = await folders.open(folder);
   const file = await storage.keep('history', 1, [Buffer.from('words')]);
@@ -25,7 +25,7 @@ test('the journal is moved, each time to a folder of its own, and the history st
   await folders.close(again);
 });
 
-test('a history that differs from that of the others is moved as well, and can still be read', async () => {
+test("a diverged server's history is set aside with its journal, and can still be read there", async () => {
   const folder = await folders.filled(3);
   const storage = await folders.open(folder);
   const file = await storage.keep('history', 1, [Buffer.from('words')]);
@@ -40,7 +40,7 @@ test('a history that differs from that of the others is moved as well, and can s
   await folders.close(empty);
 });
 
-test('a crash on the way leaves a damaged folder, of which the rest is moved next', async () => {
+test('after a crash while setting data aside, the folder is refused until the rest is moved', async () => {
   const folder = await folders.filled(3);
   mkdirSync(path.join(folder, 'damaged'));
   renameSync(path.join(folder, 'last-write'), path.join(folder, 'damaged', 'last-write'));
@@ -50,7 +50,7 @@ test('a crash on the way leaves a damaged folder, of which the rest is moved nex
   expect(await read(folder)).toBeUndefined();
 });
 
-test('journals that get damaged again and again do not fill the disk', async () => {
+test('setting data aside is refused after five times, so that it cannot fill the disk', async () => {
   const folder = await folders.filled(3);
   for (const name of ['', '-2', '-3', '-4', '-5']) {
     mkdirSync(`${folder}/damaged${name}`);
@@ -61,7 +61,7 @@ test('journals that get damaged again and again do not fill the disk', async () 
   expect((await read(folder))?.accepted).toHaveLength(3);
 });
 
-test('a fresh segment has lost+found, and is new', async () => {
+test('a folder that holds only lost+found counts as a new data folder', async () => {
   const folder = folders.next();
   mkdirSync(path.join(folder, 'lost+found'), { recursive: true });
   expect(await read(folder)).toBeUndefined();

@@ -58,13 +58,13 @@ journalContract('small files', inMemory);
 filesContract('a folder', onDisk);
 filesContract('memory', { create: async () => memoryStorage(), again: async (storage) => storage });
 
-test('a disk that was not read is not written to', async () => {
+test('writing before the storage was loaded throws', async () => {
   const storage = await folders.open(await folders.filled(3));
   await expect(storage.write([{ state: hardState(2) }])).rejects.toThrow('unread');
   await folders.close(storage);
 });
 
-test('two writes at once are a bug of ours', async () => {
+test('starting a write while another is in progress throws', async () => {
   const storage = await folders.open(folders.next());
   await storage.load();
   const first = storage.write([{ state: hardState(1), accepted: [value(0, 'one')] }]);
@@ -73,14 +73,14 @@ test('two writes at once are a bug of ours', async () => {
   await folders.close(storage);
 });
 
-test('closing twice is closing once', async () => {
+test('closing twice is harmless, and a later write throws', async () => {
   const storage = await folders.open(folders.next());
   await storage.close();
   await storage.close();
   await expect(storage.write([{ state: hardState(1) }])).rejects.toThrow('closed');
 });
 
-test('a server that keeps its data in memory comes back without memory', async () => {
+test('an in-memory storage starts empty and accepts writes', async () => {
   const storage = memoryStorage();
   expect(await storage.load()).toBeUndefined();
   await storage.write([{ state: hardState(4), accepted: [value(0, 'kept elsewhere')] }]);
@@ -99,25 +99,22 @@ test('once a storage is closed, nothing changes in its folder any more, even if 
   expect(await disk.list('history')).toEqual(names);
 });
 
-test.each([10_000, 300_000])(
-  'files are written faster than a journal that gets %d bytes in each write',
-  async (bytes) => {
-    const storage = await openDisk(new MemoryDisk(), { ...options, journalFileBytes: 4_000_000 });
-    await storage.load();
-    const chunks = Array.from({ length: 400 }, () => Buffer.alloc(10_000));
-    let kept: KeptFile | undefined;
-    void storage.keep('history', 1, chunks).then((file) => {
-      kept = file;
-    });
-    let rounds = 0;
-    for (; !kept; rounds += 1) {
-      await storage.write([{ state: hardState(1), accepted: [value(rounds, 'x'.repeat(bytes))] }]);
-    }
-    expect(rounds * bytes).toBeLessThan(kept.bytes);
-  },
-);
+test.each([10_000, 300_000])('history writes outpace a journal that gets %d bytes in each write', async (bytes) => {
+  const storage = await openDisk(new MemoryDisk(), { ...options, journalFileBytes: 4_000_000 });
+  await storage.load();
+  const chunks = Array.from({ length: 400 }, () => Buffer.alloc(10_000));
+  let kept: KeptFile | undefined;
+  void storage.keep('history', 1, chunks).then((file) => {
+    kept = file;
+  });
+  let rounds = 0;
+  for (; !kept; rounds += 1) {
+    await storage.write([{ state: hardState(1), accepted: [value(rounds, 'x'.repeat(bytes))] }]);
+  }
+  expect(rounds * bytes).toBeLessThan(kept.bytes);
+});
 
-test('a file that is here already is complete without a sync, so that a slow disk does not hold up a server that restores', async () => {
+test('completing a file that already exists needs no sync, so a slow disk does not delay a restore', async () => {
   const syncs: string[] = [];
   const disk = virtualDisk(new VirtualFiles(), async (call) => {
     if (call.type === 'sync') syncs.push(call.path);

@@ -106,16 +106,16 @@ test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
     (messageIndex) => messageIndex === 7 || messageIndex === 800,
   ],
   [
-    'what is below a floor',
+    'messages past retention',
     { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] },
     (messageIndex) => messageIndex <= 700,
   ],
   [
-    'all of an author',
+    'all messages of an author',
     { authors: [{ author: 1, through: 1000 }] },
     (messageIndex) => messageIndex % 10 === 0 && messageIndex <= 1000,
   ],
-])('after erasing %s, no file has one of those words', (_, what, isGone) => {
+])('after erasing %s, no index file contains their words', (_, what, isGone) => {
   expect(filesWith(folder, endOf(7))).not.toEqual([]);
   database.run({ type: 'erase', erasure: { ...new Erasure().stored, ...what }, round: 9 });
   const left = Array.from({ length: MESSAGES }, (_, at) => MESSAGES - at).filter(
@@ -132,13 +132,13 @@ test('after erasing the earlier text of a message, no file has its words, and th
   expect(find('harmless').found?.places).toMatchObject([{ messageIndex: 7 }]);
 });
 
-test('what is erased, and still in a segment, is not added', () => {
+test('an erased message that is still in a segment is not indexed', () => {
   const messages = [{ room: 'lobby', ...floor(MESSAGES + 1), by: 1 }];
   add(MESSAGES + 1, MESSAGES + 2, [{ ...new Erasure().stored, messages }]);
   expect([1, 2].map((more) => filesWith(folder, endOf(MESSAGES + more)).length)).toEqual([0, 1]);
 });
 
-test('the next process goes on where a killed one was', () => {
+test('after a kill, the next process resumes indexing from the stored progress', () => {
   database.close();
   mkdirSync(path.join(folder, 'index.db.lock'));
   database = open();
@@ -174,7 +174,7 @@ test.each(['before', 'after'])(
   },
 );
 
-test('the check takes steps, between which the index may change', () => {
+test('the integrity check runs in steps, and tolerates erasures between them', () => {
   database.close();
   for (const index of [1, 700, 1400]) {
     expect(database.run({ type: 'check' }).isChecked).toBe(false);
@@ -256,7 +256,7 @@ test.each(['3.9.0', '3.54.1'])(
   },
 );
 
-test('one letter that changes while the index is open is found after a clean shutdown', () => {
+test('a byte that is corrupted while the index is open is detected after a clean shutdown', () => {
   database.run({ type: 'erase', erasure: new Erasure().stored, round: 9 });
   const file = path.join(folder, 'index.db');
   writeFileSync(file, readFileSync(file, 'latin1').replace('lobby', 'hobby'), 'latin1');
@@ -265,7 +265,7 @@ test('one letter that changes while the index is open is found after a clean shu
   expect(check()).toMatchObject({ progress: NO_PROGRESS, failure: expect.stringContaining('damaged') });
 });
 
-test('losing an open transaction leaves no gap', () => {
+test('losing an open transaction leaves no gap in the index', () => {
   add(MESSAGES + 1, MESSAGES + 5, [], true);
   kill()();
   add(MESSAGES + 6, MESSAGES + 9);
@@ -319,7 +319,7 @@ test.each(DAMAGES)('damage at %d of the file is found, and leaves an empty index
   expect(find('all').found?.places).toHaveLength(5);
 });
 
-test('a search that takes long stops after each part, and says where to go on', () => {
+test('a long search stops after each part, and returns a cursor to continue from', () => {
   let ms = 0;
   nowMs = () => (ms += 1000);
   const answers = [find('all').found];

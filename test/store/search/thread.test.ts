@@ -8,7 +8,7 @@ import { indexInThread } from '../../../src/store/search/thread';
 
 const PROGRESS = { logId: 'log', position: 7, epoch: 'first', erased: 3 };
 
-test('a thread ends when idle or after a large build, and tasks that come meanwhile find the same index in the next one', async () => {
+test('the index worker exits when idle or after a large build, and its successor serves the same index', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-index-'));
   const terminate = jest.spyOn(Worker.prototype, 'terminate');
   let rest: (() => void) | undefined;
