@@ -38,7 +38,7 @@ describe('when a client leaves', () => {
     world.tick();
     expect(world.info().clients).toBe(8);
     expect(world.server(killed.server).assigned.size).toBe(2);
-    // The others get one message that means nothing to them.
+    // The other clients only get a `pong`, which probes their connection.
     expect(others.every((client) => types(client).join() === 'assigned,pong')).toBe(true);
     world.effects.length = 0;
     world.tick();
@@ -60,7 +60,7 @@ describe('when a client leaves', () => {
     }
     expect(new Set(seen).size).toBe(count);
     expect(world.info().clients).toBe(count - 1);
-    // And one more when somebody else leaves.
+    // They are probed again when another client leaves.
     world.killClient(clients[0] as FakeClient);
     world.tick();
     expect(world.info().clients).toBe(count - 2);
@@ -98,7 +98,7 @@ describe('when a client leaves', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
-    world.fromServer(world.server(2), { type: 'unassign', assignment }); // This is not its server.
+    world.fromServer(world.server(2), { type: 'unassign', assignment }); // Ignored: the client is on server 1.
     expect(client.assignment).toBe(assignment);
     world.effects.length = 0;
     world.fromServer(world.server(1), { type: 'unassign', assignment });

@@ -51,7 +51,7 @@ describe('a client that reads nothing', () => {
     const client = silent(world, 'alice');
     sendPages(world, client, 1000);
     for (let round = 0; round < 50; round += 1) {
-      world.pass(1000); // It pings.
+      world.pass(1000); // The client pings meanwhile.
       world.hello(client);
       world.fromClient(client, { type: 'ping', assignment: of(client), token: 0 });
       if (round % 3 === 0) world.fromClient(client, { type: 'bye', assignment: of(client) });
@@ -141,7 +141,7 @@ describe('a client that reads nothing', () => {
 });
 
 describe('many clients that read nothing', () => {
-  test('have at most twice the common limit queued, and leave room for one that reads', () => {
+  test('queue at most twice the global byte limit, and do not displace a client that reads', () => {
     const world = World.open();
     const all = Array.from({ length: 40 }, (_, index) => silent(world, `silent ${index}`));
     for (const client of all) sendPages(world, client, 1000);

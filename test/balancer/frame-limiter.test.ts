@@ -18,7 +18,7 @@ describe('a client that sends too fast', () => {
   test('is read at the allowed rate', () => {
     const world = World.open();
     const client = world.join('alice');
-    expect(answered(world, client, 3 * framesAtOnce)).toBe(framesAtOnce - 1); // It has said hello.
+    expect(answered(world, client, 3 * framesAtOnce)).toBe(framesAtOnce - 1); // The hello used one frame.
     world.nowMs += 500;
     expect(answered(world, client, framesPerSec)).toBe(framesPerSec / 2);
     world.nowMs += 3_600_000;
@@ -97,7 +97,7 @@ describe('a client that sends too fast', () => {
       }
       return effects;
     };
-    const max = framesAtOnce + 2; // What it is told about this, and what is logged.
+    const max = framesAtOnce + 2; // Plus one notice to the client and one log line.
     expect(count('one', { type: 'data', assignment: 7 })).toBeLessThanOrEqual(max);
     world.nowMs += 5000;
     expect(count('two', undefined)).toBe(3); // Two log lines, and one message to the client.

@@ -282,7 +282,7 @@ describe('a server that cannot serve', () => {
     world.pass(200);
     const why = { reason: 'cannot-serve', unservedMs: LIMITS.drainAfterMs + 100 };
     expect(clients[0]?.told.at(-1)).toMatchObject({ type: 'assigned', server: 2, ...why });
-    expect(idle.assigned.size).toBe(0); // It was told.
+    expect(idle.assigned.size).toBe(0); // The server was told that its clients have moved.
   });
 
   test('keeps its clients if it can serve again in time', () => {

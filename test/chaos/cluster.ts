@@ -23,7 +23,7 @@ export class Cluster extends RealCluster {
   gatewayPort = 0;
   /** Where the gateway speaks HTTP. */
   gatewayUrl = '';
-  /** The last one that `synod status` has named. */
+  /** The leader in the latest report of `synod status`. */
   leader = '';
   private problems: readonly string[] = [];
   private gatewayStarts = 0;

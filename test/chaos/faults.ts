@@ -16,7 +16,7 @@ export interface Scene {
   /** The server or balancer that it hits. */
   readonly victim: string;
   readonly random: Random;
-  /** Notes what chance has chosen. */
+  /** Logs the fault's random choices. */
   tell(detail: string): void;
 }
 
@@ -55,7 +55,7 @@ export const FAULTS: readonly Fault[] = [
   { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },
 ];
 
-/** From less than an election timeout to more than it takes ZeroMQ to give up a connection. */
+/** Waits for a random time, from below an election timeout to above ZeroMQ's connection timeout. */
 function last({ random, tell }: Scene): Promise<void> {
   const ms = randomInt(random, 200, 8000);
   tell(`for ${ms} ms`);
@@ -170,7 +170,7 @@ async function fillDisk(scene: Scene): Promise<void> {
   const { cluster, victim } = scene;
   const ballast = path.join(cluster.diskOf(victim), 'ballast');
   cluster.allow(victim, EXIT.disk);
-  // Again and again, as the server deletes files.
+  // The disk is refilled repeatedly, because the server deletes files.
   const filling = setInterval(() => fill(ballast), 100);
   await cluster.untilEnded(victim).finally(() => clearInterval(filling));
   await last(scene);

@@ -9,7 +9,7 @@ import type { Cluster } from './cluster';
 /** Shorter than most faults, so that a request is sent again while the first one still waits in the gateway. */
 const HANG_UP_MS = 1500;
 const RETRY_MS = 100;
-/** A reader hangs up after so many events, as faults alone would seldom make it. */
+/** A reader disconnects after this many events, because faults alone would rarely make it resume. */
 const EVENTS_IN_A_ROW = 97;
 
 export interface HttpResult {

@@ -24,7 +24,7 @@ export interface LockRequest {
 
 type Claim = Pick<LockRequest, 'who' | 'lock' | 'claim' | 'leaseMs'>;
 
-/** Some faults outlast each of them. */
+/** Short enough that some faults outlast each lease. */
 const LEASES_MS = [1000, 2000, 4000];
 const MAX_PAUSE_MS = 700;
 /**
@@ -33,7 +33,7 @@ const MAX_PAUSE_MS = 700;
  */
 const PLANS = ['vanish', 'release', 'withdraw', 'release', 'oversleep', 'try', 'release'] as const;
 type Plan = (typeof PLANS)[number];
-/** Then they turn to another lock. Porcupine's memory grows with the square of the requests for one. */
+/** The programs switch locks this often, as Porcupine's memory is quadratic in the requests for one lock. */
 const ONE_LOCK_MS = 300_000;
 
 export class Lockers {
@@ -65,7 +65,7 @@ export class Lockers {
     await untilNone(() => Array.from(this.running, (who) => `${who} has no answer`));
   }
 
-  /** A lock that nobody ever gets is linearizable, too. @throws Error if it was like that */
+  /** @throws Error if no abandoned lock was taken over, as such a history would be trivially linearizable */
   summary(): string {
     if (this.takeovers === 0) throw new Error('nobody got a lock whose holder had vanished');
     const gone = this.history.filter(({ type, isRefused }) => isRefused && type !== 'try').length;

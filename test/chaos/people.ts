@@ -24,12 +24,12 @@ const PEOPLE = [
   { nick: 'window1', enter: withWindow, pauseMs: 983 },
   { nick: 'window2', enter: withWindow, pauseMs: 1049 },
 ];
-/** Whoever waits for so many acknowledgements posts no more. */
+/** A person stops posting while this many posts are unacknowledged. */
 const MAX_WAITING = 16;
 /** Added to posts with `--json`. A full disk shows only when a file has to grow, and a snapshot needs enough bytes. */
 const PADDING = ' and so on'.repeat(36);
 const READ_LINES_MS = 250;
-/** One of so many posts by HTTP is sent again although it has an answer, as if that had been lost. */
+/** One in this many HTTP posts is resent despite its response, as if the response had been lost. */
 const REPEATED_POSTS = 5;
 
 export function withoutPadding(line: string): string {

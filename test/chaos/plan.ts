@@ -10,7 +10,7 @@ export interface Roles {
   readonly balancers: readonly string[];
 }
 
-/** One episode with several faults for so many with a single one. */
+/** The number of single-fault episodes for each episode with several faults. */
 const SINGLES = 3;
 
 export function pick<Item>(random: Random, items: readonly Item[]): Item {

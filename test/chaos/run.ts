@@ -125,7 +125,7 @@ async function check(cluster: Cluster): Promise<void> {
   note(`synod verify: ${(await cluster.synod('verify')).split('\n').at(-1)}`);
 }
 
-/** A source of its own, so that timing does not change what later faults draw. */
+/** A separate random stream, so that timing does not change what later faults draw. */
 function fork(random: Random): Random {
   return seededRandom(randomInt(random, 0, 2 ** 32));
 }

@@ -8,10 +8,10 @@ import { findProgram } from '../harness/browser';
 /** Options of `unshare`. Whatever runs below it leaves no process, device or mount behind, however it ends. */
 export const OWN_NAMESPACES = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
 
-/** Generous: on a busy machine, too, what takes this long has failed. */
+/** A timeout that is generous enough for a busy machine. */
 export const PATIENCE_S = 120;
 
-/** Why each of them cannot be used here; undefined if it can. */
+/** Why each tool is unavailable here; undefined if it is available. */
 export type Lacks = Readonly<Record<'namespaces' | 'badlink' | 'porcupine', string | undefined>>;
 
 /** Tries each tool, and builds those in Go into the folder. */
@@ -48,7 +48,7 @@ export async function run(program: string, args: readonly string[], input = ''):
   return stdout.trim();
 }
 
-/** @param wrong what is still wrong. @throws Error that names it, if it stays so */
+/** Polls until `wrong` lists no problems. @throws Error with the remaining problems after a timeout */
 export async function untilNone(wrong: () => readonly string[]): Promise<void> {
   const deadlineMs = performance.now() + 1000 * PATIENCE_S;
   while (wrong().length > 0) {

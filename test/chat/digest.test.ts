@@ -3,7 +3,7 @@ import { Digest } from '../../src/chat/state/digest';
 import { fullDigest } from './full-digest';
 import { ALICE, World } from './world';
 
-test('nothing that stays in the state depends on the text of a message, only on its length', () => {
+test("the state's digest depends on a message's length, but not on its text", () => {
   const saying = (text: string) => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', text);

@@ -93,7 +93,7 @@ describe('a guest', () => {
     expect([...GUEST_QUERIES].filter((what) => !isQueryKind(what))).toEqual([]);
   });
 
-  test('cannot tell two chats apart that differ only in other rooms and people', () => {
+  test('gets identical responses from two chats that differ only in rooms and people hidden from them', () => {
     const names = [
       '',
       'carol',

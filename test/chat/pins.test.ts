@@ -133,7 +133,7 @@ test('pins are limited per room, and per person together with their bots', () =>
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);
 });
 
-test('the placeholder of a command that is too new is refused, and later commands are applied', () => {
+test('the placeholder for a command of a newer protocol version is refused, and later commands are applied', () => {
   const world = World.withTwo();
   const group = world.group(BOB, PLACEHOLDER, { type: 'join', room: 'garden' });
   expect(versionNeededBy(group)).toBe(0);

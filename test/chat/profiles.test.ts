@@ -61,7 +61,7 @@ test.each([
   expect(world.state.table(Profiles).rows()).toEqual([]);
 });
 
-test("an admin's change is audited without its text, and quiet hours share the time zone", () => {
+test("an admin's profile edit is audited without its content, and quiet hours keep the profile's time zone", () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, set({ who: 'bob', name: 'Bob Okafor', timeZone: 'Africa/Lagos' }));
   expect(audited(world).at(-1)).toMatch(/changed the profile of bob$/);

@@ -85,7 +85,7 @@ function logOf(seed: number): readonly Round[] {
   ];
 }
 
-test('no list changes a row in place, keeps a stale one, or restores other rows than were stored', () => {
+test('after random commands, no table mutates a row in place, and the state matches one restored from a snapshot', () => {
   const unchanged = new Set(LISTS.map(({ name }) => name));
   for (let seed = 1; seed <= 8; seed += 1) {
     const [state, watcher] = [new ChatMachine(), new RowWatcher()];

@@ -47,7 +47,7 @@ test.each([
   expect((refusalOf(command, 1000) ?? world.does(ALICE, command).outcomes[0]?.refusal)?.code).toBe(code);
 });
 
-test('only the person is sent their settings: after a change, a new name, and leaving a favourite', () => {
+test('settings are sent only to their owner, and again when an ignored nick or a favourite room changes', () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'ann');
   server.enter(2, 2, 'bob');

@@ -117,7 +117,7 @@ test.each([
   ]);
 });
 
-test("a thief's sign-ins and recovery codes neither push a revoked key out nor prevent a recovery", () => {
+test('a thief who exhausts the device allowance can neither revive a revoked key nor prevent a recovery', () => {
   const world = prepared();
   world.knock(id(1), '', BY_PASSKEY);
   world.does(BOB, { type: 'remove-device', device: 'browser' });

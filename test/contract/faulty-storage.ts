@@ -1,11 +1,11 @@
-/** A storage whose disk is slow, or fails: around another one, which keeps what is written. */
+/** Wraps a storage to simulate a slow or failing disk. */
 import type { DurableWrite } from '../../src/paxos/effects';
 import { type FileKind, type KeptFile, type Storage, StorageError } from '../../src/store/journal/storage';
 
 export class FaultyStorage implements Storage {
-  /** Each write takes so much longer, milliseconds. */
+  /** The extra delay of each write. */
   syncMs = 0;
-  /** Writes that came to the storage behind. */
+  /** The number of writes that reached the wrapped storage. */
   written = 0;
   private failure: string | undefined;
   private held: Promise<void> | undefined;
@@ -22,7 +22,7 @@ export class FaultyStorage implements Storage {
     this.failure = undefined;
   }
 
-  /** A disk that is stuck: nothing is written until the function is called that is returned. */
+  /** Holds all writes, like a stuck disk, until the returned function is called. */
   hold(): () => void {
     let release = () => {};
     this.held = new Promise((resolve) => {

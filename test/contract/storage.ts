@@ -32,7 +32,7 @@ export function value(round: number, text: string, counter = 1): AcceptedValue {
   return { round, ballot: ballot(counter), value: Uint8Array.from(Buffer.from(text)) };
 }
 
-/** What every storage does with what Paxos must not forget. */
+/** The contract for the Paxos journal. */
 export function journalContract(name: string, harness: StorageHarness): void {
   describe(`${name}: the Paxos journal`, () => {
     test('a new journal is empty', async () => {
@@ -52,7 +52,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
     test('an empty value that follows another value is read back', async () => {
       let storage = await harness.create();
       await storage.load();
-      // Its memory has no address: the CRC-32 of node takes that for a new beginning.
+      // An empty ArrayBuffer has a null pointer, which makes Node's CRC-32 reset its running value.
       const empty = { ...value(2, ''), value: new Uint8Array(new ArrayBuffer(0)) };
       await storage.write([{ state: hardState(1), accepted: [value(1, 'one'), empty] }]);
       storage = await harness.again(storage, 'killed');
@@ -126,7 +126,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
         first: 3,
         accepted: [...rounds.slice(3), value(6, 'later')],
       });
-      // A snapshot of a peer may stand for more than there ever was here.
+      // Installing a peer's snapshot may truncate beyond the last stored round.
       await storage.write([{ state: hardState(2, 100), cut: 100 }]);
       storage = await harness.again(storage, 'closed');
       expect(await storage.load()).toEqual({ state: hardState(2, 100), first: 100, accepted: [] });
@@ -157,7 +157,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
   }
 }
 
-/** What every storage does with files that never change. */
+/** The contract for immutable files. */
 export function filesContract(name: string, harness: StorageHarness): void {
   describe(`${name}: immutable files`, () => {
     const text = (...words: readonly string[]) => words.map((word) => Buffer.from(word));
@@ -297,7 +297,7 @@ export function filesContract(name: string, harness: StorageHarness): void {
   });
 }
 
-/** What a storage holds, in the simplest way. */
+/** A minimal reference model of a storage's content. */
 export class StorageModel {
   state: HardState | undefined;
   private first: number;

@@ -1,4 +1,4 @@
-/** What every transport does: the same suite runs on the one of sockets and on the one of tests. */
+/** The transport contract, which runs on both the ZeroMQ and the in-memory transport. */
 import type { ConnectionState, PeerKey, Requester, Router, Transport } from '../../src/protocol/transport/transport';
 import { bytes, freeAddress, PATIENCE_MS, text, until } from '../protocol/transport/until';
 

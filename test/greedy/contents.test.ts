@@ -125,7 +125,7 @@ describe('a server with the default rates', () => {
     expect(server.toldTo(MAL, 'acks').length).toBeLessThanOrEqual(AFFORDED);
   });
 
-  test('charges for the names in refused queries and in typing indicators', () => {
+  test('rate-limits refused queries with long names, and typing indicators', () => {
     const { server } = setUp();
     const typing = jest.spyOn(TypingUpdates.prototype, 'onClient');
     for (let id = 1; id <= 12; id += 1) {

@@ -8,7 +8,7 @@ export const WORST_PIECES = [
   ...['\u0301\u0316', '\ufdfa '],
 ];
 
-/** A piece, repeated to at most so many bytes. */
+/** Repeats a piece of text up to `bytes` bytes. */
 export function runOf(piece: string, bytes: number): string {
   return piece.repeat(Math.max(0, Math.floor(bytes / Buffer.byteLength(piece))));
 }

@@ -33,7 +33,7 @@ const ROOM_FIELD = /room/i;
 const PERSON_FIELD = /nick|who|^to$|device/i;
 /** A letter of three bytes. */
 const WIDE = '語';
-/** A burst ends after so many characters. Otherwise the longest commands would use up all of its rate. */
+/** The size limit of a burst in characters. Without it, the longest commands would use up the rate limit. */
 const BURST_UNITS = 200_000;
 
 /** The rooms that it is in, its own nick and those of the people whom it has invited, and its consumers. */
@@ -64,7 +64,7 @@ export class Greed {
     return start + WIDE.repeat(this.options.limits.nameChars - start.length);
   }
 
-  /** Up to so many commands: of one kind, or of a few kinds in turns. */
+  /** Up to `count` commands, of one kind or of a few alternating kinds. */
   burst(count: number, holdings: Holdings, among = GroupCommand.members): readonly Command[] {
     const { random, limits } = this.options;
     this.holdings = holdings;

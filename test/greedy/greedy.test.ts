@@ -87,7 +87,7 @@ class Crowd {
       ...this.codes,
       ...commands.flatMap((one) => ('code' in one && one.code.length < 100 ? [one.code] : [])),
     ];
-    // It never says that it has an outcome.
+    // The client never confirms outcomes, so the state has to keep as many as possible.
     return groupOf(session, (state.sessions.get(session)?.lastSeq ?? 0) + 1, Number.POSITIVE_INFINITY, commands);
   }
 

@@ -23,7 +23,7 @@ const MAX_MB = 300;
 /** A calm member who waits longer is not being served. */
 const MAX_WAIT_MS = 10_000;
 const POST_MS = 250;
-/** Each calm member makes a room and invites somebody once in so many posts. */
+/** Each calm member creates a room and an invitation once per this many posts. */
 const SHARE_EVERY = 40;
 const BURST_MS = 20;
 /** For how long the calm members post alone, to find their usual time. */

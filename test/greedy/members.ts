@@ -33,14 +33,14 @@ class Tally {
   made = 0;
 }
 
-/** Who somebody is, and where they connect. */
+/** A client's identity and connection settings. */
 export interface Seat {
   readonly nick: string;
   readonly signer: Signer;
   readonly config: ClusterConfig;
   readonly transport: Transport;
   readonly machine: Machine;
-  /** With which a bot or an invitee gets in. */
+  /** The code with which a bot or an invitee signs in. */
   readonly code?: string;
 }
 
@@ -65,7 +65,7 @@ export class GreedyMember {
   private wanted: Map<string, Seat> | undefined;
   private readonly clients: Client[];
   private readonly greed: Greed;
-  /** As far as it has heard. */
+  /** The member's rooms, according to the events received so far. */
   private rooms = new Set<string>();
   /** The latest nicks that it has taken, or has tried to invite. */
   private nicks: readonly string[] = [];

@@ -1,4 +1,4 @@
-/** The Chromium that is installed on this machine, without a screen. */
+/** Runs the installed Chromium headless. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Browser } from 'playwright-core';

@@ -1,9 +1,9 @@
-/** How a measurement ends, and what it says meanwhile. */
+/** Exit handling and progress output for measurement commands. */
 import { constants } from 'node:os';
 
-/** Ends the process with the measurement: 0, or 1 with why in one line. Its clients would keep it going. */
+/** Exits when the measurement ends, as its clients would keep the process alive: 0, or 1 with a one-line error. */
 export function endWith(measurement: Promise<void>): void {
-  // Without these nothing would be cleaned up.
+  // Without signal handlers, the cleanup on exit would not run.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => process.exit(128 + constants.signals[signal]));
   }
@@ -16,7 +16,7 @@ export function endWith(measurement: Promise<void>): void {
   );
 }
 
-/** One line that is written over; only where somebody looks. */
+/** Overwrites one progress line, if standard error is a terminal. */
 export function progress(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}`);
 }

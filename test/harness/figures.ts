@@ -1,4 +1,4 @@
-/** Figures over several runs. */
+/** Statistics over several runs. */
 
 export interface Figure {
   readonly median: number;

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';
 
-/** Below those that outgoing connections get: one of them could take a server's port before the server does. */
+/** Below the ephemeral port range, where an outgoing connection could take a server's port first. */
 const FIRST = 20_000;
 const SPAN = 12_000;
 

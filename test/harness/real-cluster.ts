@@ -53,7 +53,7 @@ export class RealCluster {
   protected isOpen = true;
   /** What each process wrote to standard error. */
   readonly logs = new Map<string, string>();
-  /** Those that the cluster began with. */
+  /** The IDs of the servers that the cluster started with. */
   serverIds: readonly number[] = [];
   private balancerIds: readonly number[] = [];
   /** The latest process of each name, and the ways in which it may end. */

@@ -16,7 +16,7 @@ export interface Plan {
 }
 
 const ROOM = 'pings';
-/** So many of the kills hit a bot that is just starting, within this time. */
+/** The fraction of kills that hit a bot within `START_MS` of its start. */
 const EARLY_SHARE = 0.15;
 const START_MS = 300;
 
@@ -44,7 +44,7 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
     }, `answer ${count}`);
   try {
     await sender.send({ type: 'join', room: ROOM });
-    // So that the first commands count even if the first copy is killed before it has said a word.
+    // Creates the consumer first, so that no command is missed if the first bot is killed while it starts.
     await watcher.send({ type: 'add-consumer', name: 'pings' });
     void (async () => {
       for await (const event of sender) if (event.type === 'message' && event.isFromBot) answered += 1;
@@ -82,7 +82,7 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
     }
     await servers;
     const requested = await Promise.all(posts);
-    // Then no answer can follow.
+    // Once the consumer has passed the last command, no more answers can follow.
     const end = requested.at(-1)?.position ?? 0;
     await until(async () => ((await watcher.query('consumers'))[0]?.position ?? 0) >= end, 'the end of the commands');
     return { busyKills, takeovers, ...compare(requested, await answersIn(watcher)) };

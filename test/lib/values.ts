@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { Texts } from '../../src/chat/messages/text';
 import type { Of, Schema } from '../../src/lib/schema';
 
-/** Of a text: also what encoders get wrong. */
+/** Includes texts that encoders tend to get wrong. */
 const texts = fc.oneof(
   fc.string({ unit: 'binary' }),
   fc.string({ unit: 'grapheme', minLength: 100, maxLength: 300 }),
@@ -17,7 +17,7 @@ const bytes = fc.oneof(
 /** Items of a list: a few are enough. */
 const MAX_ITEMS = 9;
 
-/** Of what is written and read by hand, by its name. */
+/** Generators for schemas with hand-written encodings, by name. */
 const CUSTOM: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   texts: fc.array(texts, { minLength: 1, maxLength: 20 }).map((all) => Texts.of(all)),
 };
@@ -69,7 +69,7 @@ function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
   }
 }
 
-/** Small ones and large ones as often as each other, and the bounds. */
+/** Small and large counts with equal probability, and the bounds themselves. */
 function countsFrom(min: number, max: number): fc.Arbitrary<number> {
   const small = Math.min(max, min + 200);
   return fc.oneof(

@@ -1,4 +1,4 @@
-/** The places where `npm run search` looks. Each stops when its time is over, and says how far it came. */
+/** The stages of `npm run search`. Each stops when its time is over, and reports its progress. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
@@ -11,9 +11,9 @@ import { FULL_SEEDS, Summary } from '../sim/summary';
 
 export interface Finding {
   readonly what: string;
-  /** The command that shows it again. */
+  /** The command that reproduces the finding. */
   readonly again: string;
-  /** How it becomes a fixed example. */
+  /** How to turn the finding into a regression test. */
   readonly keep: string;
 }
 
@@ -39,7 +39,7 @@ export const PARTS: readonly Part[] = [
 
 const ROOT = path.resolve(__dirname, '../..');
 const JEST = require.resolve('jest/bin/jest');
-/** Tests try so many times as many cases as in CI. */
+/** Property tests try this multiple of the cases that they try in CI. */
 const TIMES = 4;
 /** Chaos needs this long to start, to get over its last fault, and to check. */
 const CHAOS_EXTRA_MS = 45_000;

@@ -1,10 +1,10 @@
-/** A run that fails is shown as one that is as short as can be and fails in the same way. `npm run search` runs this. */
+/** Tests that a failing simulator run is shrunk to a short one with the same failure. Run by `npm run search`. */
 import { planOf } from '../sim/plan';
 import { runAlone, runSeeds } from '../sim/pool';
 
 const MUTANT = 'proposes-beyond-phase-1';
 const MAX_SEEDS = 1000;
-/** In a run with fewer, most of them may be needed. */
+/** A run with fewer faults may need most of them to fail, and so would hardly shrink. */
 const MANY_FAULTS = 20;
 
 test('shrinking a failing run removes over half of its faults, and keeps the same violation', async () => {

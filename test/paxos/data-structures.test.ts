@@ -23,7 +23,7 @@ describe('ballots', () => {
 });
 
 describe('a quorum', () => {
-  test('has a server in common with any other, and still with any f+1 others if one server is taken out', () => {
+  test('intersects every other quorum, and any f+1 other servers if one of its own is removed', () => {
     for (const servers of [1, 3, 5, 7]) {
       const majority = majorityOf(servers);
       expect(2 * majority).toBeGreaterThan(servers);

@@ -135,7 +135,7 @@ describe('the learner', () => {
     }
   });
 
-  test('does not let a leader announce a value of a higher ballot as its own', () => {
+  test('makes a leader step down when it learns of a value that was chosen in a higher ballot', () => {
     const bench = new Bench({ me: 1 });
     const own = bench.lead();
     bench.propose('mine');

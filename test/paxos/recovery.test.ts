@@ -355,7 +355,7 @@ describe('a server that gets a Recover request from a peer that lost its data', 
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ standing, accepted: [], vector: [1, 1, 2] }]);
   });
 
-  test('asks back at once if it waits for that server, but not so often that both keep each other busy', () => {
+  test('repeats its own pending Recover request to that peer at once, but at a limited rate', () => {
     const bench = recovering();
     bench.nowMs += 60;
     bench.sendRequest(3, recover(0));

@@ -16,7 +16,6 @@ function proposeSome(cluster: Cluster, id: number, count: number): void {
   for (let index = 0; index < count; index += 1) cluster.propose(id);
 }
 
-/** In any order. */
 function shuffled(random: Random, ids: readonly number[]): number[] {
   const keyed = ids.map((id) => ({ id, key: random.next() }));
   return keyed.sort((a, b) => a.key - b.key).map(({ id }) => id);

@@ -1,6 +1,6 @@
 /**
- * What happens when, on a virtual clock: the next event is the one that is due first, and of several the one that was
- * put in first. Nothing happens but what is here, so a run is the order of its events.
+ * The simulator's event queue on a virtual clock. Events run in order of due time, then of insertion. Nothing happens
+ * outside this queue, so a run is deterministic.
  */
 
 interface Entry {
@@ -15,12 +15,12 @@ export class Agenda {
   private readonly heap: Entry[] = [];
   private number = 0;
 
-  /** When the next event is due; for ever away when there is none. */
+  /** When the next event is due; Infinity if there is none. */
   get nextMs(): number {
     return this.heap[0]?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Not before now. */
+  /** Schedules an event. A time in the past means now. */
   at(atMs: number, act: () => void): void {
     this.number += 1;
     this.push({ atMs: Math.max(atMs, this.nowMs), number: this.number, act });

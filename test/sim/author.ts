@@ -30,7 +30,7 @@ const LAST_PAGE = 'last page';
 /** The message was deleted just before, or is somebody else's; or the author has cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
 
-/** It is no text, and has its mark in each chunk. The larger ones have more chunks than a client sends at once. */
+/** Binary content with the mark in each chunk. Larger files have more chunks than a client sends at once. */
 function contentOf(mark: string): Buffer {
   const parts = 1 + ((187 * Number(mark.replace(/\D/g, ''))) % 230);
   return Buffer.from(Array.from({ length: parts }, (_, at) => `\xff${at} ${mark}`).join(''), 'latin1');
@@ -233,7 +233,7 @@ export class Author {
     };
     if (dice < 0.7) this.post(edit);
     else if (dice < 0.85) this.post({ type: 'delete', room: ROOM, index });
-    // These are mostly in one round.
+    // The edit and the deletion usually land in the same round.
     else if (dice < 0.9) this.post(edit, { type: 'delete', room: ROOM, index });
     else if (dice < 0.95) this.post({ type: 'delete', room: ROOM, index }, edit);
     else this.reader.process.guard(() => this.reader.client.post({ ...edit, text: FORGED }))();

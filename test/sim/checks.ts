@@ -1,6 +1,6 @@
 /**
- * What must hold of the servers after every event, against one log that all of them have to agree on, and one state
- * machine that applies it. (What clients see is checked in history.ts.)
+ * Invariants of the servers, checked after every event against a reference log and a reference state machine.
+ * history.ts checks what clients see.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -36,7 +36,7 @@ import { Starts } from './starts';
 import { firstDifference, imageOf } from './states';
 import { Violation } from './trace';
 
-/** A server's core, looked into: nobody but the checks does that. */
+/** The private fields of a server's core, which only the checks read. */
 export interface Opened {
   readonly replica: Replica;
   readonly applier: Applier;
@@ -45,19 +45,19 @@ export interface Opened {
   readonly checkpoints: Checkpoints;
 }
 
-/** The same of what is around it. */
+/** The private fields of the I/O shell around the core. */
 export interface OpenedShell extends RunningServer {
   perform(effects: readonly ServerEffect[]): void;
   readonly core: ServerCore;
   readonly commit: { readonly bytes: number; readonly failed: boolean };
 }
 
-/** One life of a server. */
+/** One server process, from its start to its exit. */
 export interface Watched {
   readonly id: number;
   readonly core: ServerCore;
   readonly shell: OpenedShell;
-  /** Undefined: its storage is its memory. */
+  /** Undefined if the server uses in-memory storage. */
   readonly disk: VirtualDisk | undefined;
 }
 
@@ -71,60 +71,60 @@ export interface CheckedHost {
 }
 
 interface Seen {
-  /** It may vote, or did in this life. */
+  /** Whether this process is or was a voter. */
   hasVoted: boolean;
   committed: number;
   applied: number;
   events: number;
 }
 
-/** What else is looked at now and then, in events of a server. */
+/** The expensive checks run once per this many events of a server. */
 const NOW_AND_THEN = 16;
-/** Clocks are an hour off, and one of them days: the log's time is never further off than most clocks are. Milliseconds. */
+/** The largest allowed error of the log's time. Most clocks are at most an hour off; only one is off by days. */
 const CLOCKS_DIFFER_MS = 2 * 3_600_000;
-/** The clocks of two leaders differ by this much, and nobody sees it. Milliseconds. */
+/** The log's time must not go back by less than this: small differences between leaders' clocks are hidden. */
 const LEADERS_DIFFER_MS = 1000;
-/** Of so many rounds, the last ones, is looked at whether enough servers still know what was chosen. */
+/** How many of the latest rounds are checked for still being stored on a quorum. */
 const REMEMBERED_ROUNDS = 32;
 /** The most work of one command within the limits of config.ts, bytes. */
 const ONE_COMMAND_WORK = 20_000;
-/** But an `advance` may have so much for each of its answers. */
+/** The work that an `advance` may cause for each of its answers, in bytes. */
 const ONE_ANSWER_WORK = 2500;
 
 export class Checks {
-  /** The value of each round: the first that any server took for committed; and in which ballot that server held it. */
+  /** The first value that any server committed in each round, and the ballot in which that server held it. */
   readonly chosen: Uint8Array[] = [];
   private readonly chosenIn: Ballot[] = [];
   private readonly reference = new ChatMachine();
-  /** Digests of the state after so many rounds. */
+  /** The reference state's digests, indexed by the number of applied rounds. */
   private readonly digests: string[] = [];
-  /** Every message of the log, by its position; and all messages of each room. */
+  /** The text of every message in the log, by position. */
   private readonly messages = new Map<number, string>();
-  /** What tells the messages apart: their texts. Only the greedy member says the same again, so there it is the command. */
+  /** Identifies each post by its text, or by its command for greedy accounts, which repeat their texts. */
   private readonly posts: string[] = [];
   /** The numbers of the greedy member and of all accounts that it has made. */
   private readonly greedy = new Set<number>();
   private readonly rooms = new Map<string, KeptMessage[]>();
   private readonly files: KeptFiles;
   private readonly seen = new Map<ServerCore, Seen>();
-  /** Of each server in each of its incarnations the highest ballot that it told anybody to have promised. */
+  /** The highest ballot that each incarnation of each server has promised to a peer. */
   private readonly promised = new Map<string, Ballot>();
-  /** … and the end of the rounds that it told anybody to have accepted. */
+  /** The round after the last one that each incarnation has voted in. */
   private readonly acceptedEnd = new Map<string, number>();
-  /** … and how many values. */
+  /** The vote count that each incarnation has announced. */
   private readonly votes = new Map<string, number>();
-  /** … and which they are, as `life round`. */
+  /** All announced votes, as `server.incarnation round`. */
   private readonly accepted = new Set<string>();
   /** The incarnation in which each server last promised or voted. It may have lost its disk since. */
   private readonly spokeIn = new Map<number, number>();
   readonly starts = new Starts();
-  /** Who told anybody to have promised a ballot, by ballot; and the ballots that somebody led in. */
+  /** The servers that have promised each ballot. */
   private readonly promisers = new Map<string, Set<number>>();
   private readonly led = new Set<string>();
   private highestLed: Ballot = NO_BALLOT;
   private readonly pages = new Pages();
   private readonly repeats = new Repeats();
-  /** What admins did, as the record has it. */
+  /** The number of members' admin actions in the audit room. */
   private ruled = 0;
   /** Cached until the next round is chosen. */
   private referenceImage: ChatImage | undefined;
@@ -133,14 +133,14 @@ export class Checks {
   made = 0;
 
   /**
-   * @param places of all servers
-   * @param isLost whether a server forgot what it said: it is told before it votes again
+   * @param places the hosts of all servers
+   * @param isLost whether a server has lost its data, and must recover before it votes again
    */
   constructor(
     private readonly places: readonly CheckedHost[],
     private readonly founders: readonly number[],
     private readonly isLost: (id: number) => boolean,
-    /** What a clock shows that is right, milliseconds since the epoch. */
+    /** The true time, in milliseconds since the epoch. */
     private readonly wallMs: () => number,
     readonly paths = new RarePaths(),
   ) {
@@ -168,7 +168,7 @@ export class Checks {
     return this.generations.at(-1) ?? [];
   }
 
-  /** All servers are rolled back to what they had when so many rounds were committed: what came later is forgotten. */
+  /** The checks for a cluster that was rolled back to its first `rounds` rounds. */
   asOf(rounds: number): Checks {
     const earlier = new Checks(this.places, this.founders, this.isLost, this.wallMs, this.paths);
     for (let round = 0; round < rounds; round += 1) {
@@ -196,7 +196,7 @@ export class Checks {
     return this.messagesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
   }
 
-  /** A server starts with all that is on its disk: what it promised, and what its peers said. */
+  /** Checks that a starting server has loaded its promise and its peers' vote summaries from disk. */
   onStarted(server: Watched): void {
     const { id, core, disk } = server;
     this.starts.onStarted(server);
@@ -231,7 +231,7 @@ export class Checks {
     if (seen.events % NOW_AND_THEN === 0) this.look(server, opened);
   }
 
-  /** A server's word to its peers: it keeps its promises, says nothing that is not durable, and leaves nothing out. */
+  /** Checks a message to peers: it breaks no promise, claims only what is durable, and omits no vote. */
   said(server: Watched, { message }: PeerEnvelope): void {
     if (message.type === 'Accept') return this.proposes(server, message);
     if (message.type === 'RecoverReply') return this.tellsAll(server, message);
@@ -277,7 +277,7 @@ export class Checks {
     return senderGeneration(message) !== (core as unknown as Opened).replica.context.memory.generation;
   }
 
-  /** What is chosen is proposed again by every later leader. */
+  /** Checks that a later leader proposes only the chosen value for a committed round. */
   private proposes({ id }: Watched, { ballot, round, value }: Accept): void {
     this.paths.onAccept(showBallot(ballot), round, value);
     const known = this.chosen[round];
@@ -290,7 +290,7 @@ export class Checks {
     );
   }
 
-  /** Who never voted since it started may lack what it said before. */
+  /** Checks that only a voter votes or promises, as any other server may have lost earlier votes. */
   private mayVote(server: Watched): void {
     const { id, core } = server;
     const seen = this.seenOf(core);
@@ -300,14 +300,14 @@ export class Checks {
     throw new Violation('only voters vote', `server ${id} votes or promises, and may have forgotten what it said`);
   }
 
-  /** A page of what a server accepted holds all of it: where it has committed there is no hole, and none above is left out. */
+  /** Checks that a page of accepted values omits neither a committed round nor a later accepted one. */
   private tellsAll(server: Watched, page: PromiseMessage | RecoverReply): void {
     const { id, core } = server;
     const { from, next, accepted, committed } = page;
     const { memory } = (core as unknown as Opened).replica.context;
     const { log } = memory;
     if (this.hasMovedOn(server, page)) return;
-    // Who forgot is told where the log starts if it asks from below; and nothing by those who forgot as well.
+    // A RecoverReply need not list values for incarnation 0, for truncated rounds, or if its sender is no voter.
     if (page.type === 'RecoverReply' && (page.incarnation === 0 || page.first > from || page.standing !== 'voter'))
       return;
     this.made += 1;
@@ -315,7 +315,7 @@ export class Checks {
     const end = next < 0 ? Math.max(committed, log.end) : next;
     for (let round = from; round < end; round += 1) {
       const held = log.get(round);
-      // What it accepted since is in no lower ballot than what it promised.
+      // A value accepted after the page was built has at least the promised ballot.
       const isOlder = held !== undefined && compareBallots(held.ballot, page.promised) < 0;
       // If the disk was slow, the server may have learned since that the round is committed, without ever accepting it.
       const isLearned = round < memory.committed && !this.accepted.has(`${this.lifeOf(server)} ${round}`);
@@ -324,7 +324,7 @@ export class Checks {
     }
   }
 
-  /** A server that had forgotten votes again: what was chosen with its help still is known to enough servers. */
+  /** When a recovered server votes again, checks that a quorum still stores the latest chosen values. */
   onVotesAgain(server: Watched): void {
     const life = this.lifeOf(server);
     const { promised, log, votes } = (server.core as unknown as Opened).replica.context.memory;
@@ -343,7 +343,7 @@ export class Checks {
     throw new Violation('promises', `only ${knowing.length} servers still know of ${showBallot(this.highestLed)}`);
   }
 
-  /** All of them hold the same, all of what was ever committed, applied it with the same result, and can commit more. */
+  /** Whether all servers have applied every chosen round, match the reference state, vote, and see a majority. */
   equal(servers: readonly Watched[]): boolean {
     return servers.every(({ core }) => {
       const { replica, applier, context } = core as unknown as Opened;
@@ -376,7 +376,7 @@ export class Checks {
     });
   }
 
-  /** What admins did is in their record: what they know of, and no more than they tried. */
+  /** Checks that the audit room has at least the acknowledged admin actions, and at most the unrefused ones. */
   writtenDown(rulings: readonly Rulings[]): void {
     this.made += 1;
     const written = this.ruled;
@@ -405,7 +405,7 @@ export class Checks {
     return servers.every((server) => this.files.isDone(server));
   }
 
-  /** At the end: nothing is left that was not looked at. */
+  /** Runs the periodic checks and the file checks once more, at the end of a run. */
   atEnd(servers: readonly Watched[]): void {
     for (const server of servers) this.look(server, server.core as unknown as Opened);
     this.files.atEnd(servers);
@@ -450,13 +450,13 @@ export class Checks {
     return (core as unknown as Opened).replica.context.memory.standing === 'voter';
   }
 
-  /** Whether it is a member of the latest generation, and has entered it. */
+  /** Whether the server is a member of the latest generation, and has entered it. */
   private isPresent({ id, core }: Watched): boolean {
     const { generation } = (core as unknown as Opened).replica.context.memory;
     return generation === this.generations.length - 1 && this.members.includes(id);
   }
 
-  /** Whether it would still vote after a crash; one without a disk, whether it votes now. */
+  /** Whether the server would still be a voter after a crash; without a disk, whether it is one now. */
   votesDurably(server: Watched): boolean {
     if (!this.isVoter(server) || !this.isPresent(server)) return false;
     if (!server.disk) return true;
@@ -465,7 +465,7 @@ export class Checks {
     return state?.standing === 'voter' && state.incarnation === incarnation;
   }
 
-  /** It gets a snapshot and a history from its peers. */
+  /** Whether the server is fetching a snapshot and history from its peers. */
   isRestoring({ core }: Watched): boolean {
     return (core as unknown as Opened).restoring.active;
   }
@@ -489,7 +489,7 @@ export class Checks {
     return seen;
   }
 
-  /** One value for each round for ever, and no hole. */
+  /** Checks that a committed round never changes its value, and that the log has no gap. */
   private onCommitted({ id }: Watched, replica: Replica, seen: Seen): void {
     const { log } = replica.context.memory;
     if (log.committed < seen.committed) {
@@ -562,7 +562,7 @@ export class Checks {
             this.messagesIn(room).map((message) => (message.index === target ? { ...message, text } : message)),
           );
         }
-        // Only members count what they did.
+        // Only the simulated members (c1, c2, …) count their admin actions.
         if (kind === 'audit' && /^c\d/.test(nick)) this.ruled += 1;
       }
     }
@@ -594,7 +594,7 @@ export class Checks {
     throw new Violation('versions', `version ${version} is switched on, which server ${old.join(', ')} never spoke`);
   }
 
-  /** Whoever has applied the same rounds has the same state. */
+  /** Checks that the server's digest equals the reference's after the same rounds. */
   private onApplied({ id, core }: Watched, { applier, context, replica }: Opened, seen: Seen): void {
     const { applied } = applier;
     this.made += 1;
@@ -623,7 +623,7 @@ export class Checks {
     seen.applied = applied;
   }
 
-  /** Now and then: nothing grows without a bound, the roles fit together, and whoever has all has the same. */
+  /** The periodic checks: queue bounds, replica invariants, and the full state of a caught-up server. */
   private look(server: Watched, { replica, applier, context }: Opened): void {
     checkReplica(replica);
     this.made += 1 + checkBounds(server);
@@ -634,7 +634,7 @@ export class Checks {
     throw new Violation('equal states', `server ${server.id} differs in its ${section} after round ${applier.applied}`);
   }
 
-  /** A quorum knows what was chosen: each of them holds it, or forgot it and is told before it votes again. */
+  /** Checks that a quorum stores a chosen value, counting servers that must recover before they vote. */
   private isRemembered(round: number, value: Uint8Array, ballot: Ballot): void {
     this.made += 1;
     const knowing = this.places.filter((place) => this.isLost(place.id) || holds(place, round, value));
@@ -643,7 +643,7 @@ export class Checks {
     throw new Violation('quorums remember', `of ${this.places.length} servers only ${ids} know what round ${round} is`);
   }
 
-  /** Nobody leads that a majority, itself included, has not promised this very ballot to, and still knows of it. */
+  /** Checks that a majority, including the leader, has promised the leader's ballot and still remembers it. */
   private onLeads({ id }: Watched, ballot: Ballot): void {
     const name = showBallot(ballot);
     if (this.led.has(name)) return;
@@ -677,7 +677,7 @@ export class Checks {
     if (compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) > 0) this.promised.set(life, ballot);
   }
 
-  /** It votes in no ballot below the highest that it promised. */
+  /** Checks that a server votes in no ballot below its highest promise. */
   private keepsPromise(server: Watched, ballot: Ballot): void {
     const promised = this.promised.get(this.lifeOf(server));
     if (promised && compareBallots(ballot, promised) < 0) {
@@ -701,7 +701,7 @@ export class Checks {
   }
 }
 
-/** Whether a server would still know after a crash what a round is, or has cut it off. */
+/** Whether a server durably stores this value for the round, or has truncated the round. */
 function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array): boolean {
   if (watched && !watched.disk) {
     const { log } = (watched.core as unknown as Opened).replica.context.memory;

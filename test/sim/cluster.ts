@@ -48,7 +48,7 @@ export interface ServerSlot {
   readonly disk: VirtualDisk;
   process: VirtualProcess | undefined;
   watched: Watched | undefined;
-  /** What it had promised may be forgotten: it does not count until it votes again. */
+  /** The server may have lost promises, and counts as failed until it votes again. */
   isForgetful: boolean;
   /** Its disk was rolled back to an older copy, and it does not vote again yet: nothing else goes wrong meanwhile. */
   isOutdated: boolean;
@@ -57,11 +57,11 @@ export interface ServerSlot {
   hasSpoken: number;
 }
 
-/** So small that a server goes to the next file now and then. */
+/** Small, so that journal files roll over during a run. */
 const JOURNAL_FILE_BYTES = 16_384;
 /** The share of clients that are another device of somebody who is or was here. */
 const RETURNING = 0.4;
-/** A process that ended by itself is started again after so long. */
+/** The delay before a process that exited by itself is restarted. */
 const RESTART_MS = { min: 200, max: 1500 };
 
 export interface BalancerSlot {
@@ -72,21 +72,21 @@ export interface BalancerSlot {
 }
 
 export class VirtualCluster {
-  /** By the ids of the servers. Whoever ends the run closes them: the garbage collector does not. */
+  /** Search indexes by server ID. They must be closed after the run, as they are not garbage-collected. */
   readonly indexes = new Map<number, IndexDatabase>();
   readonly agenda = new Agenda();
   readonly weather: Weather;
   readonly network: Network;
   checks: Checks;
   config: ClusterConfig;
-  /** Those in the configuration, and all that there ever were. */
+  /** The configured servers. `slots` also has the removed ones. */
   servers: readonly ServerSlot[];
   readonly slots: ServerSlot[] = [];
-  /** The change of members that is under way. Whoever forgets meanwhile may have to recover twice, so it counts until the end. */
+  /** The membership change in progress. A server in `forgot` may recover twice, so it counts as lost until the end. */
   change: { readonly leavers: readonly ServerSlot[]; readonly f: number; readonly forgot: Set<ServerSlot> } | undefined;
   private generation = 0;
   readonly members: Member[] = [];
-  /** Those that were killed. */
+  /** The clients that were killed. */
   readonly gone: Member[] = [];
   readonly counts = {
     messages: 0,
@@ -99,7 +99,7 @@ export class VirtualCluster {
     repairs: 0,
   };
   violation: Violation | undefined;
-  /** All servers voted at the same time once: from then on some may forget. */
+  /** Whether all servers have been voters at the same time. Only then may faults destroy data. */
   isEstablished = false;
   /** False once there are several logs (restores.ts). */
   checksRounds = true;
@@ -147,7 +147,7 @@ export class VirtualCluster {
 
   // ---- Changes of members -------------------------------------------------------------------------------------------
 
-  /** Adds so many servers to the configuration, and starts them. @returns undefined: not now */
+  /** Adds `count` servers to the configuration, and starts them. @returns undefined if a change is unsafe now */
   beginChange(count: number, leavers: readonly ServerSlot[]): readonly ServerSlot[] | undefined {
     const f = Math.min(this.f, (this.servers.length + count - leavers.length - 1) / 2);
     const forgot = new Set(this.servers.filter((one) => one.isForgetful));
@@ -178,7 +178,7 @@ export class VirtualCluster {
     for (const slot of this.balancers) slot.process?.guard(() => slot.running?.setServers(slots.map(({ id }) => id)))();
   }
 
-  /** A change is chosen. Whoever does not have the disk of its ticket any more has to recover. */
+  /** After a membership change is chosen, a server that has lost the disk named in its ticket must recover. */
   private onGeneration(): void {
     const { generation = 0, tickets = [] } = this.checks.change ?? {};
     if (generation === this.generation) return;
@@ -222,21 +222,21 @@ export class VirtualCluster {
     void this.runServer(slot, process);
   }
 
-  /** As `kill -9` does it. */
+  /** Kills the server's process, like `kill -9`. */
   killServer(slot: ServerSlot): void {
     if (!slot.process?.isAlive) return;
     this.note(slot.host.name, 'is killed');
     this.end(slot, slot.process);
   }
 
-  /** As `killServer`; and its disk is empty. */
+  /** Kills the server and empties its disk. */
   wipeServer(slot: ServerSlot): void {
     this.killServer(slot);
     slot.disk.wipe();
     slot.isForgetful = true;
   }
 
-  /** Copies of all folders, made at the same moment. @returns what rolls all servers back to them; undefined: not now */
+  /** Copies all data folders at once. @returns a function that rolls back to them; undefined if unsafe now */
   copyAll(): (() => void) | undefined {
     const rounds = this.checks.chosen.length;
     if (!this.isEstablished || this.change || rounds === 0 || this.servers.some((one) => one.isForgetful))
@@ -259,7 +259,7 @@ export class VirtualCluster {
   mayLose(slot: ServerSlot): boolean {
     if (!this.isEstablished) return false;
     const others = this.servers.filter((one) => one !== slot);
-    // What it has may be what another one needs to repair a file.
+    // This server may have the only copy of a file that another needs for a repair.
     const isOnlyHere = (has: (disk: VirtualDisk) => boolean) => has(slot.disk) && !this.hasAnother(has, slot);
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
@@ -267,11 +267,11 @@ export class VirtualCluster {
     return !isNeeded && others.filter((one) => one.isForgetful || this.change?.forgot.has(one)).length < this.f;
   }
 
-  /** Files that never change, and that a server may lose as another one has them. */
+  /** The immutable files that this server may lose, because another server has them. */
   spareFiles(slot: ServerSlot): readonly string[] {
     const { disk } = slot;
-    // Without any snapshot from which its log goes on, it is worth nothing. After a restore there is only one.
-    // One that is ahead of the log is still being fetched, and may lack its segments. A part of one does not count either.
+    // The server must keep one complete snapshot from which its log continues. After a restore there is only one. A
+    // snapshot ahead of the log is still being fetched and may lack segments, so it does not count.
     const { first, state } = disk.durable;
     const isInLog = (round: number) => round >= first && round <= (state?.committed ?? 0);
     const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\/(\d+)-\w+$/.exec(path)?.[1]));
@@ -298,13 +298,12 @@ export class VirtualCluster {
     );
   }
 
-  /** That server, or the first; but one with damage that nobody has read yet if another one less would be one too many. */
+  /** A server that the cluster can do without: `wanted` if that is safe, else one that has already lost data. */
   spared(wanted: ServerSlot = this.servers[0] as ServerSlot): ServerSlot {
     const lost = this.mayLose(wanted) ? undefined : this.servers.find((one) => one.isForgetful);
     return lost ?? wanted;
   }
 
-  /** The servers that run. */
   get running(): readonly Watched[] {
     return this.servers.flatMap(({ process, watched }) => (process?.isAlive && watched ? [watched] : []));
   }
@@ -347,7 +346,7 @@ export class VirtualCluster {
     }
   }
 
-  /** The index of a host outlives its processes, and even its disk. So a server has to notice when that is of no use. */
+  /** A host's search index survives restarts and disk wipes, so the server has to detect a stale one. */
   private indexOf({ id }: ServerSlot, process: VirtualProcess): SearchIndex {
     const database = this.indexes.get(id) ?? memoryDatabase();
     this.indexes.set(id, database);
@@ -529,7 +528,7 @@ export class VirtualCluster {
     this.look(process);
   }
 
-  /** After something happened in a process, and after what followed from it. */
+  /** Runs the checks after each event of a server process. */
   private look(process: VirtualProcess): void {
     const slot = this.servers.find((one) => one.process === process);
     const watched = slot?.watched;
@@ -549,7 +548,7 @@ export class VirtualCluster {
     }
   }
 
-  /** Something went wrong in a process, or in whatever this is. */
+  /** Records an error as the run's violation. */
   fail(where: string, error: unknown): void {
     if (error instanceof Violation) return this.violate(error);
     const check = error instanceof InvariantError ? 'invariant' : 'no errors';
@@ -568,7 +567,7 @@ export class VirtualCluster {
     if (trace.keeps) {
       trace.line(agenda.nowMs, name, `${fate === 'lost' ? '-x' : '->'} ${to}: ${tell(name, to, channel, frames)}`);
     }
-    // What all are told is looked at once.
+    // A broadcast is checked once, not once per recipient.
     if ((channel !== 'publish' && channel !== 'answer') || payload === this.lastSaid) return;
     this.lastSaid = payload;
     const watched = this.servers.find((one) => one.process === from)?.watched;

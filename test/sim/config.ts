@@ -1,4 +1,4 @@
-/** The configuration of a virtual cluster: most of what is bounded has a small bound, so that it is reached. */
+/** The configuration of a virtual cluster. Most limits are small, so that runs reach them. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type Limits, limitsOf } from '../../src/config/limits';
@@ -65,7 +65,7 @@ function limits({
       roundWork: 4096,
       fileChunkBytes: 300,
     },
-    // What comes in pages comes in several.
+    // Small pages, so that paged replies need several.
     paxos: {
       ...paxos,
       ...{ windowRounds, pipelineRounds, pageRounds, capacityBytes },
@@ -79,13 +79,13 @@ function limits({
       snapshotBytes,
       snapshotRounds,
       snapshotPartBytes,
-      // What a room deletes is looked at this often.
+      // This interval also sets how often retention is checked.
       touchMs: 800,
       erasePauseMs: 2500,
       pageEvents: 20,
       pageBytes: 2500,
       transferChunkBytes: 2000,
-      // Some things do not find room.
+      // Low enough that some requests are throttled or refused.
       postsPerSecond: 60,
       postBurst: 20,
       opensPerSecond: 500,
@@ -101,7 +101,7 @@ function limits({
       answerBytesPerTick: 100_000,
       waitingBytes: 300_000,
     },
-    // Who sleeps has too much waiting.
+    // Small enough that a sleeping client overflows its queue.
     balancer: { ...balancer, clientQueueBytes: 12_000, allQueuesBytes: 40_000, checkBytes: 2000 },
     client: { ...client, window: 32, windowBytes: 12_000, groupCommands: 16, groupBytes: 6000 },
   };

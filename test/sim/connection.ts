@@ -1,22 +1,22 @@
 /**
- * A connecting socket on the virtual network. A connection keeps the order of what it carries, unless the weather is such
- * that it does not; that it is gone is noticed some time after it is, and it is made again some time after it can be.
+ * A connecting socket on the virtual network. A connection delivers in order, unless a fault (weather.ts) reorders it.
+ * Both detecting a lost connection and reconnecting take some time.
  */
 import type { Closable, ConnectionState, Frames } from '../../src/protocol/transport/transport';
 import type { Network } from './network';
 import type { VirtualProcess } from './process';
 import type { Channel } from './weather';
 
-/** What may wait for somebody who does not read, in messages: more is not sent to it. Few, so that it happens. */
+/** How many unread messages may queue for a peer before sends are refused. Small, so that runs reach it. */
 const HIGH_WATER = 60;
-/** What may wait for a connection. */
+/** How many messages may queue while there is no connection. */
 const UNSENT = 300;
-/** A killed process' connections are closed by its system at once; those of a dead or cut off host when it is silent. */
+/** How long it takes to detect a connection that died silently. Most losses are noticed within `NOTICED_MS`. */
 const SILENT_MS = 5000;
 const SILENT_SHARE = 0.1;
 const NOTICED_MS = 30;
 
-/** A bound socket as those see it who connect to it. */
+/** A bound socket, as connecting sockets see it. */
 export interface Bound {
   readonly process: VirtualProcess;
   onUp(established: EstablishedConnection): void;
@@ -24,14 +24,14 @@ export interface Bound {
   onDown(established: EstablishedConnection): void;
 }
 
-/** One connection of a connecting socket: what comes after it is another one. */
+/** One established connection of a socket. Each reconnect creates a new one. */
 export interface EstablishedConnection {
   readonly connection: Connection;
   readonly bound: Bound;
 }
 
 export interface ConnectionOptions {
-  /** What travels each way. */
+  /** The channel of each direction. */
   readonly out: Channel;
   readonly back: Channel;
   /** Whether what is sent while there is no connection waits for one. */
@@ -40,7 +40,7 @@ export interface ConnectionOptions {
   readonly onConnectionChange: (state: ConnectionState) => void;
 }
 
-/** What has come, and what is to be done once it is read. */
+/** A received message, and the callback for when it is read. */
 interface Unread {
   readonly frames: Frames;
   readonly onRead: () => void;
@@ -100,7 +100,7 @@ export class Connection implements Closable {
     this.lastOutMs = this.network.carry(this.process, process, this.options.out, copy, this.lastOutMs, arrive);
   }
 
-  /** From the other end. @returns false when it does not read, and this is not sent */
+  /** Sends from the bound end. @returns false if the message was refused because this socket does not read */
   sendBack(frames: Frames): boolean {
     const { established } = this;
     if (!established) return false;
@@ -111,7 +111,7 @@ export class Connection implements Closable {
     }
     this.waiting += 1;
     let waits = true;
-    // Read, or lost; it may come twice.
+    // Called when the message is read or lost, possibly twice if it was duplicated.
     const onRead = () => {
       if (waits && this.established === established) this.waiting -= 1;
       waits = false;
@@ -134,7 +134,7 @@ export class Connection implements Closable {
     network.agenda.after(this.noticedMs(), disconnected);
   }
 
-  /** Whoever it was connected to is gone, or cut off: noticed sooner or later. */
+  /** The peer has died or is partitioned: closes the connection after a detection delay. */
   loseSoon(): void {
     const { established, network } = this;
     if (!established) return;
@@ -214,7 +214,7 @@ export class Connection implements Closable {
   }
 }
 
-/** What was handed over may be changed by whoever sent it; what arrives is its own. */
+/** Frames are copied because the sender may reuse its buffers. */
 export function copyOf(frames: Frames): Frames {
   return frames.map((frame) => Buffer.from(frame));
 }

@@ -11,7 +11,7 @@ import { Durable } from './durable';
 import { type DiskCall, diskOf, EMPTY_FOLDER, type FolderCopy, VirtualFile, VirtualFiles } from './files';
 import type { VirtualProcess } from './process';
 
-/** How long a call takes: at least, and at most so much more. Milliseconds. */
+/** A disk call takes between `min` and `min + more` milliseconds. */
 interface CallTime {
   readonly min: number;
   readonly more: number;
@@ -20,7 +20,7 @@ interface CallTime {
 const SYNC_MS: CallTime = { min: 0.2, more: 0.8 };
 const OTHER_MS: CallTime = { min: 0.01, more: 0.04 };
 
-/** A whole folder as it was once, and what its server knew to be there. */
+/** A copy of a data folder, with the state that was durable at that time. */
 export interface Copy {
   readonly files: FolderCopy;
   readonly durable: Durable;
@@ -31,21 +31,21 @@ export interface Copy {
 
 export class VirtualDisk {
   readonly files = new VirtualFiles();
-  /** For the checks: what its server was told to be there. */
+  /** The writes that were acknowledged to the server, for the checks. */
   durable = new Durable();
   private readonly inFlight = new Set<DiskCall<unknown>>();
-  /** While it is slow a sync takes so long. */
+  /** The duration of a sync until `untilMs`. */
   private slow: CallTime & { readonly untilMs: number } = { ...SYNC_MS, untilMs: 0 };
   /** The next write or sync fails with this. */
   failure: 'ENOSPC' | 'EIO' | undefined;
-  /** After so many more calls that change something its process is killed: before the last of them, or right after. */
+  /** Kills the process just before or after the last of `calls` further modifying calls. */
   kill:
     | { calls: number; readonly when: 'before' | 'after'; readonly counts?: (call: DiskCall<unknown>) => boolean }
     | undefined;
   /** Called once, when a server has next read the journal. */
   whenRead: (() => void) | undefined;
 
-  /** What the server does not have any more, until it has it again. */
+  /** Files that were damaged or removed, and not yet replaced. */
   private readonly damaged = new Map<string, VirtualFile>();
   /**
    * What happened to the journal since it was last read. A loss of power may take the last number from `last-write`, and
@@ -70,12 +70,12 @@ export class VirtualDisk {
     return diskOf(this.files, (call) => this.run(process, call));
   }
 
-  /** From now on, for so long. */
+  /** Makes syncs slow for the next `forMs`. */
   slowDown(forMs: number, sync: CallTime): void {
     this.slow = { ...sync, untilMs: Math.max(this.slow.untilMs, this.agenda.nowMs + forMs) };
   }
 
-  /** It works as it should. What is on it stays as it is. */
+  /** Ends slowness and failures, but leaves the content as it is. */
   repair(): void {
     this.slow = { ...SYNC_MS, untilMs: 0 };
     this.failure = undefined;
@@ -88,7 +88,7 @@ export class VirtualDisk {
     this.rollBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], rollbacks: 0 });
   }
 
-  /** Any part of what was not synced is gone. @param share how much of it; by default by chance */
+  /** Loses a random part of the unsynced data. @param share the fraction that is lost; random by default */
   losePower(share?: number): void {
     if (this.journalIs === 'damaged') return;
     this.files.losePower(this.random, share);
@@ -99,14 +99,14 @@ export class VirtualDisk {
     return this.durable.state !== undefined && this.journalIs === 'whole';
   }
 
-  /** A server found the journal as it should be. */
+  /** Called when a server has loaded the journal with the expected content. */
   onJournalRead(): void {
     this.journalIs = 'whole';
     this.whenRead?.();
     this.whenRead = undefined;
   }
 
-  /** While a process has it open, too. */
+  /** Copies the disk, even while a process has it open. */
   copy(): Copy {
     const { rollbacks, damagedFiles: damaged } = this;
     return { files: this.files.copy(), durable: this.durable.copy(), damaged, rollbacks };
@@ -130,8 +130,8 @@ export class VirtualDisk {
   }
 
   /**
-   * Only that file or folder is an older one.
-   * @returns false if the copy has another past than the rest: nobody could tell such a journal from the right one
+   * Rolls back only one file or folder.
+   * @returns false if no server could detect the result, as when the disk was rolled back since the copy
    */
   rollBackPart({ files, rollbacks }: Copy, path: string): boolean {
     if (rollbacks !== this.rollbacks || !this.mayDamageJournal) return false;
@@ -140,7 +140,7 @@ export class VirtualDisk {
     return true;
   }
 
-  /** A file in that folder, or with that path, is not what was written. @returns what was done; undefined: there is none */
+  /** Damages the file at `path`, or one in that folder. @returns a description; undefined if there is no file */
   damage(path: string, how: number): string | undefined {
     const paths = this.files.paths(path).filter((one) => this.files.get(one).size > 0);
     const hit = paths[randomInt(this.random, 0, paths.length)];
@@ -160,7 +160,7 @@ export class VirtualDisk {
     return `${hit} is removed`;
   }
 
-  /** It has the file, and that is what was written. */
+  /** Whether the file exists and is undamaged. */
   hasWhole(path: string): boolean {
     return this.files.has(path) && !this.isDamaged(path);
   }
@@ -171,7 +171,7 @@ export class VirtualDisk {
     return segments.some((one) => areVersions(one, path) && this.hasWhole(one));
   }
 
-  /** It was damaged or removed, and not replaced since. */
+  /** Whether the file was damaged or removed, and not replaced since. */
   readonly isDamaged = (path: string): boolean => {
     const file = this.damaged.get(path);
     return file !== undefined && (!this.files.has(path) || this.files.get(path) === file);
@@ -184,7 +184,7 @@ export class VirtualDisk {
   // ---- Calls --------------------------------------------------------------------------------------------------------
 
   private run<Result>(process: VirtualProcess, call: DiskCall<Result>): Promise<Result> {
-    // The system takes a few bytes at once. So a killed process loses nothing of them.
+    // The kernel takes such a small write at once, so killing the process cannot lose it.
     if (call.type === 'write' && call.path === LAST_WRITE_MARKER) return Promise.resolve(call.run());
     const { min, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
     return new Promise((resolve, reject) => {
@@ -211,7 +211,7 @@ export class VirtualDisk {
     return this.kill.calls <= 0;
   }
 
-  /** Does it. @returns what tells the process what came of it */
+  /** Executes the call. @returns a function that reports the result to the process */
   private answerTo<Result>(
     call: DiskCall<Result>,
     resolve: (result: Result) => void,

@@ -1,6 +1,6 @@
 /**
- * What a server was told to be on its disk of what Paxos must not forget. When it starts again it has to find exactly
- * that. A write that was under way is there as a whole, or not at all.
+ * The Paxos state that a server's storage has acknowledged as durable. A restart must load exactly this, with a write
+ * that was in progress applied completely or not at all.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Round } from '../../src/paxos/ballot';
@@ -20,7 +20,7 @@ export class Durable {
     return this.values.get(round);
   }
 
-  /** Follows what a storage is asked to write, and what it finds. @param onFound told whether that is what it should be */
+  /** Tracks a storage's writes and loads. @param onFound is told whether a load matched the writes */
   follow(storage: Storage, onFound: (isRight: boolean) => void): void {
     const { load, write } = storage;
     storage.load = async () => {

@@ -1,28 +1,28 @@
 /**
- * What is on a virtual disk, as data: files and their names, and of both what was not synced yet. When the power is lost,
- * each part of that may be there or not. `diskOf` lets the real storage (src/store/journal) work on it.
+ * The content of a virtual disk: files, their names, and the unsynced changes to both. A power loss keeps or drops each
+ * unsynced change. `diskOf` lets the real storage (src/store/journal) work on it.
  */
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Disk, DiskFile } from '../../src/store/journal/disk';
 
-/** A disk writes at least so much at once, and the system mostly so much. Bytes. */
+/** The disk writes whole sectors, and the kernel usually whole pages. */
 const SECTOR_BYTES = 512;
 const PAGE_SECTORS = 8;
-/** What was written longer ago than so many writes to the same place is on the disk without a sync. */
+/** How many unsynced versions of a sector are tracked. Older writes count as durable. */
 const MAX_VERSIONS = 8;
 const ZEROS = Buffer.alloc(SECTOR_BYTES);
 
-/** What was there before, up to a write. After a power loss it may be there again. */
+/** The content before a write, which a power loss may bring back. */
 interface Earlier<What> {
   readonly what: What;
-  /** The number of that write; for ever away if its sync failed: then later syncs say nothing about it. */
+  /** The number of that write; Infinity if its sync failed, because later syncs do not cover it. */
   readonly until: number;
 }
 
 export class VirtualFile {
   private bytes = Buffer.alloc(0);
   private writes = 0;
-  /** Of each sector, the oldest first. */
+  /** The earlier versions of each sector, oldest first. */
   private readonly earlier = new Map<number, readonly Earlier<Buffer>[]>();
   private earlierSizes: readonly Earlier<number>[] = [];
 
@@ -60,14 +60,14 @@ export class VirtualFile {
     };
   }
 
-  /** The system takes for written what is not, and no later sync tries it again. (Rebello et al., USENIX ATC 2020.) */
+  /** After a failed sync the kernel marks the pages clean and never retries (Rebello et al., USENIX ATC 2020). */
   failSync(): void {
     const unknown = <What>({ what }: Earlier<What>) => ({ what, until: Number.POSITIVE_INFINITY });
     for (const [sector, versions] of this.earlier) this.earlier.set(sector, versions.map(unknown));
     this.earlierSizes = this.earlierSizes.map(unknown);
   }
 
-  /** @param share of what was not synced that is gone */
+  /** @param share the fraction of unsynced data that is lost */
   losePower(random: Random, share: number): void {
     const sectorsAtOnce = random.next() < 0.5 ? 1 : PAGE_SECTORS;
     const isGone = new Map<number, boolean>();
@@ -81,7 +81,7 @@ export class VirtualFile {
     this.earlierSizes = [];
   }
 
-  /** One bit is another one. */
+  /** Flips one random bit. */
   flip(random: Random): void {
     const at = randomInt(random, 0, this.size);
     this.bytes[at] = (this.bytes[at] as number) ^ (1 << randomInt(random, 0, 8));
@@ -92,7 +92,7 @@ export class VirtualFile {
     this.size = size;
   }
 
-  /** All of the copy is on the disk. */
+  /** A copy whose whole content is durable. */
   copy(): VirtualFile {
     const copy = new VirtualFile(this.size);
     copy.bytes = Buffer.from(this.bytes);
@@ -122,10 +122,10 @@ function notSynced<What>(versions: readonly Earlier<What>[], through: number): r
 
 type Named = readonly [string, VirtualFile | undefined];
 
-/** Names that were given, taken away or changed together. */
+/** An atomic change of file names: a creation, removal or rename. */
 interface Renaming {
   readonly number: number;
-  /** What they were before. */
+  /** What each affected path referred to before. */
   readonly before: readonly Named[];
   /** Folders that have to be synced before it is durable. */
   readonly unsynced: readonly string[];
@@ -209,12 +209,12 @@ export class VirtualFiles {
     };
   }
 
-  /** Any part of what was not synced is gone. @param share how much of it */
+  /** Loses a random part of the unsynced changes. @param share the fraction that is lost */
   losePower(random: Random, share = pick(random, [0, 0.1, 0.5, 0.9, 1])): void {
     const undone: Renaming[] = [];
     const paths = new Set<string>();
     for (const renaming of this.renamings) {
-      // What came later for the same name goes with it.
+      // Undoing a change also undoes later changes to the same path.
       if (random.next() >= share && !renaming.before.some(([path]) => paths.has(path))) continue;
       undone.push(renaming);
       for (const [path] of renaming.before) paths.add(path);
@@ -265,7 +265,7 @@ export interface DiskCall<Result> {
   /** The file or folder. */
   readonly path: string;
   readonly run: () => Result;
-  /** Its process is killed meanwhile, or it fails: only a part of it is done, or nothing. */
+  /** Executes the call partly or not at all, because it fails or its process is killed. */
   readonly breakOff: (random: Random, why: 'killed' | 'failed') => void;
 }
 

@@ -11,11 +11,11 @@ import type { PeerMessage } from './sieve';
 const LOOK_MS = 3;
 /** A candidate gives up after 400 ms at the earliest: all has to be over by then. */
 const PATIENCE_MS = 380;
-/** What is said meanwhile is chosen within so long. Milliseconds. */
+/** The time allowed for new posts to be chosen. */
 const CHOSEN_MS = 15;
-/** The leader is missed for so long. Milliseconds. */
+/** How long the leader is unreachable. */
 const MISSED_MS = 90;
-/** Nobody else stands for so long. Milliseconds. */
+/** How long other servers are kept from standing for election. */
 const ALONE_MS = 700;
 
 type Type = PeerMessage['type'];
@@ -28,14 +28,14 @@ export class GhostPromise {
     private readonly scene: Scene,
     private readonly forgetful: ServerSlot,
     private readonly candidate: ServerSlot,
-    /** With the leader. */
+    /** The old leader and the servers on its side. */
     private readonly old: readonly ServerSlot[],
-    /** Who promise late. */
+    /** The servers whose promises are delayed. */
     private readonly late: readonly ServerSlot[],
     private readonly forMs: number,
   ) {}
 
-  /** @returns what began; undefined: there are too few servers, or too few of them well */
+  /** Starts the fault. @returns its description; undefined if there are too few healthy servers */
   static haunt(scene: Scene, random: Random, forMs: number): string | undefined {
     const { cluster } = scene;
     const { leader, servers, network, config } = cluster;
@@ -75,7 +75,7 @@ export class GhostPromise {
     });
     this.ends.push(promised);
     scene.later(ALONE_MS, () => this.end());
-    // They lose the leader, so that they stand, or vote for who does.
+    // These servers lose the leader, so that they stand for election or support a candidate.
     for (const { host } of [candidate, forgetful, ...late]) {
       weather.cut(leader.host.name, host.name, nowMs + MISSED_MS);
       weather.cut(host.name, leader.host.name, nowMs + MISSED_MS);
@@ -85,7 +85,7 @@ export class GhostPromise {
     }
   }
 
-  /** The leader and those with it choose something that only they know, and the server that forgot. */
+  /** The leader's side chooses a value with the vote of the wiped server, unknown to the others. */
   private forget(): void {
     const { scene, forgetful, candidate, old, late } = this;
     const { cluster } = scene;
@@ -100,7 +100,7 @@ export class GhostPromise {
     scene.later(2 * LOOK_MS, () => this.watch());
   }
 
-  /** Until it votes again. */
+  /** Polls until the wiped server votes again. */
   private watch(): void {
     const { scene, forgetful } = this;
     const { cluster } = scene;
@@ -140,7 +140,7 @@ export class GhostPromise {
     }
   }
 
-  /** @param types undefined: all */
+  /** Drops or delays messages of these types, by default all, from one server to another. */
   private sift(from: ServerSlot, to: ServerSlot, types?: readonly Type[], fate: 'lost' | 'late' = 'lost'): void {
     const catches = ({ type }: PeerMessage) => !types || types.includes(type);
     this.ends.push(this.scene.cluster.network.sift({ from: from.host.name, to: to.host.name, fate, catches }));

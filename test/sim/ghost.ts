@@ -1,18 +1,18 @@
 /**
- * The attack that crash vectors are for (Michael, Ports, Sharma, Szekeres, DISC 2017): a vote arrives after its voter
- * forgot it. The leader reaches two servers only. One votes, and its vote is late; it loses its disk, and comes back
- * with the help of those that the leader does not reach, and of the other, to which the leader's words are late as well.
- * Then both arrive. The old vote would make a quorum: of servers that are cut off from now on, while the others, the one
- * that forgot among them, are a quorum as well and know nothing of what was chosen.
+ * The fault that crash vectors guard against (Michael, Ports, Sharma, Szekeres, DISC 2017): a vote arrives after its
+ * voter forgot it. The leader reaches only servers A and B. A's vote and the leader's Accept to B are delayed. A loses
+ * its disk, and recovers from servers that have not seen the value. Then both messages arrive. A's old vote would
+ * complete a quorum with the leader and B, which are now partitioned, while A and the remaining servers form another
+ * quorum that knows nothing of the value.
  */
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { ServerSlot } from './cluster';
 import type { Scene } from './scene';
 
 const LOOK_MS = 5;
-/** The others miss the leader soon: what was not in time by then is not worth waiting for. */
+/** Delayed messages are released after this at the latest, as the other servers soon replace the leader. */
 const PATIENCE_MS = 1500;
-/** The leader speaks to its two servers for so long, until one of them forgets. Milliseconds. */
+/** How long the leader reaches its two servers before the voter is wiped. */
 const SPEAKS_MS = { min: 20, max: 250 };
 
 export class Ghost {
@@ -26,7 +26,7 @@ export class Ghost {
     private readonly untilMs: number,
   ) {}
 
-  /** @returns what began; undefined: there are too few servers, or too few of them well, or one is under way */
+  /** Starts the fault. @returns its description; undefined if too few servers are healthy or messages are held */
   static haunt(scene: Scene, random: Random, forMs: number): string | undefined {
     const { cluster } = scene;
     const { leader, servers, network, config } = cluster;
@@ -62,14 +62,14 @@ export class Ghost {
     });
   }
 
-  /** Until it votes again. */
+  /** Polls until the wiped server votes again. */
   private watch(): void {
     const { scene, voter } = this;
     if (voter.watched && scene.cluster.checks.isVoter(voter.watched)) this.appear();
     else if (!this.hasAppeared) scene.later(LOOK_MS, () => this.watch());
   }
 
-  /** What was late arrives, and those that it makes a quorum of are alone with it. */
+  /** Releases the delayed messages, and partitions their recipients from the other servers. */
   private appear(): void {
     if (this.hasAppeared) return;
     this.hasAppeared = true;

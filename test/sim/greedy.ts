@@ -34,7 +34,7 @@ export class Greedy {
       others: ['calm'],
     };
     const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
-    // It waits for the calm one, whose nick it could take otherwise.
+    // The greedy member waits until the calm one has joined, as it could otherwise take that nick.
     this.greedyProcess.timers.every(BURST_MS, () => this.calm.waitsMs.length > 0 && greedy.act());
     this.calm = new CalmMember(this.seatOf(this.calmProcess, CALM), (what) => {
       throw new Violation('shares', what);

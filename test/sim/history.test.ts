@@ -1,4 +1,4 @@
-/** The checker finds what it is there to find: hand-made histories, each with one thing wrong. */
+/** Tests the history checker with hand-made histories, each with one violation. */
 import { checkHistory, type History, type Page, type Posted, type Shown, type Transcript } from './history';
 
 function posted(text: string, fields: Partial<Posted> = {}): Posted {

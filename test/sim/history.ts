@@ -17,11 +17,11 @@ export interface Posted {
   readonly session: string;
   readonly number: number;
   readonly room: string;
-  /** No two posts have the same. */
+  /** Unique among all posts. */
   readonly text: string;
   readonly atMs: number;
   acked?: { readonly atMs: number; readonly position: number };
-  /** The client was told that nothing came of it. */
+  /** The client was told that the post was refused. */
   refused?: true;
 }
 
@@ -51,7 +51,7 @@ export interface Transcript {
   readonly pages: readonly Page[];
   /** How many messages each room had when it joined; −1: that is not known. */
   readonly joined: ReadonlyMap<string, number>;
-  /** It stayed to the end. */
+  /** Whether the client ran until the end. */
   readonly isHere: boolean;
   /** The rooms that it never left once it had joined, and that it saw the end of. */
   readonly complete: readonly string[];
@@ -62,7 +62,7 @@ export interface History {
   readonly transcripts: readonly Transcript[];
 }
 
-/** What is wrong with it, a line each; empty: nothing. */
+/** Returns one line for each violation in the history. */
 export function checkHistory({ posts, transcripts }: History): readonly string[] {
   const wrong: string[] = [];
   const byText = new Map(posts.map((post) => [post.text, post]));
@@ -91,7 +91,7 @@ function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): voi
   for (const { position, room, index, earlier } of shown) {
     if (!earlier && position <= last) wrong.push(`${client} went back from position ${last} to ${position}`);
     if (!earlier) last = position;
-    // Of what was before it joined it has as much as it asked for.
+    // Messages from before the join may start at any index.
     const first = earlier || isDirect(room) || joined.get(room) === -1 ? index - 1 : joined.get(room);
     const before = indexes.get(room) ?? first;
     if (before === undefined) wrong.push(`${client} saw index ${index} of ${room}, where it had not come`);
@@ -100,7 +100,7 @@ function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): voi
   }
 }
 
-/** Neighbours, and nothing before them when it says so. */
+/** Checks that a page's indexes are consecutive, and start at 1 if it claims to have no earlier messages. */
 function checkPage(client: string, { room, messages, more }: Page, wrong: string[]): void {
   for (const [at, { index }] of messages.entries()) {
     const before = at > 0 ? messages[at - 1]?.index : more ? undefined : 0;
@@ -110,7 +110,7 @@ function checkPage(client: string, { room, messages, more }: Page, wrong: string
   }
 }
 
-/** What is shown was posted there, and is the same for everybody. */
+/** Checks that a delivered message was posted to that room, and has the same position for all clients. */
 function checkLine(
   { client, person }: Transcript,
   message: Shown,
@@ -131,7 +131,7 @@ function checkLine(
   }
 }
 
-/** Where a person has to see a post; undefined: nowhere, for it is between two others. */
+/** The room in which a person must see a post; undefined for a direct message between two others. */
 export function roomFor(person: string, post: Posted): string | undefined {
   if (!isDirect(post.room) || post.person === person) return post.room;
   return post.room === `@${person}` ? `@${post.person}` : undefined;
@@ -141,7 +141,7 @@ function isDirect(room: string): boolean {
   return room.startsWith('@');
 }
 
-/** What was said to one person has been seen on all devices of both that stayed, whenever they came. */
+/** Checks that each direct message reached all surviving devices of both people. */
 function checkDirects(posts: readonly Posted[], transcripts: readonly Transcript[], wrong: string[]): void {
   const directs = posts.filter(({ room, acked }) => acked && isDirect(room));
   for (const { client, person, shown, pages, isHere } of transcripts) {
@@ -163,7 +163,7 @@ function checkOnce(order: ReadonlyMap<number, Shown>, wrong: string[]): void {
   }
 }
 
-/** What was acknowledged is where it was said to be, for all who see that far. */
+/** Checks that each acknowledged post was delivered at its acknowledged position. */
 function checkAcks(
   posts: readonly Posted[],
   order: ReadonlyMap<number, Shown>,

@@ -7,23 +7,23 @@ import type { Fault } from './plan';
 import type { Host, VirtualProcess } from './process';
 import { pick, type Scene } from './scene';
 
-/** A slow sync takes up to so long, and up to so much longer. Milliseconds. */
+/** A slow sync takes a base time of up to `min`, plus up to `more`. */
 const SLOW_SYNC_MS = { min: 200, more: 200 };
-/** How wrong a clock gets: its speed, and the time of day to either side, milliseconds. */
+/** The range of a faulty clock's speed, and its largest offset in either direction. */
 const CLOCK_RATE = { min: 0.8, more: 0.4 };
 const CLOCK_SHIFT_MS = 3_600_000;
 const DAY_MS = 86_400_000;
-/** A disk that is slow for as long as it takes: a sync takes so long, and up to twice as long. Milliseconds. */
+/** The range of a permanently slow disk's base sync time. Each sync takes up to twice the base. */
 const SLOW_FOR_GOOD_MS = { min: 200, more: 1000 };
-/** A server that is stopped to be copied, or rolled back, is gone for so long. Milliseconds. */
+/** How long a server is down while its disk is copied or rolled back. */
 const STOPPED_MS = 50;
-/** Whether a disk can be rolled back now is looked at this often, milliseconds. */
+/** How often a postponed rollback is retried. */
 const LOOK_AGAIN_MS = 50;
 /** A process is killed at one of its next calls to its disk. */
 const MAX_CALLS = 8;
 /** A host that dies loses its power in this share of cases; else only the process is killed. */
 const POWER_SHARE = 0.4;
-/** Of the crashes in a sync, those from this share on are followed by a loss of power at the next start. */
+/** A crash in a sync with `fault.much` above this is followed by a power loss at the next start. */
 const TWICE_FROM = 0.6;
 /** How much of a folder is rolled back: all of it, the journal, else one file of that. */
 const ALL_SHARE = 0.6;
@@ -84,7 +84,7 @@ export class HostTrouble {
     return `${slot.host.name} before its next sync of the journal, and again when it has read that`;
   }
 
-  /** They come back one after the other. */
+  /** Kills all servers that may be killed, and restarts them at different times. */
   crashAll(fault: Fault): string | undefined {
     const { cluster } = this;
     const killed: string[] = [];
@@ -97,7 +97,7 @@ export class HostTrouble {
     return killed.length === 0 ? undefined : killed.join(' ');
   }
 
-  /** Its disk is empty when it comes back. */
+  /** Kills a server, and restarts it with an empty disk. */
   wipe(fault: Fault): string | undefined {
     const slot = this.scene.victim(fault);
     if (!this.hasDisks || !this.cluster.mayLose(slot)) return undefined;
@@ -106,7 +106,7 @@ export class HostTrouble {
     return slot.host.name;
   }
 
-  /** What Paxos must not forget is not what was written when it comes back: it lost its memory. */
+  /** Kills a server and damages its journal, so that it has to recover. */
   damage(fault: Fault): string | undefined {
     const slot = this.scene.victim(fault);
     if (!this.hasDisks || !slot.disk.mayDamageJournal || !this.cluster.mayLose(slot)) return undefined;
@@ -117,7 +117,7 @@ export class HostTrouble {
     return `${slot.host.name}: ${done ?? 'there was nothing'}`;
   }
 
-  /** A file that never changes is damaged. The other servers have it, and the server has lost nothing that it said. */
+  /** Damages an immutable file that another server also has. No vote or promise is lost. */
   damageFile(fault: Fault): string | undefined {
     const slot = this.scene.victim(fault);
     const path = this.hasDisks ? pick(this.cluster.spareFiles(slot), fault.whom) : undefined;
@@ -142,7 +142,7 @@ export class HostTrouble {
     return `${slot.host.name} is copied ${isStopped ? 'while it is stopped' : 'while it runs'}`;
   }
 
-  /** With another server gone, or deaf to this one, there would be two faults at a time. */
+  /** Postpones the rollback until all peers know this server's votes, as they could not detect it otherwise. */
   private rollBackWhenHeard(slot: ServerSlot, copy: Copy, fault: Fault): void {
     const { cluster, scene } = this;
     scene.later(fault.forMs, () => {
@@ -183,7 +183,7 @@ export class HostTrouble {
     return `${host.name} runs at ${host.rate.toFixed(2)}, ${host.wallShiftMs.toFixed(0)} ms off`;
   }
 
-  /** One clock is days away from all others, until all is repaired. The log has a time by then: of two clocks nobody else could tell. */
+  /** Sets one clock off by days. The log must have a time already, to tell which of two clocks is wrong. */
   turnClockByDays(fault: Fault): string | undefined {
     const { host } = this.scene.victim(fault);
     const { isEstablished, checks } = this.cluster;
@@ -194,7 +194,7 @@ export class HostTrouble {
     return `${host.name} is ${(host.wallShiftMs / DAY_MS).toFixed(0)} days off`;
   }
 
-  /** The leader is gone, and another disk takes its time: it is needed for a majority where there are three. */
+  /** Kills the leader and makes another disk permanently slow. With three servers, the majority needs that disk. */
   slowForGood(random: Random): number {
     const { cluster } = this;
     const dead = cluster.spared(cluster.leader);

@@ -70,13 +70,13 @@ export class KeptFiles {
     }
   }
 
-  /** Nothing is being written. */
+  /** Whether the server has no snapshot or segment left to write. */
   isDone({ core }: Watched): boolean {
     const { due } = (core as unknown as Opened).checkpoints as unknown as { readonly due: readonly unknown[] };
     return due.length === 0;
   }
 
-  /** All servers are done: they list the same segments, and files are what their names say. */
+  /** Checks that all servers list the same segments, and that files match the hashes in their names. */
   atEnd(servers: readonly Watched[]): void {
     const lists = servers.map(({ core }) => segmentsOf(core).join(' '));
     if (new Set(lists).size > 1)

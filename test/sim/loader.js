@@ -1,6 +1,6 @@
 /**
- * Compiles TypeScript as it is loaded, and plants a mutant in it when SYNOD_MUTANT names one: a piece of the source is
- * another one, in this process only. (`mutants.ts` has them.)
+ * Compiles TypeScript on load. If SYNOD_MUTANT names a mutant of `mutants.ts`, its source replacements are applied, in
+ * this process only.
  */
 const { readFileSync } = require('node:fs');
 const path = require('node:path');

@@ -22,9 +22,9 @@ interface Flags {
   readonly json?: boolean;
 }
 
-/** Whatever may be the matter with a run. */
+/** All faults and conditions that a run can have. */
 const MATTERS = [...FAULT_KINDS, ...CONDITIONS];
-/** Of what happened in the shortest run so many lines are shown, the last ones. */
+/** How many final lines of the shrunk run's trace are printed. */
 const STORY_LINES = 120;
 
 const flags = new Command('simulate')
@@ -146,7 +146,7 @@ function sizeOf({ servers, clients, storage, faults, lasting, staleAnswers }: Pl
   return words.join(', ');
 }
 
-/** The options that bring the same run about. */
+/** The command line options that reproduce a run. */
 function again(seed: number): string {
   const { servers, faults: kinds, mutant } = flags;
   const options = { seed, servers, faults: kinds?.join(','), mutant };

@@ -17,7 +17,7 @@ import { Violation } from './trace';
 import { MTU_BYTES } from './weather';
 
 const ROOMS = ['lobby', 'attic', 'cellar'];
-/** Refusals that a person may cause: somebody whom it speaks to is gone, or it may not do what it wants to. */
+/** Refusals that normal activity can cause, such as a missing recipient or a missing permission. */
 const EXPECTED_ERRORS = [
   'no-such-nick',
   'not-in-room',
@@ -31,24 +31,24 @@ const EXPECTED_ERRORS = [
 ];
 /** The number of messages that a room had when this client came, if its person was in it already. */
 const SOMEWHERE = -1;
-/** What the ids begin with of queries for all messages of a conversation. */
+/** The ID prefix of queries that read a whole conversation. */
 const WHOLE = 'whole';
-/** What the ids of what admins do begin with. */
+/** The ID prefix of admin commands. */
 const RULING = 'ruling';
 
-/** What somebody did as an admin: how often, and what came of it. */
+/** How many admin commands a member sent, and their outcomes. */
 export interface Rulings {
   tried: number;
   acked: number;
   refused: number;
 }
 
-/** What a person's second nick has at its end. */
+/** The suffix of a person's second nick. */
 const SECOND = 'x';
 /** How many messages of a conversation are read at once. */
 const PAGE_MESSAGES = 200;
 
-/** The first nick of whoever is called so; the same of a conversation's name. */
+/** Maps a nick, or a conversation's name, to the person's first nick. */
 export function firstNick(nick: string): string {
   return nick.endsWith(SECOND) ? nick.slice(0, -SECOND.length) : nick;
 }
@@ -69,9 +69,9 @@ export interface MemberOptions {
   readonly history: number;
   /** Whether the warden has its nick by now. */
   readonly isWardenIn: () => boolean;
-  /** The share of what it does that is talk in that room. */
+  /** The fraction of its actions that are posts to the room with short retention. */
   readonly shortLived: number;
-  /** Told of what it says, and of what it is told. */
+  /** Records the member's commands and events in the trace. */
   readonly note: (what: string) => void;
 }
 
@@ -123,20 +123,20 @@ export class Member {
     for (const room of [...this.home, SHORT_LIVED.room]) this.client.post({ type: 'join', room });
   }
 
-  /** Everything that it said has an outcome, and every query an answer. */
+  /** Whether all commands have an outcome, and all queries a result. */
   get isDone(): boolean {
     return this.client.state.unconfirmed === 0 && this.client.state.unanswered === 0;
   }
 
-  /** The log ends at this position now. What was later was never said. */
+  /** The log was rolled back to this position, so later posts no longer exist. */
   onRolledBack(position: number): void {
     this.keptThrough = position;
   }
 
-  /** The log is another one from now on, whatever this client has seen. */
+  /** The log was replaced by a restored backup. */
   onRestored(): void {
     this.keptThrough = -1;
-    // Who has never had a session has nothing to be told.
+    // A client that never had a session is not told that the log changed.
     this.isToldOfOtherLog = !this.isWelcome;
   }
 
@@ -145,7 +145,7 @@ export class Member {
     return this.confirmed.has(text);
   }
 
-  /** Whoever saw more than the log has after it was rolled back is told that it is another one. */
+  /** Whether this client was told of the rollback, if it had seen messages that were lost. */
   knowsOfOtherLog(log: {
     hasMessage(message: { readonly position: number; readonly text: string }): boolean;
   }): boolean {
@@ -165,7 +165,7 @@ export class Member {
     return this.texts.has(text);
   }
 
-  /** Says or does something, by chance. */
+  /** Performs a random action. */
   act(): void {
     if (this.random.next() < this.options.shortLived) return this.chatter();
     const dice = this.random.next();
@@ -183,7 +183,7 @@ export class Member {
     else this.client.sendQuery({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
   }
 
-  /** @returns what it says */
+  /** @returns the posted text */
   say(room = this.home[0] as string): string {
     const text = this.newText(randomInt(this.random, 0, 120));
     this.post(text, room, { type: 'say', room, text, kind: 'message' });
@@ -209,7 +209,7 @@ export class Member {
     this.readyPromise = undefined;
   }
 
-  /** @param isHere it stayed to the end */
+  /** @param isHere whether the client ran until the end */
   transcript(isHere: boolean): Transcript {
     const { name, person, shown, pages, joined, home } = this;
     return { client: name, person, shown, pages, joined, isHere, complete: isHere ? home : [] };
@@ -219,12 +219,12 @@ export class Member {
     return this.session !== '';
   }
 
-  /** It was shown that it is in all of its rooms. */
+  /** Whether the client has seen that it is in all its permanent rooms. */
   get isHome(): boolean {
     return this.home.every((room) => this.joined.has(room));
   }
 
-  /** Messages that are soon gone. */
+  /** Posts to the room with short retention. */
   private chatter(): void {
     for (let count = randomInt(this.random, 1, 9); count > 0; count -= 1) {
       const text = this.newText(randomInt(this.random, 0, 300));
@@ -232,7 +232,7 @@ export class Member {
     }
   }
 
-  /** Leaves the room in which nobody has to stay, or comes back. */
+  /** Leaves or rejoins the room with short retention. */
   private wander(): void {
     const { room } = SHORT_LIVED;
     this.command(this.random.next() < 0.5 ? { type: 'join', room } : { type: 'leave', room, text: '' });
@@ -253,7 +253,7 @@ export class Member {
     this.post(text, `@${nick}`, { type: 'direct', nick, text, kind: 'message' });
   }
 
-  /** Does what only admins may, whether it is one or not. */
+  /** Sends an admin command, whether or not this member is an admin. */
   private rule(): void {
     const who = this.pickNick();
     const text = `${this.name} has a reason`;
@@ -361,7 +361,7 @@ export class Member {
     }
   }
 
-  /** After all servers were rolled back it goes on, maybe in another session: what it says then is shown to it. */
+  /** Handles events after all servers were rolled back, when the client may have a new session. */
   private onEventAfter(event: ClientEvent): void {
     if (event.type === 'message') this.texts.add(event.text);
     else if (event.type === 'welcome') this.session = event.session;
@@ -382,7 +382,7 @@ export class Member {
     this.client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
   }
 
-  /** What was said before it came is not for it. */
+  /** Records the index at the join, as earlier messages need not be delivered. */
   private onJoined(room: string, index: number): void {
     if (!this.joined.has(room)) this.joined.set(room, index);
     this.lastIndex.set(room, Math.max(index, this.lastIndex.get(room) ?? 0));

@@ -1,6 +1,6 @@
 /** Bugs to be planted in the real code: each a classic that a simulator of Paxos, or of a chat on top of it, has to find. */
 
-/** In that file of the project this text, which is there once, is another one. */
+/** Replaces `from`, which must occur exactly once in the file at `path`, with `to`. */
 export interface Change {
   readonly path: string;
   readonly from: string;
@@ -435,7 +435,7 @@ export const mutants: readonly Mutant[] = [
     from: 'this.fetching.add(parts);',
     to: 'this.fetching.add(parts.slice(1));',
   }),
-  // These were real, until the simulator found them.
+  // These mutants are real bugs that the simulator found.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',
     from: 'if (!live || isLate)',

@@ -1,21 +1,21 @@
-/** Faults of the network: what is lost, late, doubled, out of order; who does not reach whom. */
+/** Network faults: lost, delayed, duplicated and reordered messages, and partitions. */
 import type { Random } from '../../src/lib/prng';
 import type { Fault } from './plan';
 import { pick, type Scene } from './scene';
 import { CHANNELS, type Channel, type Spoil } from './weather';
 
-/** Of what travels at most so much is lost, comes twice, or is overtaken. */
+/** The largest fraction of messages that is lost, duplicated or reordered. */
 const MAX_SPOILT = 0.3;
 const MAX_SLOW = 0.5;
-/** What is slow takes up to so long, milliseconds. */
+/** The range of the longest delay of a slow message. */
 const SLOW_MS = { min: 20, more: 1500 };
-/** A way that comes and goes is cut for the first half of each such time, milliseconds. */
+/** A flapping link is cut for the first half of each such period. */
 const FLAP_MS = 200;
-/** A reset closes all connections this often, else one of so many. */
+/** The fraction of resets that close all connections. The others close one in `RESET_ONE_OF`. */
 const RESET_ALL_SHARE = 0.3;
 const RESET_ONE_OF = 5;
 
-/** So often it is the leader that is not heard, or cannot ask. */
+/** The fraction of one-way cuts that hit the leader. */
 const LEADER_SHARE = 0.3;
 
 /** The ways in which servers do not reach each other. */
@@ -26,7 +26,7 @@ export class NetworkTrouble {
 
   loseSome(fault: Fault): string {
     const share = MAX_SPOILT * fault.much;
-    // Any of them, and at least one.
+    // A non-empty subset of the channels.
     const bits = 1 + Math.floor(fault.whom * (2 ** CHANNELS.length - 1));
     const some = CHANNELS.filter((_, at) => bits & (1 << at));
     this.spoil(fault, { loss: Object.fromEntries(some.map((channel) => [channel, share])) });
@@ -51,7 +51,7 @@ export class NetworkTrouble {
     return overtaken.toFixed(2);
   }
 
-  /** All of one kind from one server, to another or to all others. */
+  /** Drops all messages of one channel from one server, to one peer or to all. */
   loseRun(fault: Fault, channel: Channel): string | undefined {
     const { weather, nowMs } = this.scene.cluster;
     const { from, others } = this.sides(fault);
@@ -69,7 +69,7 @@ export class NetworkTrouble {
     const some = subset(others, fault.much);
     switch (PARTITIONS[Math.floor(fault.how * PARTITIONS.length)]) {
       case 'alone': {
-        // With or without its clients.
+        // Half of the time the server also loses some balancers, and so their clients.
         const names = this.scene.cluster.balancers.map(({ host }) => host.name);
         const balancers = fault.much < 0.5 ? subset(names, fault.whom) : [];
         this.apart([from], [...others, ...balancers], fault);
@@ -171,7 +171,7 @@ export class NetworkTrouble {
     return { from, others: names.filter((name) => name !== from) };
   }
 
-  /** None of the ones reaches any of the others, and the other way round. */
+  /** Partitions the two groups of hosts from each other, in both directions. */
   private apart(ones: readonly string[], others: readonly string[], { forMs }: Pick<Fault, 'forMs'>): void {
     for (const one of ones) {
       for (const other of others) {
@@ -187,7 +187,7 @@ export class NetworkTrouble {
   }
 }
 
-/** Any of them, and at least one. */
+/** A non-empty subset of the items. */
 function subset<Item>(items: readonly Item[], share: number): readonly Item[] {
   const bits = 1 + Math.floor(share * (2 ** items.length - 1));
   return items.filter((_, at) => bits & (1 << at));

@@ -1,4 +1,4 @@
-/** Who is bound where on the virtual network, and how what is sent gets there. */
+/** The virtual network: bound addresses, and the delivery of messages. */
 import { InvariantError } from '../../src/lib/assert';
 import type { Closable, Frames } from '../../src/protocol/transport/transport';
 import type { Agenda } from './agenda';
@@ -10,14 +10,14 @@ import type { Channel, Weather } from './weather';
 /** Told of everything that is sent, for the trace and the checks. */
 export interface Tap {
   sent(from: VirtualProcess, to: string, channel: Channel, frames: Frames, fate: 'arrives' | 'lost'): void;
-  /** Somebody does not read: it was not sent. */
+  /** A message was not sent because its recipient does not read. */
   refused(): void;
 }
 
 export class Network {
   readonly connections = new Set<Connection>();
   private readonly bound = new Map<string, Bound>();
-  /** Ways on which what was sent waits, and what waits there. */
+  /** The links whose messages are held back, with the waiting deliveries. */
   private readonly held = new Map<string, (() => void)[]>();
   private readonly sieve = new Sieve();
 
@@ -42,7 +42,7 @@ export class Network {
     return { close };
   }
 
-  /** Who listens there, if a connection can be made now. */
+  /** The socket bound at this address, if a connection to it is possible now. */
   reach(from: VirtualProcess, address: string): Bound | undefined {
     const bound = this.bound.get(address);
     if (!bound?.process.isAlive) return undefined;
@@ -52,12 +52,12 @@ export class Network {
     return isCut ? undefined : bound;
   }
 
-  /** Something is held somewhere, or sifted. */
+  /** Whether any link is held, or any filter rule is active. */
   get isHolding(): boolean {
     return this.held.size > 0 || this.sieve.isActive;
   }
 
-  /** What is sent on that way from now on arrives when it is released. */
+  /** Holds back all messages on this link until it is released. */
   hold(from: string, to: string): void {
     this.held.set(`${from}>${to}`, []);
   }
@@ -71,7 +71,7 @@ export class Network {
     this.sieve.endAll();
   }
 
-  /** From now on some messages between servers are lost or late. @returns what ends it */
+  /** Drops or delays the server messages that match the rule. @returns a function that ends the rule */
   sift(rule: Rule): () => void {
     return this.sieve.add(rule, (arrive) => this.agenda.after(0, arrive));
   }

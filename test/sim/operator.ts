@@ -1,4 +1,4 @@
-/** Somebody who runs `synod members` while the faults come. More of them come just when a change is proposed. */
+/** A simulated operator who runs `synod members` during the faults. Each proposal triggers extra faults. */
 import { type Random, randomInt } from '../../src/lib/prng';
 import { ChangeOfMembers } from '../../src/server/peers/member-change';
 import type { VirtualCluster } from './cluster';

@@ -40,7 +40,7 @@ export const FAULT_KINDS = [
   'two-values',
 ] as const;
 
-/** Those that aim at one path need several things to be well: each that is on comes, and is tried until it can. */
+/** Targeted faults need a healthy cluster, so each enabled one is scheduled and retried until it can strike. */
 export const TARGETED: readonly FaultKind[] = [
   'clock-days',
   'ghost',
@@ -53,9 +53,9 @@ export const TARGETED: readonly FaultKind[] = [
   'damaged-file',
 ];
 
-/** What lasts when all else is repaired: the others go on without whoever it hits. */
+/** Faults that persist after all others are repaired. The cluster must go on without the affected server. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way', 'mtu'] as const;
-/** What is so for a whole run: answers that pass for later ones, no disks; what lasts at its end, and what comes after it. */
+/** Conditions of a whole run, such as stale replies or diskless servers, and of its final phase. */
 export const CONDITIONS = [
   'stale-answers',
   'memory',
@@ -75,9 +75,9 @@ export type Condition = (typeof CONDITIONS)[number];
 export interface Fault {
   readonly kind: FaultKind;
   readonly atMs: number;
-  /** How long it lasts, or until whoever it hit is back. */
+  /** How long the fault lasts, or its victim stays down. */
   readonly forMs: number;
-  /** In [0, 1), each for one purpose: whether it seeks the leader, whom it hits, whom else, in which way, how hard. */
+  /** Random numbers in [0, 1) that choose: leader or not, victim, second victim, variant and severity. */
   readonly aim: number;
   readonly who: number;
   readonly whom: number;
@@ -93,26 +93,26 @@ export interface Plan {
   readonly storage: 'disk' | 'memory';
   /** How long faults come and clients post, milliseconds. */
   readonly durationMs: number;
-  /** People go on talking until so much has happened. */
+  /** Clients keep posting until the run has this many events. */
   readonly minEvents: number;
   /** Between two posts of a client, on average. */
   readonly postEveryMs: number;
-  /** The share of talk in a room that keeps little. */
+  /** The fraction of posts that go to the room with short retention. */
   readonly shortLived: number;
   /** Bytes of values, and rounds, after which a snapshot is taken. */
   readonly snapshotBytes: number;
   readonly snapshotRounds: number;
   /** The size of a part of a snapshot. With the largest, there are no parts. */
   readonly snapshotPartBytes: number;
-  /** What comes in pages comes in pages of so many rounds. */
+  /** The number of rounds in a page of a Paxos reply. */
   readonly pageRounds: number;
-  /** So many rounds may be under way, and so many before what is said gathers. */
+  /** The maximum of rounds in flight, and the number from which commands are batched. */
   readonly windowRounds: number;
   readonly pipelineRounds: number;
-  /** A leader takes no more of a follower's commands when so many bytes of them wait. */
+  /** How many bytes of a follower's commands a leader queues before it refuses more. */
   readonly capacityBytes: number;
   readonly faults: readonly Fault[];
-  /** Whether a request that was given up leaves its answer to the next one, as a REQ does that only is relaxed. */
+  /** Whether a late reply is taken for that of the next request, as with ZMQ_REQ_RELAXED without correlation. */
   readonly staleAnswers: boolean;
   readonly lasting: readonly Lasting[];
   /** At the end all servers are rolled back to copies that were made together. */
@@ -129,16 +129,16 @@ export interface Plan {
 
 export interface PlanOptions {
   readonly servers?: number;
-  /** Only these. */
+  /** Restricts the run to these faults and conditions. */
   readonly kinds?: readonly (FaultKind | Condition)[];
 }
 
 /** Sizes as they are drawn: most clusters have three servers. */
 const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
 const MAX_FAULTS = 40;
-/** Without these nothing that needs a leader's death or a lost message ever shows. */
+/** The probability that a seed enables a kind of fault. */
 const SHARE_ON = 0.45;
-/** Words of a server that forgot them since take five servers, all of them well: so they come early, and in most such runs. */
+/** Ghost faults (ghost.ts) need five healthy servers, so they come early, and in most runs of that size. */
 const GHOST = { servers: 5, share: 0.8, soonestMs: 1500 };
 const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'stale-answers': 0.5,
@@ -167,7 +167,7 @@ const ROUNDS = [
 
 const LASTS_MS = { min: 8000, max: 20_000 };
 const MIN_EVENTS = 5000;
-/** A busy cluster has as many faults in a shorter time: what happens in a run is to be about the same in all. */
+/** The shortest run. Busy clusters run for less time, so that all runs have about as many events. */
 const SHORTEST_MS = 3000;
 
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
@@ -199,7 +199,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     durationMs,
     minEvents: share * MIN_EVENTS,
     snapshotBytes: pick(random, [1500, 6000, 30_000, 1_000_000]),
-    // Who is ahead by a window of rounds has cut off what the others miss.
+    // Frequent snapshots make a server that is ahead truncate rounds that the others lack.
     snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
     snapshotPartBytes: pick(streamOf(seed, 54), [600, 2000, 1_000_000]),
     ...pick(random, ROUNDS),
@@ -224,14 +224,14 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   return { ...plan, faults: faults.sort((a, b) => a.atMs - b.atMs) };
 }
 
-/** A source of chance of its own for each purpose: what one of them is asked for changes nothing of the others. */
+/** A separate random stream for each purpose, so that drawing from one does not affect the others. */
 export function streamOf(seed: number, purpose: number): Random {
   const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(purpose, 0x85ebca77));
   for (let count = 0; count < 4; count += 1) random.next();
   return random;
 }
 
-/** For how long a cluster of that size may run until so much has happened: measured, and roughly. Milliseconds. */
+/** A rough, measured estimate of how long such a cluster takes to produce a run's events. */
 function lastingMs({ servers, clients, postEveryMs }: Pick<Plan, 'servers' | 'clients' | 'postEveryMs'>): number {
   const eventsAMs = servers ** 2 * (0.03 + (1.8 * clients) / postEveryMs);
   return Math.max(SHORTEST_MS, MIN_EVENTS / eventsAMs);

@@ -1,8 +1,8 @@
-/** Whether the simulator finds a planted bug. One that survives says that the simulator does not look where it is. */
+/** Mutation testing of the simulator: a planted bug that survives shows a blind spot. */
 import { availableParallelism } from 'node:os';
 import { runSeeds } from './pool';
 
-/** So many seeds have to find each of them. */
+/** Each mutant must be found within this many seeds. */
 export const MAX_SEEDS = 300;
 
 /** These failures say nothing about the checks: the planted bug does not run, or the seed timed out, as it may on a busy machine. */
@@ -12,7 +12,7 @@ export interface Hunt {
   readonly from: number;
   readonly count: number;
   readonly threads?: number;
-  /** What is not found by then is not judged. */
+  /** Mutants that are not found when this aborts count as neither found nor missed. */
   readonly signal?: AbortSignal;
 }
 

@@ -51,7 +51,7 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
   return failed;
 }
 
-/** Has one thing done in a thread of its own, with a mutant planted there or none. */
+/** Runs one job in its own thread, optionally with a mutant. */
 export async function runAlone<Wants extends Job['wants']>(
   job: Job & { readonly wants: Wants },
   mutant?: string,
@@ -74,7 +74,7 @@ async function sendRequest<Wants extends Job['wants']>(
   return answer;
 }
 
-/** A run that takes all memory, or for ever, is as wrong as one that finds something. */
+/** A run that exhausts memory or never ends counts as a violation. */
 async function orEndless(run: Promise<RunResult>, seed: number): Promise<RunResult> {
   let timer: NodeJS.Timeout | undefined;
   const endless = new Promise<RunResult>((resolve) => {

@@ -1,17 +1,17 @@
 /**
- * A process on a virtual machine: its clocks, timers and chance are the simulator's. It can be killed, after which
- * nothing of it ever happens any more, and paused: then whatever comes waits until it goes on.
+ * A virtual process, whose clocks, timers and random numbers come from the simulator. Once it is killed, none of its
+ * callbacks run. While it is paused, they wait.
  */
 import type { Clock, Machine, Timers } from '../../src/lib/machine';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Agenda } from './agenda';
 
-/** When the virtual time begins, on the clocks of the wall. */
+/** The wall-clock time at which a run starts. */
 export const EPOCH_MS = 1_700_000_000_000;
 
-/** A place for processes, one after the other: its clock stays as wrong as it is when a process of it is restarted. */
+/** A machine that runs successive processes. Its clock error survives their restarts. */
 export class Host {
-  /** By how much its clock of the wall is wrong, milliseconds. */
+  /** The offset of the host's wall clock from the true time. */
   wallShiftMs = 0;
   private speed = 1;
   /** When its clock got this speed, and what it showed then. */
@@ -25,7 +25,7 @@ export class Host {
     return this.speed;
   }
 
-  /** From now on it runs at another speed: it goes on from where it is, as no monotonic clock goes back. */
+  /** Changes the clock's speed without a jump, as a monotonic clock never goes back. */
   runAt(rate: number, nowMs: number): void {
     this.shownMs = this.elapsedMs(nowMs);
     this.sinceMs = nowMs;
@@ -52,7 +52,7 @@ export class VirtualProcess implements Machine {
     readonly host: Host,
     private readonly agenda: Agenda,
     private readonly random: Random,
-    /** Does whatever happens in this process, and looks at what came of it. */
+    /** Runs each callback of this process, and then the checks. */
     private readonly watch: (process: VirtualProcess, act: () => void) => void,
   ) {
     this.pid = randomInt(random, 1, 32_768);
@@ -76,7 +76,7 @@ export class VirtualProcess implements Machine {
     return Uint8Array.from({ length: count }, () => randomInt(this.random, 0, 256));
   }
 
-  /** Nothing happens here for so long; what is due meanwhile does then. */
+  /** Pauses the process. Callbacks that become due meanwhile run when it resumes. */
   pause(ms: number): void {
     this.resumesAtMs = Math.max(this.resumesAtMs, this.agenda.nowMs + ms);
   }
@@ -92,7 +92,7 @@ export class VirtualProcess implements Machine {
     this.onKilled.push(act);
   }
 
-  /** What is done in this process: not at all once it is dead, later while it is paused. */
+  /** Wraps a callback so that it is dropped if the process is dead, and deferred while it is paused. */
   guard(act: () => void): () => void {
     return () => {
       this.waiting.push(act);

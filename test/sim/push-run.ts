@@ -18,7 +18,7 @@ export const GATEWAY = 9200;
 
 export class PushRun {
   readonly cluster: VirtualCluster;
-  /** What the services have taken. */
+  /** The pushes that the push services have accepted. */
   readonly pushed: string[] = [];
   /** How many pushes went to services that never answer. */
   stuck = 0;
@@ -71,7 +71,7 @@ export class PushRun {
     new PushSender({ connect, gatewayKey: '', vapid: VAPID, write: webMessage, deliver, machine, log });
   }
 
-  /** Goes on until it is so, or for that long. */
+  /** Runs the cluster until the condition holds, or for at most `ms`. */
   async until(isSo: () => boolean, ms = 120_000): Promise<void> {
     const { agenda } = this.cluster;
     for (const endMs = agenda.nowMs + ms; !isSo() && agenda.nextMs <= endMs; ) {

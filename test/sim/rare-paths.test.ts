@@ -1,4 +1,4 @@
-/** The check of a server that votes again: it was told what reached Paxos, not what the server still holds back. */
+/** The check of a recovered server counts the replies that reached Paxos, not those that are still held back. */
 import type { Ballot } from '../../src/paxos/ballot';
 import type { RecoverReply } from '../../src/paxos/messages';
 import { Recovery } from '../../src/paxos/recovery';

@@ -1,6 +1,6 @@
 /**
- * How often what seldom happens did happen. Where a path is never taken no bug in it is ever found, so each is counted:
- * from what a server hears and what becomes of it. Nothing of this is in the code that is looked at.
+ * Counts how often rare code paths are taken, because the simulator cannot find bugs in a path that it never takes. The
+ * counts come from watching messages and state, so the code under test has no instrumentation.
  */
 import { type Batch, countOfAll } from '../../src/chat/commands';
 import type { ChatState } from '../../src/chat/state/state';
@@ -68,7 +68,7 @@ export const RARE_PATHS = [
 export type RarePath = (typeof RARE_PATHS)[number];
 type Message = PeerEnvelope['message'];
 
-/** Messages that are passed over, and why. */
+/** The rare path for each type of ignored message and each reason. */
 const IGNORED: Partial<Record<Message['type'], Partial<Record<Ignored, RarePath>>>> = {
   Accept: { 'stale ballot': 'an Accept below the promise refused' },
   Accepted: { 'stale incarnation': 'a vote of an earlier life dropped' },
@@ -82,7 +82,7 @@ export class RarePaths {
   private readonly proposed = new Map<number, Map<string, Uint8Array>>();
   /** Who was asked last for each file. */
   private readonly requested = new Map<string, number>();
-  /** Servers that recover, or get a snapshot: how many leaders there had been when it began. */
+  /** The recovering servers, each with the number of leaders before its recovery began. */
   private readonly recovering = new Map<ServerCore, { readonly leaders: number; readonly isOutdated: boolean }>();
   private readonly hearings = new Map<ServerCore, Hearing>();
   private readonly restoring = new Set<ServerCore>();
@@ -91,7 +91,7 @@ export class RarePaths {
     this.counts.set(path, (this.counts.get(path) ?? 0) + 1);
   }
 
-  /** A server has started: from now on what it hears is looked at. */
+  /** Instruments a newly started server, to observe the messages that it receives. */
   watch(core: ServerCore): void {
     const { replica, restoring } = core as unknown as Opened;
     const hearing = new Hearing(this, replica, restoring);
@@ -182,7 +182,7 @@ export class RarePaths {
     }
   }
 
-  /** Somebody asks for a chunk of a file. @param of who is asked */
+  /** Records a request for a file chunk. @param of the server that receives the request */
   onFetch(reader: number, file: string, of: number): void {
     const key = `${reader} ${file}`;
     const before = this.requested.get(key);
@@ -193,10 +193,10 @@ export class RarePaths {
 
 interface Told {
   readonly incarnation: number;
-  /** Who told all, and its standing; and where the logs of those begin who had cut off some of it. */
+  /** The standing of each peer whose reply is complete. `first` has the first round of truncated logs. */
   readonly all: Map<number, string>;
   readonly first: Map<number, number>;
-  /** The incarnation in which each peer has told that. */
+  /** The incarnation in which each peer replied. */
   readonly lives: Map<number, number>;
   promised: Ballot;
   /** The highest ballot of each round. */
@@ -207,7 +207,7 @@ function nothingTold(incarnation: number): Told {
   return { incarnation, all: new Map(), first: new Map(), lives: new Map(), promised: NO_BALLOT, accepted: new Map() };
 }
 
-/** What one server, in one of its lives, makes of what it hears. */
+/** Observes how one server process handles the messages that it receives. */
 class Hearing {
   private hears: PaxosMessage | undefined;
   private isIgnored = false;
@@ -215,9 +215,9 @@ class Hearing {
   /** Where pages that are still to come begin. */
   private readonly pages = new Set<string>();
   private vector: CrashVector;
-  /** What a server says in a life that is known to be over. */
+  /** Whether the current message is from an incarnation that is known to have ended. */
   private isOver = false;
-  /** What others told this server that it forgot, in its present incarnation. */
+  /** The recovery replies that this server has received in its current incarnation. */
   private told: Told = nothingTold(0);
 
   constructor(
@@ -309,7 +309,7 @@ class Hearing {
     }
   }
 
-  /** It votes again: enough others have told it all, and it took all of that over. */
+  /** Checks that a server which votes again got complete replies from enough peers, and adopted them. */
   checkRecovered(wasOutdated: boolean): void {
     const { memory, membership } = this.replica.context;
     const { first, all, lives, promised, accepted } = this.told;
@@ -332,7 +332,7 @@ class Hearing {
     return this.replica.context.me;
   }
 
-  /** When somebody is known to have forgotten, nothing that it said before counts any more. */
+  /** Checks that no vote or promise of an ended incarnation is still counted. */
   private checkLives(): void {
     const { vector } = this.replica.context.memory;
     if (vector === this.vector) return;
@@ -344,7 +344,7 @@ class Hearing {
     throw new Violation('crash vectors', `server ${this.me} still counts what was said in a life that is over`);
   }
 
-  /** A promise counts once all pages of it came. */
+  /** Checks that a promise is not counted before its last page has arrived. */
   private checkPages(from: number): void {
     const { phaseOne, role } = this.replica.election;
     const promises = (phaseOne as unknown as { readonly promises: Quorum } | undefined)?.promises;
@@ -353,7 +353,7 @@ class Hearing {
       throw new Violation('nothing is left out', `server ${this.me} counts a part of the promise of ${from}`);
   }
 
-  /** Whether what is held is another value than what comes in its place. */
+  /** Counts accepted values that are about to be replaced by different ones. */
   private beforeValues(values: readonly Pick<AcceptedValue, 'round' | 'value'>[]): void {
     const { log } = this.replica.context.memory;
     for (const { round, value } of values) {
@@ -375,7 +375,7 @@ class Hearing {
     if (next >= 0) this.pages.add(`${of} ${next}`);
   }
 
-  /** Some servers forgot what they said: what of it had been counted counts no more. */
+  /** Counts the votes and promises that a new crash vector invalidates. */
   private onIncarnations(vector: CrashVector): void {
     const { learner, election } = this.replica;
     const { tallies } = learner as unknown as { readonly tallies: ReadonlyMap<number, { readonly voters: object }> };

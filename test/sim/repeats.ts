@@ -1,16 +1,16 @@
-/** What becomes of a command is told in the same way however often it comes to the log. */
+/** Checks that a command has the same outcome each time that it appears in the log. */
 import type { Outcome } from '../../src/chat/messages/events';
 import { Violation } from './trace';
 
 export class Repeats {
-  /** What became of each command, by session and number. */
+  /** The outcome of each command, by session and sequence number. */
   private readonly seen = new Map<string, string>();
 
-  /** @returns how many of them had been told before */
+  /** @returns how many of the outcomes were repeats */
   check(outcomes: readonly Outcome[]): number {
     let repeated = 0;
     for (const { session, firstSeq, count, round, firstPosition, refusal } of outcomes) {
-      // Of a session that has ended nothing is remembered, which is what it is told.
+      // An ended session keeps no outcomes, so its repeats get `session-gone`.
       if (refusal?.code === 'session-gone') continue;
       for (let offset = 0; offset < count; offset += 1) {
         const command = `${session} ${firstSeq + offset}`;

@@ -20,10 +20,10 @@ import { readRoom } from './kept-files';
 import { Violation } from './trace';
 
 const ROOM = 'lobby';
-/** Servers that do not belong to the restored log get so long to find each other first. Milliseconds. */
+/** The time that servers outside the restored log get to find each other first. */
 const HEAD_START_MS = 300;
 
-/** Runs the cluster until it is so. @throws Violation if that takes too long */
+/** Runs the cluster until the condition holds. @throws Violation if that takes too long */
 export type Await = (what: string, isSo: () => boolean) => Promise<void>;
 
 export class Restores {

@@ -1,4 +1,4 @@
-/** What faults of all kinds need to strike. */
+/** The context that all kinds of faults share. */
 import type { ServerSlot, VirtualCluster } from './cluster';
 import type { Fault } from './plan';
 

@@ -55,7 +55,7 @@ class Shrinking {
     }
   }
 
-  /** @returns whether it fails too, and no later than the first: then it is the best */
+  /** Keeps the plan as the best one if it fails in the same way, in no more events. @returns whether it did */
   private async try(plan: Plan): Promise<boolean> {
     if (this.tried >= MAX_TRIES) return false;
     this.tried += 1;
@@ -66,7 +66,7 @@ class Shrinking {
   }
 }
 
-/** What went wrong, without the names and numbers of this time: another bug is another kind, mostly. */
+/** The violation without names and numbers, so that runs that hit the same bug usually compare equal. */
 function kindOf({ violation }: RunResult): string {
   if (!violation) return '';
   const [line = ''] = violation.message.split('\n');

@@ -1,4 +1,4 @@
-/** Messages between servers that are lost, or late, for what they say, while all else on the same way arrives. */
+/** Drops or delays messages between servers by their content, while others on the same link arrive. */
 import type { Frames } from '../../src/protocol/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { NEXT_VERSION } from './config';
@@ -11,11 +11,11 @@ export interface Rule {
   readonly to?: string | undefined;
   /** @param payload of the message: may be changed */
   readonly catches: (message: PeerMessage, from: string, to: string, payload: Buffer) => boolean;
-  /** Late: all of them arrive when the rule ends. */
+  /** Messages that are `late` all arrive when the rule ends. */
   readonly fate: 'lost' | 'late';
 }
 
-/** A rule in force, what waits for its end, and what ends it. */
+/** An active rule, its delayed deliveries, and the function that ends it. */
 interface Caught {
   readonly rule: Rule;
   readonly late: (() => void)[];
@@ -45,7 +45,7 @@ export class Sieve {
     for (const { end } of [...this.rules]) end();
   }
 
-  /** The first rule that catches it; undefined: it arrives. */
+  /** The first rule that matches the message; undefined if it is delivered normally. */
   catch(from: string, to: string, frames: Frames): Caught | undefined {
     const payload = frames.at(-1);
     if (this.rules.size === 0 || !payload || payload.length === 0) return undefined;

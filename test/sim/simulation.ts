@@ -1,4 +1,4 @@
-/** One run: a cluster, the faults of a seed, people who talk; then calm, and a look at what came of it. */
+/** One run: clients post while a seed's faults hit the cluster; then the faults stop and the result is checked. */
 
 import { randomInt } from '../../src/lib/prng';
 import { Author } from './author';
@@ -15,21 +15,21 @@ import { Trouble } from './trouble';
 import { Upgrades } from './upgrades';
 import { Warden } from './warden';
 
-/** Once the faults have stopped, everything is as it should be within this virtual time. */
+/** The cluster must converge within this virtual time after the faults stop. */
 const CALM_WITHIN_MS = 30_000;
-/** The same while something stays wrong. */
+/** The deadline for converging while a lasting fault remains. */
 const LASTING_WITHIN_MS = 60_000;
-/** The same while one host drops large packets. */
+/** The deadline for converging while one host drops large packets. */
 const MTU_WITHIN_MS = 15_000;
 /** About this long after posts go on despite that host, its stalled connections are open again. */
 const RECONNECTED_MS = 3000;
-/** A run of so many events does not end. */
+/** A run with this many events counts as endless. */
 const MAX_EVENTS = 500_000;
-/** A run in which little happens goes on for so many times as long as its faults. */
+/** A run with few events is extended to at most this multiple of its fault phase. */
 const LONGEST = 60;
-/** Copies of all servers are tried again after so long, until none of them is missing something. */
+/** How often copying all servers is retried while one of them has lost data. */
 const COPY_AGAIN_MS = 200;
-/** In how many events whether the run is over is looked at once. */
+/** The end condition is evaluated once per this many events. */
 const LOOK_EVERY = 64;
 /** Its `then` queues a microtask, at less cost than `queueMicrotask`. */
 const SETTLED = Promise.resolve();
@@ -37,10 +37,10 @@ const SETTLED = Promise.resolve();
 export interface RunResult {
   readonly seed: number;
   readonly hash: string;
-  /** What was sent, written, killed, said: all that the hash is of. */
+  /** The number of traced events (sends, writes, kills, posts), which the hash covers. */
   readonly events: number;
   readonly virtualMs: number;
-  /** How long it took after the faults until everything was as it should be. */
+  /** How long the cluster took to converge after the faults. */
   readonly calmAfterMs: number;
   readonly rounds: number;
   readonly acked: number;
@@ -115,7 +115,7 @@ class Run {
       calmAfterMs = cluster.nowMs - repairedAtMs;
       for (const lasting of plan.lasting) await this.goOnDespite(lasting);
       if (plan.balancers > 1) await this.goOnWithoutBalancer();
-      // What is on its way to those who listen arrives.
+      // Waits for the deliveries that are still in flight.
       const isOver = () =>
         this.unheard().length === 0 && this.isEqual() && cluster.checks.filesAreWritten(cluster.running);
       await this.until(isOver, cluster.nowMs + CALM_WITHIN_MS);
@@ -132,7 +132,7 @@ class Run {
     return this.result(calmAfterMs);
   }
 
-  /** As soon as no server has forgotten anything. */
+  /** Copies all data folders as soon as no server is missing data. */
   private copyAll(): void {
     this.rollBack = this.cluster.copyAll();
     if (!this.rollBack) this.cluster.agenda.after(COPY_AGAIN_MS, () => this.copyAll());
@@ -150,7 +150,7 @@ class Run {
     cluster.agenda.after(500, next);
   }
 
-  /** Something is wrong with a server for as long as it takes: what all say is agreed on by the others. */
+  /** Checks that the other servers keep committing while one has a lasting fault. */
   private async goOnDespite(lasting: Lasting): Promise<void> {
     const { cluster, trouble } = this;
     const hit = trouble.last(lasting, this.random);
@@ -209,12 +209,12 @@ class Run {
     this.trouble.repair();
   }
 
-  /** All servers go on from copies: whoever saw more is told, and what is said from now on is agreed on as ever. */
+  /** Rolls all servers back. Clients that saw lost messages must be told, and new posts must be committed. */
   private async goOnFromCopies(): Promise<void> {
     const { cluster } = this;
     if (!this.rollBack) return;
     this.rollBack();
-    // Those who are told say nothing before they are.
+    // Clients post again only after they have learned of the rollback.
     const isKnown = () => this.isEqual() && cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks));
     await this.until(isKnown, cluster.nowMs + CALM_WITHIN_MS);
     if (!cluster.violation && !isKnown()) {
@@ -247,7 +247,7 @@ class Run {
     await restores.run().catch((error) => cluster.fail('a restore', error));
   }
 
-  /** Everybody says something: it is acknowledged, and everything else is as it should be, within a bounded time. */
+  /** Every client posts. The posts must be acknowledged, and the cluster must converge, within `withinMs`. */
   private async goOn(isEqual: () => boolean, withinMs = CALM_WITHIN_MS): Promise<void> {
     const { cluster } = this;
     if (cluster.violation) return;
@@ -259,8 +259,8 @@ class Run {
   }
 
   /**
-   * Goes on until it is so, or so late. What an event makes of promises is over before the next one: Node takes a tick
-   * that was asked for by a microtask once there are no microtasks left.
+   * Runs events until the condition holds or `atMs` is reached. Each event's promises settle before the next event,
+   * because Node runs a `nextTick` that a microtask queued only after all microtasks.
    */
   private until(isSo: () => boolean, atMs: number): Promise<void> {
     const { cluster } = this;
@@ -270,12 +270,12 @@ class Run {
         try {
           if (this.steps > MAX_EVENTS) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
           if (cluster.violation || cluster.agenda.nextMs > atMs) return resolve();
-          // Looking costs more than most events do.
+          // Evaluating the condition costs more than most events do.
           const isLooking = this.steps % LOOK_EVERY === 0;
           if (isLooking && isSo()) return resolve();
           cluster.agenda.step();
           this.steps += 1;
-          // Of a rejection that nobody handles it tells only when it has nothing else to do.
+          // Node reports unhandled rejections only once its tick and microtask queues are empty.
           if (isLooking) setImmediate(goOn);
           else void SETTLED.then(tick);
         } catch (error) {
@@ -291,7 +291,7 @@ class Run {
     return !change && running.length === servers.length && checks.equal(running) && checks.isSwitchedOn(running);
   }
 
-  /** What was said and somebody who is concerned has not seen yet, some of it. */
+  /** A sample of the messages that a recipient has not received yet. */
   private unheard(): readonly string[] {
     const { members, gone, checks } = this.cluster;
     const posts = [...members, ...gone].flatMap((member) => member.posts);
@@ -304,7 +304,7 @@ class Run {
     });
   }
 
-  /** All that was ever said and is kept can be read from every server. */
+  /** Checks that every retained message can be read from every server. */
   private async readAll(): Promise<void> {
     const { cluster } = this;
     if (cluster.violation) return;

@@ -1,4 +1,4 @@
-/** The simulator itself: a run is its seed, and is left as it was by another one in the same process. */
+/** Tests the simulator itself: a seed determines its run, regardless of other runs in the same process. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { mutants } from './mutants';

@@ -1,9 +1,9 @@
-/** What many runs came to. */
+/** Statistics over many runs. */
 import type { FaultKind } from './plan';
 import { RARE_PATHS, type RarePath } from './rare-paths';
 import type { RunResult } from './simulation';
 
-/** So many seeds take every rare path: one that none of them takes is a fault of the simulator. */
+/** This many seeds must take every rare path; otherwise the simulator has a blind spot. */
 export const FULL_SEEDS = 1000;
 
 export class Summary {

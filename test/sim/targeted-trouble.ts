@@ -4,7 +4,7 @@ import type { Fault } from './plan';
 import { pick, type Scene } from './scene';
 import type { PeerMessage } from './sieve';
 
-/** Of what a kind of message is lost, or late. */
+/** The message types that `siftKind` drops or delays. Repeated entries are picked more often. */
 const KINDS: readonly PeerMessage['type'][] = [
   'Accept',
   'Accepted',
@@ -21,26 +21,26 @@ const KINDS: readonly PeerMessage['type'][] = [
   'LatestSnapshot',
   'FileChunk',
 ];
-/** People say so much while a leader is about to leave holes, one thing each of these milliseconds. */
+/** How many messages each client posts in a burst, and the interval between them. */
 const WORDS = 8;
 const WORD_MS = 2;
-/** The leader goes so long after the first Accept that arrived above a hole. Milliseconds. */
+/** The delay between the first Accept that arrives after a gap and the leader's removal. */
 const ACCEPTED_MS = 4;
-/** Requests are given up after 500 ms: an answer that is later comes to nobody. */
+/** Just below the request timeout of 500 ms, after which a reply would be discarded. */
 const LATE_MS = 450;
 const LOOK_MS = 5;
-/** A leader that is replaced is alone for so long, and still thinks that it leads when it is told of values. Milliseconds. */
+/** How long a replaced leader is isolated, and how long it receives only `Values`. */
 const REPLACED_MS = { alone: 200, told: 380 };
-/** Chunks of files are waited for so long. Milliseconds. */
+/** How long the fault waits for file chunks to corrupt. */
 const SPOILT_MS = 5000;
-/** One server is ahead for so long, and people talk so often meanwhile. Milliseconds. */
+/** How long one server stays ahead, and the interval between posts meanwhile. */
 const AHEAD_MS = { min: 800, more: 1200 };
 const AHEAD_TALK_MS = 40;
-/** A leader is missed by some for so long. Milliseconds. */
+/** How long a follower is cut off from the leader by default. */
 const MISSED_MS = 120;
-/** Two stand at the same time: so long nobody hears the leader, and so long they do not hear each other. Milliseconds. */
+/** With two candidates: how long the leader is cut off, and how long they cannot reach each other. */
 const STAND_MS = { alone: 500, both: 1500 };
-/** A leader is cut off for at most so long, until its successor proposes. Milliseconds. */
+/** The longest time that a leader stays cut off before its successor proposes. */
 const SUCCESSOR_MS = 2000;
 
 export class TargetedTrouble {
@@ -57,7 +57,7 @@ export class TargetedTrouble {
     return `${kind} ${fault.how < 0.5 ? 'from' : 'to'} ${host.name} ${fate}`;
   }
 
-  /** What a leader says of some rounds is lost, of later ones not. Then it is gone: its successor finds holes. */
+  /** Drops a leader's Accepts for a few rounds but not later ones, then removes it, so its successor finds gaps. */
   leaveHoles(fault: Fault): string | undefined {
     const { cluster } = this.scene;
     const { leader } = cluster;
@@ -109,7 +109,7 @@ export class TargetedTrouble {
     return `${name} and its successor propose different values`;
   }
 
-  /** A leader is replaced while it hears nobody, and is told what was chosen before it is told by whom. */
+  /** Replaces an isolated leader, which then receives chosen values before it hears of the new leader. */
   replaceLeader(fault: Fault): string | undefined {
     const { cluster } = this.scene;
     const { leader, servers, nowMs, weather } = cluster;
@@ -123,7 +123,7 @@ export class TargetedTrouble {
     return `${name} is replaced, and told of values only`;
   }
 
-  /** Nobody hears the leader for a while. Then two who do not hear each other ask at the same time for their ballots to be promised. */
+  /** Cuts the leader off, and makes two candidates that cannot reach each other send Prepare at the same time. */
   haveTwoStand(fault: Fault): string | undefined {
     const { cluster } = this.scene;
     const { leader, servers, nowMs, weather } = cluster;
@@ -168,7 +168,7 @@ export class TargetedTrouble {
     if (!leader || !ahead || this.network.isHolding) return undefined;
     const { name } = ahead.host;
     const forMs = AHEAD_MS.min + AHEAD_MS.more * fault.much;
-    // What it tells the others of it is lost too, until it has cut it off.
+    // Catch-up replies are dropped too, so that the server ahead truncates its log first.
     const end = this.network.sift({
       fate: 'lost',
       catches: (message, _, to) =>
@@ -180,7 +180,7 @@ export class TargetedTrouble {
     return `only ${name} hears votes`;
   }
 
-  /** Chunks of files are not what was sent: the name tells, which has a hash. */
+  /** Corrupts file chunks in transit. The hash in the file's name must reveal that. */
   spoilSnapshots(fault: Fault): string {
     let left = 1 + Math.floor(fault.much * 3);
     const end = this.network.sift({
@@ -197,7 +197,7 @@ export class TargetedTrouble {
     return `${left} chunks of files are not what was sent`;
   }
 
-  /** A server says something, forgets it, and is back when it arrives: a vote, or a promise. */
+  /** Delays a vote or promise until its sender has been wiped and has recovered. */
   forgetWords(fault: Fault): string | undefined {
     const { cluster } = this.scene;
     const { leader, servers, config } = cluster;
@@ -231,7 +231,7 @@ export class TargetedTrouble {
     return `${speaker.host.name} forgets what it says to ${listener.host.name}: ${kind}`;
   }
 
-  /** It loses its memory, comes back, and what it had said before arrives. */
+  /** Wipes and restarts the server, and then delivers its delayed message. */
   private forget(speaker: ServerSlot, arrive: () => void): void {
     const { cluster } = this.scene;
     if (!cluster.mayLose(speaker)) return arrive();
@@ -246,7 +246,7 @@ export class TargetedTrouble {
     this.scene.later(2 * LOOK_MS, look);
   }
 
-  /** A follower loses its connections to the leader for a short while: it stands, or votes for who does. */
+  /** Briefly cuts a follower off from the leader, so that it stands for election or supports a candidate. */
   private miss(leader: ServerSlot, follower: ServerSlot, forMs = MISSED_MS): void {
     const { weather, network, nowMs } = this.scene.cluster;
     const [one, other] = [leader.host.name, follower.host.name];
@@ -263,7 +263,7 @@ export class TargetedTrouble {
     }
   }
 
-  /** It dies, or is cut off. */
+  /** Kills or partitions the server for the duration of the fault. */
   private remove(slot: ServerSlot, fault: Fault): void {
     const { cluster } = this.scene;
     if (fault.how < 0.7 && (cluster.config.storage === 'disk' || cluster.mayLose(slot))) {

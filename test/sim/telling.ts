@@ -1,4 +1,4 @@
-/** What is sent, in words: a line that a person can read. */
+/** Formats network messages as readable trace lines. */
 
 import type { Frames } from '../../src/protocol/transport/transport';
 import { unbundled } from '../../src/protocol/wire/bundles';

@@ -1,4 +1,4 @@
-/** What happened, as a line each, and as a number that any difference changes. */
+/** The trace of a run: a line for each event, and a hash of all events. */
 import { crc32 } from 'node:zlib';
 import { Digest } from '../../src/chat/state/digest';
 
@@ -7,10 +7,10 @@ export class Trace {
   readonly lines: string[] = [];
   events = 0;
 
-  /** @param keeps whether lines are kept to be shown: they cost more than the run */
+  /** @param keeps whether to keep the lines for display, which costs more than the run itself */
   constructor(readonly keeps: boolean) {}
 
-  /** Something happened that has these bytes, or none. */
+  /** Adds an event, and its frames if it has any, to the hash. */
   add(atMs: number, host: string, what: string, frames: readonly Uint8Array[] = []): void {
     this.events += 1;
     this.digest
@@ -29,7 +29,7 @@ export class Trace {
   }
 }
 
-/** What must never be: ends the run. */
+/** A failed check, which ends the run. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   constructor(

@@ -1,4 +1,4 @@
-/** Carries the faults of a plan out on a cluster. Whom a fault hits follows from its numbers and from who there is. */
+/** Executes a plan's faults. Each victim follows from the fault's random numbers and the current cluster. */
 
 import { unreachable } from '../../src/lib/assert';
 import { type Random, seededRandom } from '../../src/lib/prng';
@@ -11,9 +11,9 @@ import { type Fault, type FaultKind, type Lasting, TARGETED } from './plan';
 import { pick, type Scene } from './scene';
 import { TargetedTrouble } from './targeted-trouble';
 
-/** A fault that picks whom it hits picks the leader this often. */
+/** The probability that a fault picks the leader as its victim. */
 const LEADER_SHARE = 0.4;
-/** A fault that aims at something is tried again when that is not so now. */
+/** How often a targeted fault is retried while its preconditions do not hold. */
 const MAX_TRIES = 20;
 const TRY_AGAIN_MS = 150;
 
@@ -26,12 +26,12 @@ export class Trouble implements Scene {
 
   constructor(readonly cluster: VirtualCluster) {}
 
-  /** Has the fault happen at its time. */
+  /** Schedules the fault. */
   plan(fault: Fault): void {
     this.cluster.agenda.at(fault.atMs, () => this.strike(fault));
   }
 
-  /** Whatever is wrong is repaired, and whoever is gone comes back. */
+  /** Ends all faults, and restarts all dead processes. */
   repair(): void {
     const { cluster } = this;
     cluster.note('network', 'is repaired');
@@ -46,7 +46,7 @@ export class Trouble implements Scene {
     for (const member of cluster.members) member.wake();
   }
 
-  /** Something goes wrong with a server and stays so, until all is repaired. @returns which one the others go on without */
+  /** Starts a fault that lasts until `repair`. @returns the ID of the server that the others must do without */
   last(lasting: Lasting, random: Random): number {
     switch (lasting) {
       case 'deaf':
@@ -106,7 +106,7 @@ export class Trouble implements Scene {
     this.cluster.note('fault', `${fault.kind}: ${struck}`);
   }
 
-  /** @returns what it did; undefined: there was nothing to be done */
+  /** @returns a description of the fault; undefined if it could not strike */
   private executeTask(fault: Fault): string | undefined {
     const { network, hosts, targeted } = this;
     switch (fault.kind) {

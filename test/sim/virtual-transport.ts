@@ -112,7 +112,7 @@ export class VirtualTransport implements Transport {
     });
     const send = (key: PeerKey, frames: Frames) => {
       const peer = peers.get(key);
-      // It is gone, and that has not been noticed here: what is sent to it is lost.
+      // The peer is gone but this end has not noticed, so the message is lost.
       if (peer && !peer.connection.isOf(peer)) return;
       if (peer?.connection.sendBack(copyOf(frames))) return;
       const reason = peer ? 'full' : 'gone';

@@ -111,7 +111,7 @@ export class Warden {
     // The visitor is a guest about half of the time.
     if (dice > 0.9 && dice < 1) this.post({ type: 'make-guest', who: VISITOR, until: 0 }, ADD_VISITOR);
     else if (dice > 0.8 && dice < 1) this.post({ type: 'role', who: VISITOR, role: 'member' }, ADD_VISITOR);
-    // These are mostly in the same round as what came before.
+    // These posts usually land in the same round as the preceding commands.
     const text = () => `secret ${this.count} ${this.sent}`;
     this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });
     this.post({ type: 'direct', nick: VISITOR, text: text(), kind: 'message' });

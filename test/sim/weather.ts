@@ -1,15 +1,15 @@
-/** What the network does to whatever travels on it. Changed by the faults of a run, and calm at its end. */
+/** Network conditions: loss, delay, duplication, reordering and cuts. Faults change them during a run. */
 import { type Random, randomInt } from '../../src/lib/prng';
 
-/** What a message is: as each may be lost by itself. */
+/** The classes of messages, each of which has its own loss rate. */
 export const CHANNELS = ['publish', 'request', 'answer', 'client'] as const;
 
 export type Channel = (typeof CHANNELS)[number];
 
-/** Connections between hosts, each way by itself. */
+/** A one-directional link between two hosts. */
 type Way = string;
 
-/** What is wrong for a while. Shares are in [0, 1). */
+/** A temporary degradation of the network. Shares are in [0, 1). */
 export interface Spoil {
   /** Of each kind of message the share that is lost. */
   readonly loss?: Partial<Record<Channel, number>>;
@@ -22,9 +22,9 @@ export interface Spoil {
   readonly slowMs?: number;
 }
 
-/** On its way at least so long, and at most so much longer. Milliseconds. */
+/** A message normally takes between `min` and `min + more` to arrive. */
 const TRAVEL_MS = { min: 0.1, more: 0.4 };
-/** A connection is made again after so long; while servers are in a hurry, after so long. Milliseconds. */
+/** The reconnect delay: normally, and before `hastyUntilMs`. */
 const RECONNECT_MS = { min: 20, max: 300 };
 const HASTY_MS = { min: 1, max: 10 };
 
@@ -32,18 +32,18 @@ const HASTY_MS = { min: 1, max: 10 };
 export const MTU_BYTES = 800;
 
 export class Weather {
-  /** An answer that comes late is taken for that of whatever is asked then. */
+  /** Whether a late reply is taken for the reply to the current request. */
   staleAnswers = false;
-  /** Until then connections are made again at once: what takes several steps is over before anybody loses patience. */
+  /** Until this time reconnects are nearly instant, so that multi-step faults finish before timeouts fire. */
   hastyUntilMs = 0;
   private readonly spoils = new Set<Spoil>();
-  /** The worst of all of them. */
+  /** The worst values among all active degradations. */
   private readonly loss: Record<Channel, number> = { publish: 0, request: 0, answer: 0, client: 0 };
   private repeats = 0;
   private overtaken = 0;
   private slow = 0;
   private slowMs = 0;
-  /** Ways on which nothing arrives, and on which nothing of some kind does until then. */
+  /** Until when each link is cut. `runs` has the same for single channels. */
   private readonly cuts = new Map<Way, number>();
   private readonly runs = new Map<Way, number>();
   /** The ways that silently drop large packets. */
@@ -59,7 +59,7 @@ export class Weather {
     this.blackHoles.clear();
   }
 
-  /** @returns what ends it */
+  /** @returns a function that ends the degradation */
   spoil(spoil: Spoil): () => void {
     this.spoils.add(spoil);
     this.sumUp();
@@ -86,7 +86,7 @@ export class Weather {
     return frames.reduce((bytes, frame) => bytes + frame.length, 0) > MTU_BYTES;
   }
 
-  /** All of one kind is lost on that way, as when a queue is full or a reader was slow to join. */
+  /** Drops all messages of one channel on a link, as with a full queue or a subscriber that joins late. */
   lose(from: string, to: string, channel: Channel, untilMs: number): void {
     extend(this.runs, way(from, to) + channel, untilMs);
   }

@@ -7,7 +7,7 @@ import { type RunResult, simulate } from './simulation';
 export interface Job {
   readonly seed: number;
   readonly options: PlanOptions;
-  /** The result of the run; the same with all that happened; or a shorter run that fails in the same way. */
+  /** Whether to return the run's result, the result with its trace, or a shrunk run with the same failure. */
   readonly wants: 'result' | 'trace' | 'shrunk';
 }
 

@@ -13,7 +13,7 @@ export const TEST_LIMITS: TransportLimits = {
   receiveHighWaterMark: 1000,
   outboxMessages: 20_000,
   outboxBytes: 16 * 1024 * 1024,
-  // Servers rely on this one when they size what they send.
+  // Servers size their messages by this limit, so it keeps its default.
   maxMessageBytes: defaultLimits().transport.maxMessageBytes,
   maxSockets: 256,
   peerRequests: 64,

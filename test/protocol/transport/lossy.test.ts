@@ -5,7 +5,7 @@ import { bytes, text, until } from './until';
 
 const ADDRESS = 'tcp://memory:1';
 
-/** What a subscriber gets of 1,000 numbers. The last ones always arrive. */
+/** Publishes 1,000 numbers, and returns those that a subscriber receives. */
 async function hearing(policy: Omit<LossPolicy, 'random'>, seed: number) {
   const network = new MemoryNetwork();
   const publisher = await network.transport().bindPublisher(ADDRESS);

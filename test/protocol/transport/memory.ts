@@ -260,7 +260,7 @@ class MemoryTransport implements Transport {
   }
 }
 
-/** Asks one request at a time, once there is a connection. Each has a number, which its answer carries. */
+/** Sends one request at a time, once connected. Each request has a number, which its reply carries. */
 class MemoryRequester implements Requester {
   private readonly waiting: (() => void)[] = [];
   private readonly connection: Connection;

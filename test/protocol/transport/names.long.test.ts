@@ -125,7 +125,7 @@ test('a dealer socket reports an unresolvable host name, and sends its queue onc
   expect([heard, states]).toEqual([['early'], ['unknown name', 'up']]);
 });
 
-onLinux('of several addresses, closed ones and those of other programs are passed over', async () => {
+onLinux("a name's addresses that are closed or belong to other programs are skipped", async () => {
   const stranger = createServer((socket) =>
     socket
       .on('error', () => {})
@@ -185,7 +185,7 @@ test('each change in how a host name resolves is logged once', async () => {
   ]);
 });
 
-onLinux('lookups that hang hold up neither another name nor the disk, and the doctor names them', async () => {
+onLinux('hanging DNS lookups block neither other lookups nor the disk, and the doctor reports them', async () => {
   // The C library reads this file before it asks DNS for a name without dots. Nobody writes to the pipe, so it waits.
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-names-'));
   const pipe = path.join(folder, 'aliases');

@@ -154,7 +154,7 @@ describe.each(KINDS)('a bound %s whose list of keys has changed', (kind) => {
     requestInVain();
     await until('the other hears again', () => staying.length > 0);
     expect(leaving).toEqual([]);
-    // However often it tries, and at once.
+    // The socket still accepts new connections after many key changes in quick succession.
     for (let times = 0; times < 20; times += 1) member.changed(['servers']);
     connect(kind, create(member), coming);
     await until('one who comes hears', () => coming.length > 0);
@@ -162,7 +162,7 @@ describe.each(KINDS)('a bound %s whose list of keys has changed', (kind) => {
   });
 });
 
-/** What another process may answer that has the address for a while. */
+/** Replies of a foreign process that holds the address for a while. */
 const ANSWERS: readonly (readonly [string, string | Buffer])[] = [
   ['nothing, and closes', ''],
   ['HTTP', 'HTTP/1.1 400 Bad Request\r\n\r\n'],

@@ -1,4 +1,4 @@
-/** Everything that travels, at random: each message of every kind, with the extremes that its fields may have. */
+/** Generators for every kind of wire message, including the extreme values of each field. */
 import fc from 'fast-check';
 import { Entry, Group } from '../../../src/chat/commands';
 import { ClientRequest, ServerMessage } from '../../../src/protocol/wire/client';

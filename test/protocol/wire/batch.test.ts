@@ -34,16 +34,11 @@ function decodeEntry(bytes: Uint8Array): Entry | { readonly bad: string } {
   return entry ?? { bad: 'passed over' };
 }
 
-/** The commands of a group: by the first of them. */
+/** Classifies a group by its first command. */
 const commandKinds = ({ commands }: Group) => commands[0]?.type ?? '';
 
-describeCodec('command groups', {
-  values: groups,
-  kindOf: commandKinds,
-  encode: encodeEntry,
-  decode: decodeGroup,
-});
-describeCodec('log entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
+describeCodec('groups', { values: groups, kindOf: commandKinds, encode: encodeEntry, decode: decodeGroup });
+describeCodec('entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
 
 describe('decoding a command group', () => {
   test('refuses a log entry of another type', () => {

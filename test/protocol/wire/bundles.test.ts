@@ -1,4 +1,4 @@
-/** Bundles, as bytes. */
+/** The encoding of bundles. */
 import fc from 'fast-check';
 import { bundled, decodeBundle, encodeBundle, unbundled } from '../../../src/protocol/wire/bundles';
 import { encodeToServer } from '../../../src/protocol/wire/frames';

@@ -41,10 +41,10 @@ function message(at: number, more: Partial<WireEvent> = {}): WireEvent {
   };
 }
 
-/** Values that a run takes. */
+/** The number of MessagePack values in one encoded run. */
 const RUN_VALUES = 12;
 
-/** Delivered one by one. */
+/** Encodes the events as a `deliver` message. */
 function delivered(events: readonly WireEvent[]): Buffer {
   return encodeMessage({ type: 'deliver', epoch: '', runs: events.map(runOf) });
 }

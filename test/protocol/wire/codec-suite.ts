@@ -71,7 +71,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
 const EXAMPLE_BYTES = 300;
 const EXAMPLES = 3;
 
-/** Examples of each kind of value, the same at every run, small enough to try every place in them. */
+/** Fixed examples of each kind of value, small enough to corrupt at every offset. */
 function ofEachKind<Value extends object>({ values, kindOf, encode }: CodecUnderTest<Value>): readonly Value[] {
   const found = new Map<string, Value[]>();
   for (const value of samples(values, 1000)) {
@@ -83,7 +83,7 @@ function ofEachKind<Value extends object>({ values, kindOf, encode }: CodecUnder
   return [...found.values()].flat();
 }
 
-/** The two ways in which a payload is not ours, told apart. */
+/** Tests that a wrong protocol version and a wrong cluster name are refused with different reasons. */
 export function describeHead(name: string, bytes: Uint8Array, decode: (bytes: Uint8Array) => object | Bad): void {
   describe(`${name}: the header check`, () => {
     const withField = (index: number, value: unknown) => {

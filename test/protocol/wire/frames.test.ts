@@ -14,7 +14,7 @@ import { MAX_FAN_OUT } from '../../../src/protocol/wire/limits';
 import { clientFrames, serverFrames, toClientFrames, toServerFrames } from './arbitraries';
 import { mutated, prefixes, samples } from './hostile';
 
-/** The four unions, each with both of its ways. */
+/** The four directions of frames, each with its encoder and decoder. */
 const UNIONS = [
   { name: 'client to balancer', frames: clientFrames, encode: encodeClient, decode: decodeClient },
   { name: 'balancer to client', frames: toClientFrames, encode: encodeToClient, decode: decodeToClient },
@@ -38,7 +38,7 @@ describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
   test('a frame that is truncated or has trailing bytes is refused', () => {
     for (const frame of samples(frames, 60)) {
       const bytes = encode(frame);
-      // How many a fan-out is for is told by the length of its frame: cut between two of them it is another fan-out.
+      // A fan-out frame's length gives its number of recipients, so truncating it between two leaves a valid frame.
       const fanOut = 'to' in frame;
       for (const part of prefixes(bytes)) {
         if (!fanOut || part.length % 8 !== 1) assert.equal(decode(part), undefined);

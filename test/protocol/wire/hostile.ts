@@ -1,4 +1,4 @@
-/** Bytes that no encoder of ours writes, made from bytes that one did. */
+/** Derives malformed input from valid encodings. */
 import fc from 'fast-check';
 import { Packr, Unpackr } from 'msgpackr';
 
@@ -16,10 +16,10 @@ export function unpacked(bytes: Uint8Array): Tree {
   return unpackr.unpack(bytes) as Tree;
 }
 
-/** Numbers that are nothing to count with. */
+/** Numbers that are not safe unsigned integers. */
 const NO_UINTS = [Number.NaN, Number.POSITIVE_INFINITY, -1, 1.5, 2 ** 53, -(2 ** 53), 1e300, 2n ** 64n - 1n];
 
-/** msgpackr writes minus nought as 0: a double that stands nowhere else takes its place, and is then overwritten. */
+/** msgpackr writes -0 as 0, so this unique double is packed instead, and its bytes are then overwritten. */
 const STAND_IN = 1.2345e-300;
 
 function withMinusNought(bytes: Buffer): Buffer {
@@ -29,7 +29,7 @@ function withMinusNought(bytes: Buffer): Buffer {
   return bytes;
 }
 
-/** The same array with one value in it replaced by one that has no business there, for each value at any depth. */
+/** For each value at any depth, yields copies of the array in which that value is invalid. */
 export function* corrupted(bytes: Uint8Array): Generator<{ readonly what: string; readonly bytes: Buffer }> {
   const tree = unpacked(bytes);
   for (const path of pathsOf(tree)) {
@@ -80,7 +80,7 @@ export function mutated(valid: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Arra
   });
 }
 
-/** All bytes up to each place before the end. */
+/** Every proper prefix of the bytes. */
 export function* prefixes(bytes: Uint8Array): Generator<Uint8Array> {
   for (let end = 0; end < bytes.length; end += 1) yield bytes.subarray(0, end);
 }

@@ -17,14 +17,14 @@ test('a signature is valid only for its key, nonce, balancer, cluster and sessio
   expect(isProof(person(2).key, signature, proven)).toBe(false);
   for (const other of [
     { nonce: new Uint8Array(32).fill(2) },
-    // Another cluster, which passes the nonce on.
+    // Another cluster's balancer, which could relay the nonce.
     { balancer: 'c'.repeat(40) },
     { balancer: '' },
     { balancer: proven.balancer.slice(1), cluster: `b${proven.cluster}` },
     { cluster: 'tesT' },
     { cluster: '' },
     { session: sessionOf(key, salt(2)) },
-    // The same bytes in a row, cut elsewhere.
+    // The same concatenated bytes, with the boundary between two fields moved.
     { cluster: `test${proven.session.slice(0, 1)}`, session: proven.session.slice(1) },
   ]) {
     expect(isProof(key, signature, { ...proven, ...other })).toBe(false);
@@ -36,7 +36,7 @@ test.each([
   ['one flipped bit', signature.map((byte, at) => (at === 5 ? byte ^ 1 : byte))],
 ])('a forged signature with %s is refused', (_, forged) => {
   expect(isProof(key, forged, proven)).toBe(false);
-  // 32 bytes that are no key are not an error either.
+  // An invalid public key fails the check without throwing.
   expect(isProof(new Uint8Array(32).fill(255), forged, proven)).toBe(false);
 });
 

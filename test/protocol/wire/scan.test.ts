@@ -48,7 +48,7 @@ test('refuses extension types, maps and 32-bit floats at any position', () => {
 test('refuses arrays that are nested too deeply', () => {
   expect(look(...nested(MAX_DEPTH))).toBe('');
   expect(look(...nested(MAX_DEPTH + 1))).toMatch('nested deeper');
-  // What stands beside does not nest.
+  // Sibling arrays do not add to the depth.
   expect(look(0x9f, ...Array.from({ length: 15 }, () => nested(MAX_DEPTH - 1)).flat())).toBe('');
 });
 

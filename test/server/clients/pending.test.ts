@@ -74,7 +74,7 @@ test('if later commands overtook earlier ones, all are proposed again, but only 
   expect(taken(pending)).toEqual([]);
 });
 
-test('commands are forgotten if the log needs earlier ones that only the client has', () => {
+test('pending commands are dropped after a sequence gap that only the client can fill', () => {
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 4, 5, 1, bytes('five'));
   pending.overtaken('a', 3, 0, 100);
@@ -205,7 +205,7 @@ describe('a session that posts too fast', () => {
       proposed(pending, 0);
       pending.settle(session, 4, 0);
     }
-    // Each session already has a two-byte group waiting, which was queued before it was throttled.
+    // Each session already has a two-byte group waiting.
     const more = (session: string, from: number, length: number) =>
       pending.add(session, from - 1, from, 1, bytes(`${session}${from}`, length));
     expect([more('a', 6, 19), more('a', 6, 18), more('b', 6, 13), more('b', 6, 12)]).toEqual([

@@ -117,7 +117,7 @@ function longUploads({ chunkBytes = 64, limits = {} } = {}) {
   return { server, stored, sendChunk, fill, step, refunded };
 }
 
-test('waiting chunks share a round, people take turns, and only proposed chunks are refunded', () => {
+test('waiting upload chunks are batched, uploaders take turns, and only proposed chunks get a rate limit refund', () => {
   const { server, stored, sendChunk, fill, step, refunded } = longUploads();
   fill(12);
   for (const index of [1, 1, 2, 9]) sendChunk(2, index);

@@ -167,7 +167,7 @@ test.each([
   expect(cluster.leader()).not.toBe(0);
 });
 
-test('a state continues another only if they have the same log ID, and the same epoch where both have events', () => {
+test('two states count as the same log only if their log IDs and their overlapping epochs match', () => {
   const log = (logId: string, position: number, ...epochs: readonly [string, number][]) => {
     const chat = Object.assign(new ChatMachine(), { logId, position });
     for (const [id, from] of epochs) chat.epochs.begin({ id, from });

@@ -77,7 +77,7 @@ test('the two snapshots share no file, so a server that loses any one part still
   expect([...rounds]).toEqual([expect.any(Number), expect.any(Number)]);
 });
 
-test('a replaced topic is erased from both copies of its part', async () => {
+test('a replaced topic is erased from all snapshot and history files', async () => {
   const { cluster, server } = await started({ servers: 1 });
   await cluster.do(server, 1, MESSAGES + 2, { type: 'topic', room: 'lobby', text: 'hunter2' });
   await cluster.say(server, 1, MESSAGES + 3, MESSAGES);

@@ -16,7 +16,7 @@ test('a round is timed from the first Accept of the ballot in which it is commit
   expect(timer.elapsedMs(0, NEXT, 45)).toBe(5);
 });
 
-test('a round whose Accept was not seen has no time, also if an earlier one has its slot', () => {
+test('a round whose Accept was not seen has no latency, even if an earlier round used the same timer slot', () => {
   const timer = new AgreementTimer();
   timer.onMessage(accept(0), 10);
   expect([timer.elapsedMs(1, FIRST, 20), timer.elapsedMs(TIMED_ROUNDS, FIRST, 20)]).toEqual([undefined, undefined]);

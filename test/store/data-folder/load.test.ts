@@ -1,4 +1,4 @@
-/** What a starting server accepts of its store. */
+/** Which snapshot a starting server loads from its data folder. */
 
 import { loadStored } from '../../../src/store/data-folder/load';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';

@@ -12,7 +12,7 @@ const events = eventsFrom(Array.from({ length: MESSAGES }, () => ({ room: 0, kin
 const floor = { position: 0, index: 0, time: 0 };
 const room: RoomMessages = { room: 'lobby', messages: MESSAGES, lastPosition: MESSAGES, lastTime: 0, floor };
 
-/** What is wrong with what is left, once retention let go of what is up to the floor. */
+/** Checks the history after retention has pruned it up to `floor`. */
 function check(floor: number, { missing = -1, messages = room } = {}) {
   const { history, store } = filled(events, { every: 50, late: 0 });
   forget(history, store, 'lobby', { position: floor, index: floor });

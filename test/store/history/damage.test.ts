@@ -1,4 +1,4 @@
-/** Whatever is damaged in the segments: all that is left stays where it was, and nothing takes the place of what is lost. */
+/** Damaged segments: readable messages keep their positions, and lost ones are marked as lost. */
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../src/chat/messages/events';
 import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
@@ -14,7 +14,7 @@ import { eventsFrom, happenings, isTurn, runsFrom } from './events';
 const EVERYTHING = { before: Number.POSITIVE_INFINITY, limit: 1e6, floor: 0 };
 const PAGE = { events: 1e6, bytes: 1e9 };
 
-/** Where a bit is flipped: the segment, and the place in it, as shares of all. */
+/** Where bits are flipped: the segment and the offset in it, each in thousandths. */
 const flips = fc.array(fc.tuple(fc.nat(999), fc.nat(999)), { minLength: 1, maxLength: 4 });
 
 async function flip(disk: MemoryDisk, segments: readonly SegmentInfo[], segment: number, place: number) {
@@ -75,7 +75,7 @@ test('a repair keeps every readable message, and puts a `lost` placeholder in pl
         expect(positions).toEqual([...new Set(positions)].sort((a, b) => a - b));
         const atPosition = new Map(own.map((event) => [event.position, event]));
         for (const event of page) if (event.kind !== 'lost') expect(event).toEqual(atPosition.get(event.position));
-        // Whoever was away goes on without them.
+        // A client that catches up gets no placeholders for lost messages.
         const isLeft = (event: ChatEvent) => event.kind !== 'lost';
         const missed = await run(readMissed(after, [{ room, from: 1, to: 1e9 }], 0, PAGE));
         expect(missed.events).toEqual(page.filter(({ position }) => position <= missed.through).filter(isLeft));

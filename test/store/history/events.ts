@@ -7,7 +7,7 @@ import type { Page } from '../../../src/store/history/reading';
 
 const ALICE = '00000000000000aa';
 const BOB = '00000000000000bb';
-/** Of different lengths, one the beginning of another, and a conversation. */
+/** Room keys of different lengths, including a prefix of another key, and a conversation. */
 export const ROOMS = ['lobby', 'lob', 'Ünï', `@${ALICE}${BOB}`];
 /** Events of one round. */
 const ROUND_EVENTS = 7;
@@ -51,7 +51,7 @@ export function eventsIn({ runs, more }: Page): { readonly events: readonly Chat
   return { events: eventsOf(runs), more };
 }
 
-/** The runs that a chat would make of them: messages in a row of one speaker, room, kind and round are one. */
+/** Merges consecutive messages with the same author, room, kind and round into runs, as the chat does. */
 export function runsFrom(events: readonly ChatEvent[]): Runs {
   const runs: EventRun[] = [];
   for (const event of events) {
@@ -72,18 +72,18 @@ export function runsFrom(events: readonly ChatEvent[]): Runs {
   return runs as unknown as Runs;
 }
 
-/** Whether the run has, or goes beyond, an event at which is written: every so many. */
+/** Whether the run reaches a segment boundary, of which there is one every `every` events. */
 export function isTurn(run: EventRun, every: number): boolean {
   return Math.floor((run.position - 1) / every) < Math.floor(lastPositionOf(run) / every);
 }
 
-/** Some so long that a few of them fill a block. */
+/** Some texts are so long that a few fill a block. */
 const text = fc.oneof(
   { arbitrary: fc.string({ maxLength: 12 }), weight: 15 },
   { arbitrary: fc.constantFrom('A'.repeat(3000), 'b'.repeat(20_000)), weight: 1 },
 );
 const happening = fc.record({ room: fc.nat(20), kind: fc.nat(20), text });
-/** Often the same again: messages in a row. */
+/** Repeats produce runs of consecutive messages. */
 const several = fc.tuple(happening, fc.constantFrom(1, 1, 2, 9)).map(([one, times]) => new Array(times).fill(one));
 export const happenings: fc.Arbitrary<readonly Happening[]> = fc
   .array(several, { minLength: 1, maxLength: 100, size: 'max' })

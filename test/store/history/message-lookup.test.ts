@@ -1,4 +1,4 @@
-/** Places of a room, wherever its messages lie. */
+/** Finding a room's messages by time, position or index, in memory and in segments. */
 import fc from 'fast-check';
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/messages/event-kinds';
 import type { ChatEvent } from '../../../src/chat/messages/events';

@@ -1,4 +1,4 @@
-/** Segments are the same on every server, whatever it went through, and retention takes nothing that is kept. */
+/** Segments are identical on every server despite restarts, and pruning deletes no retained event. */
 import fc from 'fast-check';
 import type { Floor } from '../../../src/chat/messages/erasure';
 import { type ChatEvent, runOf } from '../../../src/chat/messages/events';

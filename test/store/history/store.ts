@@ -1,4 +1,4 @@
-/** Files that never change, in memory, and work on them that is done at once. */
+/** An in-memory store of immutable files, which runs file work synchronously. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { Erasure, type Floor, type StoredErasure } from '../../../src/chat/messages/erasure';
@@ -12,7 +12,6 @@ import { isTurn, runsFrom } from './events';
 
 export class Store {
   readonly files = new Map<string, readonly Uint8Array[]>();
-  /** How often it was read. */
   reads = 0;
   bytesRead = 0;
 
@@ -68,9 +67,9 @@ function hashOf(chunks: readonly Uint8Array[]): string {
 }
 
 export interface Filling {
-  /** There is a boundary at every so many events … */
+  /** The number of events between segment boundaries. */
   readonly every: number;
-  /** … and a segment is durable so many boundaries later. */
+  /** How many boundaries later a segment becomes durable. */
   readonly late: number;
 }
 
@@ -88,7 +87,7 @@ export function filled(events: readonly ChatEvent[], { every, late }: Filling, s
   return { history, store };
 }
 
-/** As a server does at an entry `erase`. */
+/** Erases as a server does when it applies an `erase` entry. */
 export function erase(history: History, store: Store, what: Partial<StoredErasure>, since = history.position): void {
   history.onApplied({
     runs: [],

@@ -190,7 +190,7 @@ test("a page and a search return a message's latest edit, however many reactions
 
 const textsOf = ({ runs }: Page) => eventsOf(runs).flatMap(({ kind, text }) => (kind === 'message' ? text : []));
 
-test('a full index hides neither an edit nor the reactions to another message', () => {
+test("overflowing the index with reactions to one message hides neither its edit nor another message's reactions", () => {
   const room = new Room().say(2).add({ kind: 'edit', target: 1, text: 'right' }).mark(2);
   for (let left = MAX_INDEXED + 2000; left > 0; left -= 1) room.mark(1, 2 + (left % 70));
   const { history, store } = filled(room.events, { every: 1000, late: 0 });

@@ -1,4 +1,4 @@
-/** kill -9 at any moment: what was acknowledged is there, nothing is there by half, and a first start can be repeated. */
+/** After kill -9 at any moment, acknowledged writes survive, none is partial, and a first start can be repeated. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -62,7 +62,7 @@ test.each(KINDS)('a file in %s that was found at startup survives a power loss',
     const files = new VirtualFiles();
     const disk = diskOf(files);
     const killed = await openDisk(disk, options);
-    // It ends after the file got its name, and before that is durable.
+    // The process dies after renaming the file, but before the rename is durable.
     jest.spyOn(disk, 'syncFolder').mockRejectedValueOnce(new Error('killed'));
     await expect(killed.keep(kind, 1, [Buffer.from('a')])).rejects.toThrow();
     const [found] = await (await openDisk(disk, options)).list(kind);
@@ -84,7 +84,7 @@ describe('after the first start on a data folder was killed', () => {
     ['before the folder is ready', (folder) => unfinished(folder, [])],
   ];
 
-  /** A folder that was made completely, brought back to where it was still being made. */
+  /** Creates a complete folder, and then reverts it to an unfinished state. */
   async function unfinished(folder: string, without: readonly string[]): Promise<void> {
     await folders.close(await folders.open(folder));
     writeFileSync(path.join(folder, 'owner.json'), identity('creating'));
@@ -123,7 +123,7 @@ describe('after the first start on a data folder was killed', () => {
         },
       );
       const closed = untilClosed(maker);
-      // Its first step is to make the folder: from then on it is killed a little later each time.
+      // The writer first creates the folder. Each iteration kills it a little longer after that.
       while (!existsSync(folder)) await new Promise((resolve) => setTimeout(resolve, 1));
       await new Promise((resolve) => setTimeout(resolve, delayMs));
       maker.kill('SIGKILL');

@@ -1,6 +1,6 @@
 /**
- * A server that is killed, loses power or gets errors from its disk at any call: what it was told is durable is there, and
- * a write that was under way is there as a whole or not at all.
+ * A server is killed, loses power or gets disk errors at any call. Acknowledged writes must survive, and a write in
+ * progress must be applied completely or not at all.
  */
 
 import { type Random, randomInt, seededRandom } from '../../../src/lib/prng';
@@ -17,7 +17,7 @@ const RUNS = 100;
 const LIVES = 5;
 type Ending = 'killed' | 'failed' | 'power loss';
 
-/** What one server did on its disk, through all its lives. */
+/** One server's disk and its expected content, across restarts. */
 class Server {
   private readonly files = new VirtualFiles();
   private stored: StoredState | undefined;
@@ -32,7 +32,7 @@ class Server {
     if (ending === 'power loss') this.files.losePower(this.random);
   }
 
-  /** Everything is there. What was found counts from then on, whatever happens next. */
+  /** Checks that nothing durable is missing. The state that is found becomes the expected one. */
   async check(): Promise<void> {
     const storage = await openOn(this.files, async (call) => call.run());
     this.expectEither(await storage.load());
@@ -106,7 +106,7 @@ class Server {
   }
 }
 
-/** Quick to compare. */
+/** The stored state as a text, which is fast to compare. */
 function shown(stored: StoredState | undefined): string {
   const values = stored?.accepted.map(
     ({ round, ballot, value }) => `${round}: ${ballot.counter} ${Buffer.from(value)}`,
@@ -151,7 +151,7 @@ describe('an erasure', () => {
   const holding = (files: VirtualFiles, text: string) =>
     files.paths().filter((path) => files.get(path).read(0, Infinity).includes(text));
 
-  /** The secret is in files of the journal that are free, in the one that is written to, and in what was put aside. */
+  /** Leaves the secret in free journal files, in the current one, and in data that was set aside. */
   async function withSecret(files: VirtualFiles): Promise<Storage> {
     let storage: Storage | undefined;
     for (const life of [1, 2]) {

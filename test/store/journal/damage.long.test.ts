@@ -1,6 +1,6 @@
 /**
- * Damage of any kind, to any file of a folder that its server had closed: the server is refused its memory, or finds exactly
- * what was written. A file that never changes is whole, or named as damaged.
+ * Any damage to any file of a cleanly closed data folder: the server either refuses the folder, or loads exactly what
+ * was written. An immutable file is either intact or reported as damaged.
  */
 import type { StoredState } from '../../../src/paxos/effects';
 import { openDisk } from '../../../src/store/journal/server-storage';
@@ -40,7 +40,7 @@ beforeAll(async () => {
   }
 });
 
-/** What a server finds in a folder that something was done to. */
+/** The result of loading a folder after `damage` was applied to it. */
 async function outcome(damage: (files: VirtualFiles) => void): Promise<string> {
   const files = new VirtualFiles();
   files.rollBack(copies.at(-1) as FolderCopy);
@@ -59,7 +59,7 @@ async function outcome(damage: (files: VirtualFiles) => void): Promise<string> {
 
 const ALLOWED = ['right', 'corrupt', 'damaged-file', 'foreign'];
 
-/** Does each damage to a folder of its own. Some must be noticed, some must be harmless, and none may mislead. */
+/** Applies each damage to a fresh folder. Some must be detected, some harmless, and none may yield wrong data. */
 async function expectNoHarm<Item>(items: readonly Item[], damage: (item: Item) => (files: VirtualFiles) => void) {
   const outcomes = new Set<string>();
   for (const item of items) outcomes.add(await outcome(damage(item)));

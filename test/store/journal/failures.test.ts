@@ -1,4 +1,4 @@
-/** A write that fails is said to have failed, nothing is written after it, and what was acknowledged before is there. */
+/** A failed write is reported, nothing is written after it, and earlier acknowledged writes survive. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -51,7 +51,7 @@ const disk = smallDisk();
     await expect(write()).rejects.toThrow('must be idle before a write, but is failed');
     await folders.close(storage);
     const found = await read(folder);
-    // The one that failed may be there as well: nobody was told of it.
+    // The failed write may have reached the disk too, although it was never acknowledged.
     expect(found?.accepted.length).toBeGreaterThanOrEqual(acknowledged);
     expect(found?.accepted.length).toBeLessThanOrEqual(acknowledged + 1);
   },

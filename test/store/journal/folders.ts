@@ -1,4 +1,4 @@
-/** Data folders for tests: each its own, all gone at the end. */
+/** Temporary data folders for tests, which are deleted at the end. */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -73,7 +73,7 @@ export async function read(folder: string, identity = IDENTITY) {
   }
 }
 
-/** What a server that starts on the folder is told. */
+/** The error that a server gets when it starts on this folder. */
 export async function refusal(folder: string, identity = IDENTITY): Promise<StorageError> {
   try {
     await read(folder, identity);

@@ -1,4 +1,4 @@
-/** A data folder that is damaged, somebody else's, or in use is refused by its own code, never taken for a new one. */
+/** A damaged, foreign or locked data folder is refused with a specific code, and never treated as new. */
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -147,7 +147,7 @@ describe('a data folder is refused', () => {
     const file = path.join(folder, 'owner.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace(`"format":${FORMAT}`, `"format":${format}`));
     const { code, message } = await refusal(folder);
-    // It is whole: nobody may put it aside as damaged.
+    // The folder is intact, so its error code must not cause it to be set aside as damaged.
     expect([code, message]).toEqual(['foreign', expect.stringMatching(step)]);
   });
 });

@@ -1,4 +1,4 @@
-/** Damaged data stay where a person finds them, and their server begins without memory. */
+/** Damaged data is moved to where an operator can find it, and the server starts with an empty journal. */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { FolderDisk } from '../../../src/store/journal/folder-disk';

@@ -1,4 +1,4 @@
-/** All storages do what every storage must. */
+/** Runs the storage contract on every implementation. */
 
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage, openDisk } from '../../../src/store/journal/server-storage';

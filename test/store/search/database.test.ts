@@ -1,4 +1,4 @@
-/** The index on a real disk: what is left in its files, and what it makes of damaged ones. */
+/** The search index on a real disk: erasure from its files, and recovery from damage. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -15,7 +15,7 @@ import { NO_PROGRESS } from '../../../src/store/search/tasks';
 import { filesWith } from '../../e2e/files';
 
 const MESSAGES = 1500;
-/** Each message has its own word. FTS5 leaves out the start that a word shares with the one before, so the end has to tell it. */
+/** Each message has a unique word. FTS5 compresses shared prefixes, so the word's end must identify it. */
 const endOf = (messageIndex: number) => `q${messageIndex}q${messageIndex}q`;
 const wordOf = (messageIndex: number) => `${(messageIndex * 7919).toString(36)}zzzzzzzz${endOf(messageIndex)}`;
 
