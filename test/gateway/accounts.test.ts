@@ -5,7 +5,7 @@ import { keyText } from '../../src/lib/signer';
 
 const SECRET = Buffer.alloc(32, 1);
 
-test('a key follows from name, password and secret alone', async () => {
+test("an account's key is derived only from its name, its password and the gateway's secret", async () => {
   const keyOf = async (secret: Uint8Array, name: string, password: string) =>
     keyText(signerOfKey(await keyOfPassword(secret, name, password)).key);
   const key = await keyOf(SECRET, 'alice', 'sesame');
@@ -18,7 +18,7 @@ test('a key follows from name, password and secret alone', async () => {
   for (const other of await Promise.all(others)) expect(other).not.toBe(key);
 });
 
-/** What somebody has to wait, in ms. */
+/** Records the delay of each login attempt, in ms. */
 function guessing() {
   const waits: number[] = [];
   const machine = { nowMs: 0 };
@@ -36,7 +36,7 @@ function guessing() {
 
 test('after a few wrong passwords each further one waits longer', async () => {
   const { attempt, machine, taken } = guessing();
-  // All at the same time: none gets ahead of the count, and only one waits.
+  // Concurrent attempts cannot bypass the count, and only one of them may wait.
   const verdicts = await Promise.all(Array.from({ length: 100 }, () => attempt('alice', 'here')));
   expect(taken()).toEqual([1000]);
   expect(verdicts.filter((verdict) => verdict === 'wrong')).toHaveLength(6);
@@ -62,7 +62,7 @@ test.each([
   expect(taken()).toEqual(waits);
 });
 
-test('many wrong passwords slow down everybody new, but nobody who has logged in there before', async () => {
+test('many wrong passwords delay new logins, but not an account at an address that it has used before', async () => {
   const { attempt, taken } = guessing();
   for (let times = 0; times < 50; times += 1) await attempt('sue', 'home', 'right');
   for (let number = 0; number < 50; number += 1) {

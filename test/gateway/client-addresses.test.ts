@@ -1,4 +1,4 @@
-/** Whom a gateway takes its clients for, behind proxies and without. */
+/** How a gateway determines a client's address, with and without proxies. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import fc from 'fast-check';
@@ -23,7 +23,7 @@ describe('the PROXY header', () => {
     ['198.51.100.7', binary('21 11 0010 c6336407 c0000201 c350 1a29 04 0001 00')],
     ['2001:0db8:0001:0002:0000:0000:0000:0003', binary(`21 21 0024 ${V6} ${V6} c350 1a29`)],
     [undefined, binary('20 00 0000')],
-  ])('names %s, however it is cut: %#', (client, header) => {
+  ])('gives the client address %s once it is complete: %#', (client, header) => {
     for (let end = 1; end < header.length; end += 1)
       expect(readProxyHeader(header.subarray(0, end))).toBe('incomplete');
     expect(readProxyHeader(Buffer.concat([header, Buffer.from('NICK a\r\n')]))).toEqual({
@@ -39,9 +39,9 @@ describe('the PROXY header', () => {
     binary('31 11 000c'),
     binary('21 21 000c'),
     binary('21 11 ffff'),
-  ])('is malformed: %#', (header) => expect(readProxyHeader(header)).toBe('malformed'));
+  ])('is rejected if malformed: %#', (header) => expect(readProxyHeader(header)).toBe('malformed'));
 
-  test('is read from any bytes without an error', () => {
+  test('parser never throws on arbitrary bytes', () => {
     const start = fc.constantFrom(
       V1.subarray(0, 6),
       V1.subarray(0, 11),
@@ -69,7 +69,7 @@ test.each([
   ['10.1.2.3', 'fe80::1%eth0', 'fe80:0:0:0::/64'],
   ['10.1.2.3', '198.51.100.7, unknown', '127.0.0.1'],
   ['10.1.2.3', undefined, '127.0.0.1'],
-])('from %s, X-Forwarded-For: %s counts for %s', (remoteAddress, forwarded, address) => {
+])('a request from %s with X-Forwarded-For: %s is attributed to %s', (remoteAddress, forwarded, address) => {
   const clientAddresses = new ClientAddresses(['10.0.0.0/8', 'fd00::1'], () => {});
   expect(clientAddresses.addressOf({ remoteAddress } as Socket, { 'x-forwarded-for': forwarded })).toBe(address);
 });
@@ -80,7 +80,7 @@ test.each([
   [undefined, false, 'closed'],
   ['203.0.113.5', true, 'accepted'],
   ['::ffff:127.0.0.1', false, 'accepted'],
-])('%s at a gateway with a proxy, TLS: %s, %s', (remoteAddress, hasTls, wanted) => {
+])('with a proxy configured, a connection from %s (TLS: %s): %s', (remoteAddress, hasTls, wanted) => {
   jest.useFakeTimers();
   const outcome: string[] = [];
   const socket = { remoteAddress, on: () => socket, once: () => socket, destroy: () => outcome.push('closed') };
@@ -125,7 +125,7 @@ describe('with real sockets', () => {
     // The client has written this header itself.
     ['web', V2, post('X-Forwarded-For: 192.0.2.9\r\n'), '198.51.100.7 POST'],
     ['web', '', post('X-Forwarded-For: 192.0.2.9\r\n'), '192.0.2.9 POST'],
-  ] as const)('the %s port believes its proxy: %#', async (kind, header, rest, wanted) => {
+  ] as const)('the %s port takes the client address from a trusted proxy: %#', async (kind, header, rest, wanted) => {
     await open(kind, ['127.0.0.1']);
     send(header, rest);
     await until('it has come', () => seen.length > 0);
@@ -136,13 +136,13 @@ describe('with real sockets', () => {
     [[], V1],
     [['127.0.0.1'], 'PROXY nonsense\r\n'],
     [['127.0.0.1'], `${V1}${V1}`],
-  ])('no IRC gets in behind a header that is not trusted: %#', async (proxies, first) => {
+  ])('an IRC connection with an untrusted or invalid PROXY header is closed: %#', async (proxies, first) => {
     await open('irc', proxies);
     await once(send(first, 'NICK a\r\n'), 'close');
     expect(seen).toEqual([]);
   });
 
-  test('the log says once what is wrong with a proxy', async () => {
+  test('each proxy misconfiguration is logged once', async () => {
     await open('web', []);
     const request = 'GET /none HTTP/1.1\r\nHost: a\r\nX-Forwarded-For: 192.0.2.9\r\nSec-WebSocket-Key: k\r\n\r\n';
     await once(send(request, request), 'close');
@@ -152,7 +152,7 @@ describe('with real sockets', () => {
     ]);
   });
 
-  test('a connection stays open for longer than proxies keep theirs', async () => {
+  test('the keep-alive timeout is longer than that of common proxies', async () => {
     await open('web', []);
     expect((await fetch(`http://127.0.0.1:${listener.port}/none`)).headers.get('keep-alive')).toBe('timeout=620');
   });

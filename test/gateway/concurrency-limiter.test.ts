@@ -1,8 +1,8 @@
-/** How a crowd is let in. */
+/** The limit on concurrent work when many clients connect at once. */
 import { ConcurrencyLimiter } from '../../src/gateway/concurrency-limiter';
 import { systemTimers } from '../../src/lib/machine';
 
-test('a few pass at a time, mostly those who are in, and nobody keeps a place for long', async () => {
+test("runs 128 tasks at a time, favours logged-in clients, and frees a slow task's slot after 1 s", async () => {
   jest.useFakeTimers();
   const limiter = new ConcurrencyLimiter(systemTimers);
   const [begun, ends]: [string[], (() => void)[]] = [[], []];
@@ -25,7 +25,7 @@ test('a few pass at a time, mostly those who are in, and nobody keeps a place fo
   jest.useRealTimers();
 });
 
-test('it is crowded until the tasks have finished, even if they were too slow to keep their slots', async () => {
+test('isCrowded stays true until the tasks finish, even after their slots have timed out', async () => {
   jest.useFakeTimers();
   const limiter = new ConcurrencyLimiter(systemTimers);
   for (let count = 0; count < 100; count += 1)

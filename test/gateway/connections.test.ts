@@ -30,12 +30,12 @@ function withSleeper() {
   return { handlers, socket, outputs, ticksIn };
 }
 
-test('a connection at rest has one timer, and gets no tick until it is due', () => {
+test('an idle connection has one timer, and gets no tick until it is due', () => {
   const { ticksIn } = withSleeper();
   expect([ticksIn(1000), ticksIn(50_000), jest.getTimerCount(), ticksIn(11_000)]).toEqual([1, 0, 1, 1]);
 });
 
-test('a line of the client wakes it, and so does a line for it that may wait', () => {
+test('an idle connection is woken by an incoming line, and by a deferred outgoing line', () => {
   const { handlers, outputs, ticksIn } = withSleeper();
   ticksIn(1000);
   handlers.onLine('PONG x');

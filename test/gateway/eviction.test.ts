@@ -26,7 +26,7 @@ function newPort() {
 
 const stillOpen = (connections: ReturnType<ReturnType<typeof newPort>>) => connections.filter(({ isOpen }) => isOpen());
 
-test('a crowd above the limit gets in, although evicted clients reconnect faster than a login takes', () => {
+test('more clients than the limit can log in, although evicted ones reconnect faster than a login takes', () => {
   const connect = newPort();
   let outside = 2 * MAX_UNAUTHENTICATED;
   let loggingIn = connect(outside);

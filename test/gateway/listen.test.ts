@@ -74,7 +74,7 @@ test('a gateway closes though a client does not read', async () => {
   client.destroy();
 });
 
-test('a port for WebSockets that is in use is an error like any other', async () => {
+test('listening for WebSockets on a port that is in use rejects with EADDRINUSE', async () => {
   listener = await listenForIrc(PLACE, () => SILENT, warn);
   await expect(
     listenForWeb(
@@ -86,7 +86,7 @@ test('a port for WebSockets that is in use is an error like any other', async ()
   ).rejects.toMatchObject({ code: 'EADDRINUSE' });
 });
 
-test('a pause holds from the next line on, and loses none', async () => {
+test('pausing a socket takes effect at the next line, and loses no line', async () => {
   const lines: string[] = [];
   let resume = () => {};
   listener = await listenForIrc(
@@ -149,7 +149,7 @@ test.each([
   [{ host: '::' }, 'passwords would travel unencrypted'],
   [{ host: '::', tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, 'passwords would travel unencrypted'],
   [{ tlsPort: 6697 }, '--tls-cert'],
-])('a gateway does not open with %j', async (flags, expected) => {
+])('the gateway refuses to start with the flags %j', async (flags, expected) => {
   const message = expect.stringContaining(expected);
   await expect(gateway({ ...PLACE, port: 6667, ...flags })).rejects.toMatchObject({ status: EXIT.usage, message });
 });
@@ -161,11 +161,11 @@ test.each([
   ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
   ['2001:db8::7', '2001:db8:0:0::/64'],
   ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
-])('the tries from %s count for %s', (remoteAddress, origin) => {
+])('login attempts from %s are rate-limited as %s', (remoteAddress, origin) => {
   expect(addressOf({ remoteAddress })).toBe(origin);
 });
 
-test('connections that wait together begin together', async () => {
+test('connections that arrive together are started in one turn of the event loop', async () => {
   const begun: number[] = [];
   let turn = 0;
   // The clock stands still, so that a slow machine does not end the wait.
@@ -187,7 +187,7 @@ test('connections that wait together begin together', async () => {
   expect(new Set(begun).size).toBe(1);
 });
 
-test('a connection that is reset while it waits for others is forgotten', async () => {
+test('a connection that is reset while others are being accepted does not leak', async () => {
   let open = 0;
   const clock = jest.spyOn(performance, 'now').mockReturnValue(0);
   listener = await listenForIrc(

@@ -1,4 +1,4 @@
-/** The connection of a gateway against the real core of a balancer, with one server that a test speaks for. */
+/** A gateway's shared connection against the real balancer core, with one scripted server. */
 import fc from 'fast-check';
 import { Balancer } from '../../src/balancer/core';
 import type { BalancerEffect } from '../../src/balancer/effects';
@@ -19,7 +19,7 @@ import { ADDRESSES, LIMITS, NOTHING } from '../balancer/world';
 const HELLO = [encodeClient({ type: 'hello', version: PROTOCOL_VERSION, cluster: '', previous: 0 }), NOTHING];
 
 class Scene {
-  /** What the server has assigned, with the number of its last payload. */
+  /** The server's assignments, each with the number of its last payload. */
   readonly assigned = new Map<number, number>();
   /** The bytes of each message that has crossed the connection. */
   readonly crossed: number[] = [];
@@ -61,7 +61,7 @@ class Scene {
     this.pass(1);
   }
 
-  /** It says hello whenever a session would. */
+  /** A fake client that says hello whenever a real session would. */
   client(ready: () => Promise<void> | undefined = () => undefined) {
     const client = {
       assignment: 0,
@@ -152,7 +152,7 @@ function crowd(scene: Scene, length: number) {
   return Array.from({ length }, () => scene.client());
 }
 
-test('a payload for all clients crosses once, and at rest only the heartbeat and the status do', () => {
+test('a payload for all clients is sent once, and an idle connection has only heartbeats and status', () => {
   const scene = new Scene();
   const clients = crowd(scene, 50);
   scene.crossed.length = 0;
@@ -167,7 +167,7 @@ test('a payload for all clients crosses once, and at rest only the heartbeat and
   expect(scene.assigned.size).toBe(50);
 });
 
-test('whatever gets lost, in the end the server has just the clients that are open', () => {
+test('despite any frame losses, the server ends up with exactly the clients that are still open', () => {
   const step = fc.oneof(fc.constantFrom('open', 'close', 'deliver', 'second', 'stop'), fc.array(fc.boolean()));
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
     const scene = new Scene();
@@ -190,7 +190,7 @@ test('whatever gets lost, in the end the server has just the clients that are op
   fc.assert(property);
 });
 
-test('clients are told when the balancer is silent, and come back with it', () => {
+test('clients lose their server while the balancer is silent, and are reassigned when it returns', () => {
   const scene = new Scene();
   const client = scene.client();
   scene.losses = Array(10).fill(true);
@@ -200,7 +200,7 @@ test('clients are told when the balancer is silent, and come back with it', () =
   expect([...scene.assigned.keys()]).toEqual([client.assignment]);
 });
 
-test('a client that does not read holds up no other, and finds a gap before the last payload', async () => {
+test('a client that does not read delays no other, and loses its oldest queued payloads', async () => {
   const scene = new Scene();
   let readOn = () => {};
   const stuck = new Promise<void>((resolve) => {
@@ -226,7 +226,7 @@ test('a gateway that does not read is sent a bounded amount, and its clients are
   expect([...scene.assigned.keys()]).toEqual(clients.map(({ assignment }) => assignment));
 });
 
-test('a connection that has ended while it had more to read than its tokens cover begins again', () => {
+test('a connection that timed out with a large unread backlog recovers, with all its clients', () => {
   const scene = new Scene({ ...LIMITS, checkBytes: 1000 });
   crowd(scene, 20);
   scene.isGatewayStopped = true;
@@ -237,7 +237,7 @@ test('a connection that has ended while it had more to read than its tokens cove
   expect(scene.assigned.size).toBe(20);
 });
 
-test('a connection that sends too much for channels without a client ends', () => {
+test('a connection that sends too many frames on unused channels is closed', () => {
   const scene = new Scene();
   const client = scene.client();
   const parcels = Array(LIMITS.framesAtOnce + 4 * LIMITS.clients + 1).fill({
@@ -248,13 +248,13 @@ test('a connection that sends too much for channels without a client ends', () =
   expect(effects).toMatchObject([{ frame: { type: 'gone', assignment: client.assignment } }]);
 });
 
-test('a connection brings no more clients than the balancer takes', () => {
+test("the balancer's client limit also applies to the clients of a shared connection", () => {
   const scene = new Scene();
   crowd(scene, LIMITS.clients + 1);
   expect(scene.assigned.size).toBe(LIMITS.clients);
 });
 
-test("a client's stall makes the gateway unready only while nobody gets anything", () => {
+test('a stalled client makes the gateway unready only while no client receives anything', () => {
   const scene = new Scene();
   const client = scene.client();
   scene.pass(5);

@@ -28,7 +28,7 @@ import { LocalCluster } from '../server/local-cluster';
 const MIN_TIMEOUT_MS = 1000;
 
 let cluster: LocalCluster;
-/** Counts the stories, so that each has its own nicks. */
+/** Counts the tests, so that each has its own nicks. */
 export let runs = 0;
 
 beforeAll(async () => {
@@ -45,7 +45,7 @@ export class TestGateway {
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
   http!: HttpService;
-  /** Whether whoever does not log in is an anonymous user. This cluster takes none. */
+  /** Whether clients that do not log in request anonymous access, which this cluster refuses. */
   requestsAnonymous = false;
   private kill = () => {};
   private isCut = false;
@@ -66,13 +66,13 @@ export class TestGateway {
     this.start();
   }
 
-  /** While it is cut, the gateway does not reach the cluster. */
+  /** Cuts or restores the gateway's connection to the cluster. */
   setCut(isCut: boolean): void {
     this.isCut = isCut;
     this.tellConnection(isCut ? 'down' : 'up');
   }
 
-  /** The same, but the gateway does not notice it, and goes on submitting commands. */
+  /** Like `setCut(true)`, but the gateway does not notice, and keeps submitting commands. */
   cutSilently(): void {
     this.isCut = true;
   }
@@ -108,7 +108,7 @@ export class TestGateway {
     };
     const gets = (text: string) => until(text, () => lines.some((line) => line.includes(text)));
     const texts = () => lines.flatMap((line) => / PRIVMSG \S+ :(?:\[.*\] )?(.*)/.exec(line)?.[1] ?? []);
-    /** Sends lines. @returns what comes until the gateway has done them */
+    /** Sends lines. @returns the lines received until the gateway has handled them */
     const does = async (...sent: readonly string[]) => {
       const from = lines.length;
       send(...sent, `PING t${from}.`);

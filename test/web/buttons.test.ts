@@ -91,7 +91,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   depart: 'only anonymous users send it, and the web app has none',
 };
 
-test('each slash command has a button in a dialog, or a reason', () => {
+test('each slash command has a button in a dialog, or is listed as an exception', () => {
   const listed = [...Object.keys(BUTTONS), ...Object.keys(NOT_IN_DIALOGS)];
   expect(listed.sort()).toEqual(COMMANDS.map(({ name }) => name).sort());
   const missing = Object.values(BUTTONS).flatMap(([dialog, ...labels]) => {
@@ -101,14 +101,14 @@ test('each slash command has a button in a dialog, or a reason', () => {
   expect(missing).toEqual([]);
 });
 
-test('each command of the log is sent by a dialog, or has a reason', () => {
+test('each replicated command is sent by a dialog, or is listed as an exception', () => {
   const all = readdirSync(DIALOGS).map(textOf).join('\n');
   const isSent = (type: string) => new RegExp(`\\b(post|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
   const types = GroupCommand.members.map(({ type }) => type as string);
   expect(types.filter((type) => !isSent(type)).sort()).toEqual(Object.keys(NOT_SENT).sort());
 });
 
-test('times are told from now', () => {
+test('times are formatted relative to now', () => {
   const times = [-5000, -300_000, 7 * 86_400_000 - 2000];
   expect(times.map((time) => relative(time, 0))).toEqual(['just now', '5 minutes ago', 'in 7 days']);
 });

@@ -17,15 +17,15 @@ test.each([
   ['the name is not valid; use a-z and _.:/-', 'The name is not valid; use a-z and _.:/-'],
   ['there is no #anm. Did you mean ann?', 'There is no #anm. Did you mean ann?'],
   ['the topic is now https://example.org/plan', 'The topic is now https://example.org/plan'],
-])('a notice names no command: %s', (notice, expected) => {
+])('a notice becomes a sentence without hints about commands: %s', (notice, expected) => {
   expect(sentence(notice)).toBe(expected);
 });
 
-test('somebody who types commands is told of them', () => {
+test('hints about commands are kept for a user who types commands', () => {
   expect(sentence('you are not in ops; /join ops', true)).toBe('You are not in ops; /join ops');
 });
 
-test('no refusal of the chat names a command in a way that the web app would show', () => {
+test('no refusal text mentions a slash command or CLI command once the web app has formatted it', () => {
   const source = readFileSync(path.join(__dirname, '../../src/chat/refusal-texts.ts'), 'utf8');
   const refusals = [...source.replace(/\/\*\*.*?\*\//gs, '').matchAll(/(['"`])(.+?)\1/g)].map(([, , text = '']) =>
     text.replace(/\$\{.*?\}/g, 'x'),

@@ -21,7 +21,7 @@ const shown = (model: ChatModel) =>
   ]);
 const kept = (model: ChatModel) => JSON.parse(JSON.stringify(offlineCopyOf(model)));
 
-test('rooms and messages come back in their order, and go when the servers answer', () => {
+test('cached rooms and messages are restored in order, and the messages are dropped once online', () => {
   const before = hear(fresh(), [
     welcome(['lobby', 'dev', '@bob']),
     message({ room: 'lobby', index: 1, position: 1, text: 'one' }),
@@ -34,14 +34,14 @@ test('rooms and messages come back in their order, and go when the servers answe
   expect(shown(hear(withoutOfflineCopy(offline), [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
 });
 
-test('the last room is not joined again, which would make it anew if it was deleted', () => {
+test('the last open room is not rejoined, because that would recreate a deleted room', () => {
   const offline = withOfflineCopy(fresh(), kept(hear(fresh(), [welcome(['lobby', 'dev'])])));
   expect(run(offline, say('dev', 'late', 'message')).effects).toMatchObject([{ command: { text: 'late' } }]);
   expect(onEvent(offline, welcome([])).effects).toEqual([]);
   expect(shown(hear(offline, [welcome(['lobby'])]))).toEqual([['lobby']]);
 });
 
-test('a room is not kept after a kick, as no deletion there would be heard of', () => {
+test('a room is not cached after a kick, because later deletions there would be missed', () => {
   const own = { room: 'dev', nick: 'alice', session: OWN };
   const kicked = hear(fresh(), [
     welcome(['dev']),

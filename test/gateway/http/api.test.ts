@@ -131,7 +131,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(Array(2).fill('ann pushed 1 commit to main\n- abc Fix'));
     }));
 
-  test('answers exactly ok, and posts the same body twice if it was answered', () =>
+  test('responds with exactly "ok", and posts a repeated body again', () =>
     withPrograms(async ({ webhook, call, room, webhookNick }) => {
       for (const body of ['done', 'done', '{"text":"from Slack"}']) {
         const answer = await webhook(body);
@@ -143,7 +143,7 @@ describe('a webhook', () => {
       );
     }));
 
-  test('reads nothing, and ends when it is removed', () =>
+  test('cannot read through the API, and gets 404 once it is removed', () =>
     withPrograms(async ({ webhook, call, room, webhookPath, webhookNick, does }) => {
       const secret = webhookPath.split('/').at(-1);
       await webhook('first');
@@ -179,7 +179,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'after']);
     }));
 
-  test('that was submitted gets `unconfirmed`, and its retry with the same key counts once', () =>
+  test('that times out after submission gets `unconfirmed`, and an idempotent retry posts once', () =>
     withPrograms(async ({ gateway, webhook, texts }) => {
       const send = () => webhook('alert', { headers: { 'idempotency-key': 'one' } });
       await webhook('before');
@@ -199,7 +199,7 @@ describe('a webhook', () => {
       expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([400, 429]));
     }));
 
-  test('reads compressed bodies and forms, and gives Discord its JSON', () =>
+  test("accepts compressed bodies and forms, and answers Discord's ?wait=true with JSON", () =>
     withPrograms(async ({ url, webhook, webhookPath, texts }) => {
       await webhook(gzipSync('gzip'), { headers: { 'content-encoding': 'gzip' } });
       await webhook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
@@ -215,7 +215,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['gzip', 'deflate', 'raw', 'Grüße', 'café', 'wait']);
     }));
 
-  test('reads a part in its charset, and refuses one that it would have to decode further', () =>
+  test('decodes a multipart field by its charset, and refuses base64 and quoted-printable', () =>
     withPrograms(async ({ webhook, texts }) => {
       const send = async (header: string, content: string, more = '') => {
         const body = `--b\r\nContent-Disposition: form-data; name="text"${more}\r\n${header}\r\n\r\n${content}\r\n--b--`;
@@ -242,7 +242,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['Java']);
     }));
 
-  test('posts the files of a form, once for a key', () =>
+  test('posts the files of a form once per idempotency key', () =>
     withPrograms(async ({ request, webhook, call, room }) => {
       const files = { a: new File(['x'.repeat(200_000)], 'a.log'), b: new File(['two'], 'b.log') };
       const send = () =>
@@ -256,7 +256,7 @@ describe('a webhook', () => {
       expect(await (await request(`..${new URL(messages[0].file.url).pathname}`)).text()).toBe(await files.a.text());
     }));
 
-  test('posts nothing of another form with the same key', () =>
+  test('gets 422 if it reuses an idempotency key for a different form', () =>
     withPrograms(async ({ webhook, texts }) => {
       const [a, b, headers] = [new File(['a'], 'a'), new File(['b'], 'b'), { 'idempotency-key': 'one' }];
       await webhook(formOf({ a }), { headers });
@@ -280,7 +280,7 @@ describe('a webhook', () => {
   test.each([
     [0, ['alert\n[files were left out: no space]']],
     [1, ['alert', 'b']],
-  ])('counts once with a key, if only attempt %i falls back to its text', (failing, posted) =>
+  ])('posts once per idempotency key if the upload fails only in attempt %i', (failing, posted) =>
     withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
       await webhook('before');
       const upload = jest.spyOn(gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '').session, 'upload');
@@ -362,7 +362,7 @@ describe('a shutdown', () => {
         async fetch(address, init) {
           const headers = { ...init.headers, authorization: `Bearer ${token}` };
           const answer = await fetch(address, { ...init, headers } as RequestInit);
-          // The second attempt has met the gateway that is shutting down.
+          // The second attempt reached the gateway during its shutdown.
           if (statuses.push(answer.status) === 2) gateway.restart();
           return answer;
         },
@@ -381,7 +381,7 @@ describe('a shutdown', () => {
 });
 
 describe('the API', () => {
-  test('a key makes a post count once, also at the next gateway, and not for another body', () =>
+  test('an idempotency key deduplicates a post across a gateway restart, and rejects a different body', () =>
     withPrograms(async ({ gateway, call, room, texts }) => {
       const post = (text: string) => call('post', { room, text }, { 'idempotency-key': 'one' });
       const first = await post('hello');
@@ -393,7 +393,7 @@ describe('the API', () => {
       expect(await texts()).toEqual(['hello', 'between']);
     }));
 
-  test('a post that was told that nothing was done is not done later', () =>
+  test('a post that got 503 `unavailable` is not posted later', () =>
     withPrograms(async ({ gateway, call, room, texts }) => {
       gateway.setCut(true);
       const answer = call('post', { room, text: 'late' });
@@ -404,7 +404,7 @@ describe('the API', () => {
       expect(await texts()).toEqual(['next']);
     }));
 
-  test('events go on after Last-Event-ID without a gap, and end with the token', () =>
+  test('the event stream resumes after Last-Event-ID without a gap, and ends when the token is revoked', () =>
     withPrograms(async ({ gateway, room, stream, does, botNick }) => {
       const say = (text: string) => does({ type: 'say', room, text, kind: 'message' });
       const first = await stream();
@@ -438,7 +438,7 @@ describe('the API', () => {
       });
     }));
 
-  test('a comment has no empty line after it, which httpx-sse would report as an event', () =>
+  test('an SSE comment has no empty line after it, which httpx-sse would report as an event', () =>
     withPrograms(async ({ gateway, stream }) => {
       const { read } = await stream();
       await gateway.fire(COMMENT_MS);
@@ -446,7 +446,7 @@ describe('the API', () => {
       expect(read.all).toMatch(/^retry: 1000\nevent: ready\nid: (\d+)\ndata: {"type":"ready","position":\1}\n\n:\n$/);
     }));
 
-  test('of two answers to one event only the first counts, and one that is refused does not stop the consumer', () =>
+  test("a consumer's second reply to an event gets 409, and a refused reply still advances it", () =>
     withPrograms(async ({ call, room, stream, does, texts }) => {
       await call('add-consumer', { name: 'c' });
       for (const text of ['ping', 'again']) await does({ type: 'say', room, text, kind: 'message' });
@@ -462,7 +462,7 @@ describe('the API', () => {
       expect(await texts()).toEqual(['ping', 'again', 'pong']);
     }));
 
-  test('a lock says who holds it, with a fence that rises', () =>
+  test('a lock reports its holder and an increasing fencing number', () =>
     withPrograms(async ({ call, room }) => {
       const claim = (id: string) => ({ name: room, claim: id });
       const first = await call('lock', { ...claim('a'), leaseMs: 600_000 });
@@ -473,7 +473,7 @@ describe('the API', () => {
       expect(await call('renew', claim('a'))).toMatchObject({ status: 409, code: 'no-claim' });
     }));
 
-  test('a claim is not renewed once the gateway has learned that the log was rolled back', () =>
+  test('a lock cannot be renewed once the gateway has learned that the log was rolled back', () =>
     withPrograms(async ({ call, room, gateway, token }) => {
       const claim = { name: room, claim: 'a' };
       await call('lock', { ...claim, leaseMs: 600_000 });
@@ -496,7 +496,7 @@ describe('the API', () => {
       expect((await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' }, 'wrong')).status).toBe(401);
     }));
 
-  test('a key makes an upload count once, and its retry sends no chunks', () =>
+  test('an idempotency key deduplicates an upload, and the retry sends no chunks', () =>
     withPrograms(async ({ gateway, request, token, room, texts }) => {
       const send = async (body: string | FormData, query = '&name=a.txt') => {
         const answer = await request(`upload?room=${room}${query}`, {
@@ -613,7 +613,7 @@ describe('the API', () => {
       await until('the others have it too', () => flood.every(({ received }) => received.endsWith('\r\n\r\nshared')));
     }));
 
-  test('the document has each operation, and none fails for want of code', () =>
+  test('openapi.json lists every operation, and none responds to an empty request with 5xx', () =>
     withPrograms(async ({ url, call }) => {
       const { paths } = (await (await fetch(`${url}/api/openapi.json`)).json()) as Json;
       expect(new Set(OPERATIONS.map(({ method, name }) => method + name)).size).toBe(OPERATIONS.length);
@@ -627,7 +627,7 @@ describe('the API', () => {
 });
 
 describe('bad input', () => {
-  test('each fault gets its status and a sentence', () =>
+  test('each kind of invalid request gets its status code and an explanation', () =>
     withPrograms(async ({ request, webhook, url, room }) => {
       const post = (body: string | Uint8Array, headers = {}) => request('post', { method: 'POST', body, headers });
       const large = 'x'.repeat(1024 * 1024 + 1);
@@ -694,7 +694,7 @@ describe('bad input', () => {
   test.each([
     ['one address', () => '192.0.2.1'],
     ['many addresses', (at: number) => `192.0.2.${at}`],
-  ])('strangers from %s keep no member out during an outage', (_, addressOf) =>
+  ])('unauthenticated requests from %s block no member during an outage', (_, addressOf) =>
     withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
       await call('me');
       gateway.setCut(true);
@@ -720,7 +720,7 @@ describe('bad input', () => {
       expect(await texts()).toEqual([text]);
     }));
 
-  test('a connection that asks without waiting for answers is closed, and its streams end', () =>
+  test('a connection that pipelines too many requests is closed, and its streams end', () =>
     withPrograms(async ({ port, token, call, waiting, gateway }) => {
       await call('me');
       const socket = connect(port, '127.0.0.1').on('error', () => {});
@@ -732,7 +732,7 @@ describe('bad input', () => {
       await until('all have ended', () => gateway.http.requests.size === 0 && socket.resume().destroyed);
     }));
 
-  test('a stream whose reader takes nothing holds little, and ends', () =>
+  test('an event stream is closed if its client stops reading', () =>
     withPrograms(async ({ gateway, port, token, room, does, call }) => {
       const socket = connect(port, '127.0.0.1').on('error', () => {});
       socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`);
@@ -763,7 +763,7 @@ describe('bad input', () => {
       expect((await webhook('alert')).status).toBe(200);
     }));
 
-  test('too many requests without an answer, and too many guesses, get 429', () =>
+  test('too many pending requests, and too many wrong tokens, get 429', () =>
     withPrograms(async ({ gateway, webhook, call, request, waiting }) => {
       await call('me');
       await webhook('before');

@@ -1,6 +1,6 @@
 import { FairBudget, FairQueue } from '../../../src/gateway/http/fairness';
 
-test('over the budget, the owner with the most bytes loses its oldest holders', () => {
+test('FairBudget evicts the oldest entries of the owner with the most bytes when it is exceeded', () => {
   const evicted: string[] = [];
   const budget = new FairBudget<string>(10, (holder) => evicted.push(holder));
   budget.set('modest', 'm1', 2);
@@ -13,7 +13,7 @@ test('over the budget, the owner with the most bytes loses its oldest holders', 
   expect(evicted).toEqual(['g1', 'n1']);
 });
 
-test('groups take turns, and so do their owners; a task that fails or is withdrawn keeps no slot', async () => {
+test('FairQueue alternates between groups and owners; a failed or withdrawn task frees its slot', async () => {
   const queue = new FairQueue(1);
   const started: string[] = [];
   const add = (name: string) =>

@@ -11,7 +11,7 @@ test.each([
   ['bytes=-0', 'outside'],
   ['bytes=9-1', undefined],
   ['bytes=0-1,5-6', undefined],
-])('the range %s of 100 bytes', (header, range) => {
+])('resolves the Range header %s for a file of 100 bytes', (header, range) => {
   expect(rangeOf(header, 100)).toEqual(range);
 });
 
@@ -22,6 +22,6 @@ test.each([
   [Buffer.from('inline; filename="Grüße.png"').toString('latin1'), 'Grüße.png'],
   ['attachment; filename="../../x"', 'x'],
   ['', 'file'],
-])('the name in %j', (disposition, name) => {
+])('takes a safe file name from the Content-Disposition %j', (disposition, name) => {
   expect(nameIn(disposition)).toBe(name);
 });

@@ -75,20 +75,20 @@ test.each([
   ['/style.css', 'style.css', 'text/css'],
   ['/icon.svg', 'icon.svg', 'image/svg+xml'],
   ['/manifest.json', 'manifest.json', 'application/manifest+json'],
-])('%s is %s', async (address, name, type) => {
+])('GET %s serves %s with its content type and the security headers', async (address, name, type) => {
   const { status, headers, body } = await sendRequest(`GET ${address}`);
   expect({ status, ...headers }).toMatchObject({ status: 200, ...GUARDED, 'content-type': `${type}; charset=utf-8` });
   expect(body.equals(built(name))).toBe(true);
 });
 
-test.each(['/', '/?from=mail'])('%s is the web app, which knows its version', async (address) => {
+test.each(['/', '/?from=mail'])('GET %s serves the web app with its version filled in', async (address) => {
   const [{ status, headers, body }, version] = [await sendRequest(`GET ${address}`), await sendRequest('GET /version')];
   expect({ status, ...headers }).toMatchObject({ status: 200, ...GUARDED, 'content-type': 'text/html; charset=utf-8' });
   expect(String(version.body)).toMatch(/^[\w-]{43}$/);
   expect(String(body)).toBe(String(built('index.html')).replace('version=""', `version="${version.body}"`));
 });
 
-test('the picture for the home screen comes as it is', async () => {
+test('the home screen icon is served uncompressed', async () => {
   const { headers, body } = await sendRequest('GET /icon.png', 'accept-encoding: br');
   expect([headers['content-type'], body.equals(built('icon.png'))]).toEqual(['image/png', true]);
 });
@@ -96,13 +96,13 @@ test('the picture for the home screen comes as it is', async () => {
 test.each([
   ['gzip, deflate, br', 'br', brotliDecompressSync],
   ['gzip', 'gzip', gunzipSync],
-])('whoever accepts %s gets %s', async (accepted, encoding, unpack) => {
+])('Accept-Encoding: %s gets a response in %s', async (accepted, encoding, unpack) => {
   const { headers, body } = await sendRequest('GET /main.js', `accept-encoding: ${accepted}`);
   expect(headers).toMatchObject({ 'content-encoding': encoding, vary: 'accept-encoding' });
   expect(unpack(body).equals(built('main.js'))).toBe(true);
 });
 
-test('a file that the browser has is not sent again', async () => {
+test('a request with a matching ETag gets 304', async () => {
   const head = await sendRequest('HEAD /main.js', 'host: [::1]:6680');
   expect([head.status, head.body.length]).toEqual([200, 0]);
   const again = await sendRequest('GET /main.js', `if-none-match: ${head.headers.etag}`);
@@ -111,13 +111,13 @@ test('a file that the browser has is not sent again', async () => {
 });
 
 test.each(['GET /missing.js', 'GET /main.js.br', 'GET /../bin.js', 'GET /..%2fmain.js', 'GET /page/main.js', 'POST /'])(
-  '%s finds nothing',
+  '%s gets 404',
   async (request) => {
     expect(await sendRequest(request)).toMatchObject({ status: 404, headers: GUARDED });
   },
 );
 
-test('a host that is no name is refused', async () => {
+test('an invalid Host header gets 400', async () => {
   expect(await sendRequest('GET /', 'host: two words')).toMatchObject({ status: 400, headers: GUARDED });
 });
 
@@ -130,7 +130,7 @@ test('a response has the common headers unless it sets its own, and only the log
   expect(errors).toEqual([expect.stringContaining('not expected')]);
 });
 
-test('of the clients that do not read their responses, strangers are closed first', async () => {
+test('among clients that do not read their responses, unauthenticated ones are closed first', async () => {
   const sockets = [];
   for (const who of ['member', 'first', 'second']) {
     const socket = connect(listener.port, '127.0.0.1').on('error', () => {});

@@ -41,7 +41,7 @@ function scene() {
   return { world, rowsFor, poll, enter };
 }
 
-test('a terminal leaves no trace until a member enters its code, and gets nothing until they approve', async () => {
+test("a terminal's sign-in stores nothing until a member enters its code, and needs their approval", async () => {
   const { world, rowsFor, poll, enter } = scene();
   const knock = (secret: string) => world.knock(TERMINAL, '', { code: code(secret) });
   const { round } = world;
@@ -81,7 +81,7 @@ test("a webhook's secret does not yield the client key", async () => {
   expect((await poll()).link).toBeUndefined();
 });
 
-test('short secrets and odd names are refused, and an address has a limited number of polls', async () => {
+test('short secrets and invalid device names get 400, and polling is rate-limited by address', async () => {
   const { poll } = scene();
   for (const bad of [poll('AAAA-BBBB'), poll(SECRET, 'press+Approve'), poll(SECRET, 'a'.repeat(61))])
     expect((await bad).status).toBe(400);

@@ -1,4 +1,4 @@
-/** What the gateway passes on for a page. */
+/** Which frames the gateway relays between a browser and the cluster. */
 
 import { defaultLimits } from '../../../src/config/limits';
 import { WebConnection } from '../../../src/gateway/http/web-connection';
@@ -76,13 +76,13 @@ function assigned() {
   };
 }
 
-test('a stranger can only open a session, which is marked as relayed and is not anonymous', () => {
+test('an unauthenticated browser can only open a session, which is marked relayed and not anonymous', () => {
   const { send, requests } = assigned();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
   expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
 });
 
-test('a stranger learns whether the gateway is ready, but neither figures nor the addresses of balancers', () => {
+test("an unauthenticated browser learns the gateway's readiness, but no statistics or balancer addresses", () => {
   const { connection, view, requests } = assigned();
   const answersTo = (frame: ClientFrame) => {
     connection.onLine(`${Buffer.from(encodeClient(frame)).toString('base64')} `);
@@ -94,14 +94,14 @@ test('a stranger learns whether the gateway is ready, but neither figures nor th
   expect([answersTo({ type: 'addresses-request' }), requests()]).toEqual([[], []]);
 });
 
-test('nothing of another assignment passes, in either direction', () => {
+test('frames for an outdated server assignment are dropped in both directions', () => {
   const { connection, send, receive, requests } = assigned();
   send(codec.encodeRequest(OPEN), 6);
   receive([encodeToClient({ type: 'data', assignment: 6, number: 1 }), codec.encodeMessage({ type: 'alive' })]);
   expect([requests(), connection.output.take().lines]).toEqual([[], []]);
 });
 
-test('a stranger has a limited number of tries, and a minute', () => {
+test('an unauthenticated browser gets 200 login attempts, and is disconnected after a minute', () => {
   const { connection, time, send, requests } = assigned();
   for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
   expect(requests()).toHaveLength(200);
@@ -123,13 +123,13 @@ test('codes and passkeys are limited even for a known device, which can still lo
   expect(requests()).toHaveLength(201);
 });
 
-test('a payload that the balancer would not take ends only this browser', () => {
+test('an oversized payload disconnects the browser that sent it', () => {
   const { connection, send } = assigned();
   send(Buffer.alloc(201));
   expect(connection.isGone).toBe(true);
 });
 
-test('a browser that was refused can neither ask nor try another key', () => {
+test('a browser whose login was refused can neither send queries nor try another key', () => {
   const { send, receive, requests } = assigned();
   send(codec.encodeRequest(OPEN));
   receive([
@@ -141,7 +141,7 @@ test('a browser that was refused can neither ask nor try another key', () => {
   expect(requests()).toHaveLength(1);
 });
 
-test("the clients' key goes only to a browser that was welcomed", () => {
+test("the cluster's client key is sent to a browser only after it has logged in", () => {
   const linesAfter = (message: ServerMessage) => {
     const { connection, send, receive } = assigned();
     send(codec.encodeRequest(OPEN));
@@ -182,7 +182,7 @@ test('a silent browser is pinged after 15 s, and closed if it does not answer wi
   expect(connection.isGone).toBe(true);
 });
 
-test('tries that succeed do not count against an address', () => {
+test("successful logins do not count against an address's rate limit", () => {
   const throttle = new LoginThrottle();
   const mayAll = Array.from({ length: 201 }, (_, number) => {
     const may = throttle.mayTry(`key ${number}`, 'office', 0);
@@ -192,7 +192,7 @@ test('tries that succeed do not count against an address', () => {
   expect(mayAll).not.toContain(false);
 });
 
-test('an opening that had to wait is passed on without being sent again', () => {
+test('a throttled login is forwarded later, without the browser resending it', () => {
   const { connection, time, send, requests } = assigned();
   for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
   time.ms = 1000;

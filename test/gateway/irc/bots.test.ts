@@ -18,7 +18,7 @@ async function returning(gateway: TestGateway, wanted: string) {
   return bob;
 }
 
-describe('a program that returns', () => {
+describe('an IRC client that reconnects', () => {
   test('gets an answer to its first JOIN', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
@@ -71,7 +71,7 @@ describe('a program that returns', () => {
     }));
 });
 
-test('a reaction names its message by the id that each client has of it, live and in the past', () =>
+test('a reaction refers to its message by an ID that both clients know, live and in CHATHISTORY', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const wanted = caps('batch echo-message message-tags draft/chathistory draft/event-playback');
@@ -99,7 +99,7 @@ test('a reaction names its message by the id that each client has of it, live an
     }
   }));
 
-test('replies, edits and deletions reach each client in a form that it knows, live and in the past', () =>
+test('replies, edits and deletions reach each client in a form that it supports, live and in history', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, old] = [gateway.client(), gateway.client()];
     await ann.does(
@@ -145,7 +145,7 @@ test.each([
   ['senpai', 'draft/chathistory labeled-response', true],
   ['a client that supports deletion', 'draft/chathistory draft/message-redaction', false],
   ['a bot', 'labeled-response', false],
-])('whether %s gets a quotation before a reply', (_, capabilities, isQuoted) =>
+])('a reply is preceded by a quote only if the client needs one: %s', (_, capabilities, isQuoted) =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...caps(`batch echo-message message-tags ${capabilities}`), ...enter('ann'));
@@ -155,7 +155,7 @@ test.each([
   }),
 );
 
-test('a conversation of three is a channel; typing and mentions reach who can use them', () =>
+test('a group direct message is a channel; typing, mentions, LEVEL and IGNORE work over IRC', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob, cy] = [gateway.client(), gateway.client(), gateway.client()];
     await ann.does(...caps('message-tags'), ...enter('ann'));
@@ -181,7 +181,7 @@ test('a conversation of three is a channel; typing and mentions reach who can us
     expect(withText(ann.lines, 'word of bob')).toBeUndefined();
   }));
 
-test('the past has the tags of its first line, and no away text of today', () =>
+test('CHATHISTORY keeps the tags of its first message, and omits current away messages', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...caps('batch message-tags away-notify draft/chathistory draft/event-playback'), ...enter('ann'));
@@ -193,7 +193,7 @@ test('the past has the tags of its first line, and no away text of today', () =>
     expect(all.join(' ')).toBe('BATCH JOIN PRIVMSG JOIN PRIVMSG BATCH');
   }));
 
-test('a host names one person: with any nick, in any reply, and in the past', () =>
+test('a person keeps one host name across nick changes, in all replies and in CHATHISTORY', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const [nick, next] = [`ann${runs}`, `anna${runs}`];
@@ -212,7 +212,7 @@ test('a host names one person: with any nick, in any reply, and in the past', ()
     expect(about.filter((line) => !line.includes(`${host}`))).toEqual([]);
   }));
 
-test('the longest lines of IRC get in whole, with the longest tags', () =>
+test('an IRC line of maximum length, with tags of maximum length, is relayed in full', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...caps('message-tags'), ...enter('ann'));
@@ -232,7 +232,7 @@ test('the longest lines of IRC get in whole, with the longest tags', () =>
     expect(commandsIn(await ann.does(`TOPIC ${room} :`.padEnd(510, 'Z')))).toEqual(['TOPIC']);
   }));
 
-test('a NOTICE that does not get in has an error', () =>
+test('a NOTICE that cannot be posted gets an error reply', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));
@@ -242,7 +242,7 @@ test('a NOTICE that does not get in has an error', () =>
     expect(commandsIn(answers)).toEqual(['404', '401', '412', 'NOTICE', '411']);
   }));
 
-test('modes that are set already, or among unknown ones, are taken', () =>
+test('MODE accepts modes that are already set, and applies known modes among unknown ones', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));
@@ -263,7 +263,7 @@ test('with +m, a member can reply with a tag, and cannot start a message or a no
     await ann.gets('thanks');
   }));
 
-test('nobody is NickServ, and whoever writes to it is told how to log in', () =>
+test('the nick NickServ is reserved, and a message to it gets login instructions', () =>
   withGateway(async (gateway, enter) => {
     const ann = gateway.client();
     expect(commandsIn(await ann.does('NICK NickServ', 'USER ann 0 * :ann'))).toEqual(['432']);
@@ -314,7 +314,7 @@ describe('a login', () => {
       expect(await reply('PASS :sesame now', `NICK bob${runs}`)).toContain('001');
     }));
 
-  test('with a wrong PASS makes nobody an anonymous user, and is slowed down', () =>
+  test('with a wrong PASS is refused and throttled, and does not fall back to anonymous access', () =>
     withGateway(async (gateway) => {
       const guess = () => gateway.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);
       const answers: (readonly string[])[] = [];
@@ -351,7 +351,7 @@ test('a bot logs in with its token, and is marked; any client may mark itself', 
     expect([':human', ':robot'].map((text) => withText(said, text)?.includes(';bot'))).toEqual([false, true]);
   }));
 
-test('clients take a lock in turn, and the room is told', () =>
+test('LOCK queues a second client until UNLOCK, with notices in the room', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...enter('ann'), `LOCK ${room} staging new release`);

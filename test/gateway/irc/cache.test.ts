@@ -2,7 +2,7 @@
 import { GatewayCache, hostOf } from '../../../src/gateway/irc/cache';
 import { roomEvent } from '../../client/terminal/window-model';
 
-test('somebody from elsewhere has an account only while they are known not to be an anonymous user', () => {
+test('a user who is not on this gateway has an account name only while known not to be anonymous', () => {
   const cache = new GatewayCache();
   const accountOf = (nick: string, author: number) => cache.profileOf({ nick, author }).account;
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'ann', author: 1, text: '' }));
@@ -14,12 +14,12 @@ test('somebody from elsewhere has an account only while they are known not to be
   expect(accountOf('anna', 5)).toBe('');
 });
 
-test('imported authors without a person have hosts of their own', () => {
+test('imported authors without an account get distinct host names', () => {
   const [ann, same, bob] = ['ann', 'ANN', 'bob'].map((nick) => hostOf({ nick }));
   expect([ann === same, ann === bob]).toEqual([true, false]);
 });
 
-test('only the latest times of read markers are kept', () => {
+test('the cache of read marker times is bounded, and drops the oldest entries', () => {
   const cache = new GatewayCache();
   const read = { index: 1, time: 'noon' };
   for (let at = 0; at <= 32; at += 1) cache.setReadTime('ann', `room${at}`, read);

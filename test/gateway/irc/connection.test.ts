@@ -99,9 +99,9 @@ test('after a crash a client with an account gets all that it had not confirmed'
   }));
 
 test.each([
-  ['never left the gateway come', false, ['stuck', 'later']],
-  ['were read do not come again', true, ['later']],
-])('lines that %s when their reader returns', (_, isWritten, texts) =>
+  ['were still buffered at a disconnect are replayed', false, ['stuck', 'later']],
+  ['were read before a disconnect are not replayed', true, ['later']],
+])('messages that %s when the client reconnects', (_, isWritten, texts) =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob, again] = [gateway.client(), gateway.client(isWritten), gateway.client()];
     bob.send(...enter('bob'));
@@ -118,7 +118,7 @@ test.each([
   }),
 );
 
-test('a bad line gets its answer, and reaches nobody', () =>
+test('an invalid line gets an error reply, and is not relayed', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     ann.send('CAP REQ setname', 'CAP END', ...enter('ann'));
@@ -135,7 +135,7 @@ test('a bad line gets its answer, and reaches nobody', () =>
     expect(ann.lines.join()).not.toContain('bad');
   }));
 
-test('a web page does not get in with an address that is too long for a line', () =>
+test('an HTTP request cannot register as an IRC client by using an overlong URL', () =>
   withGateway(async (gateway, enter) => {
     const page = gateway.client();
     page.send(`POST /${'x'.repeat(600)} HTTP/1.1`, 'Host: 127.0.0.1', ...enter('page'), 'QUIT');
@@ -143,7 +143,7 @@ test('a web page does not get in with an address that is too long for a line', (
     expect(page.lines.join()).not.toContain(' 001 ');
   }));
 
-test('colours are left out of every text, so that the chat does not refuse it', () =>
+test('IRC colour codes are stripped from every text, so that the chat does not refuse it', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     ann.send(...enter('ann'));
@@ -158,7 +158,7 @@ test('colours are left out of every text, so that the chat does not refuse it', 
     await bob.gets(`PRIVMSG ${room} :red`);
   }));
 
-test('a conversation that begins while somebody logs in is not lost', () =>
+test('a direct message that arrives while its recipient is logging in is delivered', () =>
   withGateway(async (gateway, enter) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     bob.send(...(await register(gateway, enter('bob'))));
@@ -170,7 +170,7 @@ test('a conversation that begins while somebody logs in is not lost', () =>
     expect(bob.texts()).toEqual(['there you are']);
   }));
 
-test('whoever logs in later gets their rooms, and what they missed', () =>
+test('a client that logs in later gets its rooms and the messages that it missed', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const login = await register(gateway, enter('bob'));
@@ -235,7 +235,7 @@ test('long lists come whole, in several replies', () =>
     }
   }));
 
-test('what a client has confirmed does not come again while its broken connection is still open', () =>
+test("confirmed messages are not replayed, even while the client's broken connection is still open", () =>
   withGateway(async (gateway, enter, room) => {
     const login = await register(gateway, enter('bob'));
     const [ann, bob, again] = [gateway.client(), gateway.client(), gateway.client()];

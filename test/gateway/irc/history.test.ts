@@ -5,7 +5,7 @@ import { MAX_ROOMS } from '../../../src/gateway/irc/commands/rooms';
 import { WorkBudgets } from '../../../src/gateway/work-budgets';
 import { runs, withGateway } from '../test-gateway';
 
-test('a range is named by ids or by times, and its limit counts from its first end', () =>
+test('CHATHISTORY takes ranges by message ID or time, and counts the limit from the first bound', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(
@@ -44,7 +44,7 @@ test('TARGETS lists a group conversation once', () =>
     expect(lines.filter((line) => line.includes(group))).toHaveLength(1);
   }));
 
-test('TARGETS examines more conversations than a session may have queries, and a refused list is reported', () =>
+test('CHATHISTORY TARGETS handles more conversations than the query limit; oversized lists get 416', () =>
   withGateway(async (gateway, enter) => {
     for (const nick of ['bob', 'cy']) await gateway.client().does(...enter(nick));
     const ann = gateway.client();
@@ -62,7 +62,7 @@ test('TARGETS examines more conversations than a session may have queries, and a
     query.mockRestore();
   }));
 
-test('LIST charges its user for the worst case of its filters', () =>
+test("LIST counts the worst-case cost of its filters against the user's rate limit", () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));

@@ -14,13 +14,13 @@ test.each([
   ['JOIN :', { command: 'JOIN', params: [''] }],
   ['USER a 0 * :', { command: 'USER', params: ['a', '0', '*', ''] }],
   ['@label=x;+y=a\\sb\\:c\\\\d\\q;z PING :t', { command: 'PING', params: ['t'] }],
-])('reads %j', (line, message) => expect(parseMessage(line)).toMatchObject(message));
+])('parses the IRC line %j', (line, message) => expect(parseMessage(line)).toMatchObject(message));
 
-test.each(['', ' ', '@a=b', ':source', '@a=b '])('%j is no message', (line) => {
+test.each(['', ' ', '@a=b', ':source', '@a=b '])('%j is not a valid IRC message', (line) => {
   expect(parseMessage(line)).toBeUndefined();
 });
 
-test('tags are read as they were written', () => {
+test('tags survive formatting and parsing', () => {
   expect(Object.entries(parseTags('label=x;+y=a\\sb\\:c\\\\d\\q;z;;=w'))).toEqual([
     ['label', 'x'],
     ['+y', 'a b;c\\dq'],
@@ -31,7 +31,7 @@ test('tags are read as they were written', () => {
 const word = fc.string({ minLength: 1 }).filter((text) => !/[\s\0]/u.test(text) && !text.startsWith(':'));
 const value = fc.string({ unit: 'grapheme' }).filter((text) => !text.includes('\0'));
 
-test('whatever is written is read again', () => {
+test('any message survives formatting and parsing', () => {
   const tags = fc.uniqueArray(fc.tuple(fc.stringMatching(/^\+?[a-z][a-z/-]{0,8}$/), value), {
     selector: ([name]) => name,
   });

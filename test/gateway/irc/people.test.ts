@@ -1,14 +1,13 @@
 /** What an IRC client gets when rooms and people change. */
 import { register, runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 
-/** Somebody who logs in. */
 async function logIn(gateway: TestGateway, name: string, password: string) {
   const client = gateway.client();
   await client.does('CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${name}\0${password}`)}`);
   return client;
 }
 
-test('a renamed room is left and joined, an archived one takes no messages, and a deleted one ends', () =>
+test('an IRC client follows a renamed room, cannot post to an archived one, and is kicked from a deleted one', () =>
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {
       const [bob, name] = [gateway.client(), `new${runs}`];
@@ -36,7 +35,7 @@ test('a renamed room is left and joined, an archived one takes no messages, and 
     }),
   ));
 
-test('a password that the chat made works under the present nick only, until its person is removed', () =>
+test('a generated password works only with the current nick, and only until the person is removed', () =>
   withGateway((gateway, enter) =>
     withAdmin(async (does) => {
       const [bob, before, after] = [gateway.client(), `bob${runs}`, `rob${runs}`];

@@ -1,4 +1,4 @@
-/** Which messages a client has got. */
+/** How the gateway uses PING and PONG to learn which messages a client has received. */
 import { Receipts } from '../../../src/gateway/irc/receipts';
 
 function receipts() {
@@ -11,7 +11,7 @@ function receipts() {
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('a client is asked once, and its answer confirms the messages before the PING; the log gets them a minute later', () => {
+test('a PONG confirms the messages before its PING, and the receipt is stored a minute later', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 2);
   write('lobby', 1);
@@ -26,7 +26,7 @@ test('a client is asked once, and its answer confirms the messages before the PI
   expect(got).toEqual(['lobby 2']);
 });
 
-test('while messages come, the PING goes with one of them and never alone', () => {
+test('while messages are flowing, the PING is sent along with one of them', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 2400);
@@ -39,7 +39,7 @@ test('while messages come, the PING goes with one of them and never alone', () =
   expect(got).toEqual(['lobby 1']);
 });
 
-test('whoever leaves in order has got all that was written', () => {
+test('a clean disconnect confirms all messages that were written', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 5000);
@@ -51,7 +51,7 @@ test('whoever leaves in order has got all that was written', () => {
   expect(got).toEqual(['lobby 2', 'yard 1']);
 });
 
-test('a crowded gateway asks later, and not everybody at once', () => {
+test('a gateway with many clients delays its PINGs, and spreads them over time', () => {
   const firstPinged = (lot: number) => {
     const these = new Receipts(() => {}, lot);
     these.onWritten('lobby', 1);
@@ -60,13 +60,13 @@ test('a crowded gateway asks later, and not everybody at once', () => {
   expect([0, 1].map(firstPinged)).toEqual([40_000, 60_000]);
 });
 
-test('a client that fetches what it missed is asked only after a minute', () => {
+test('a client that fetches missed messages itself is pinged only after a minute', () => {
   const { these, write } = receipts();
   write('lobby', 1);
   expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
 });
 
-test('messages count under the new name of their room, and not for another room with the old name', () => {
+test('receipts follow a renamed room, and do not apply to a new room with the old name', () => {
   const got: string[] = [];
   const receipts = new Receipts((room, index) => got.push(`${room} ${index}`));
   for (const room of ['old', 'deleted']) receipts.onWritten(room, 9);

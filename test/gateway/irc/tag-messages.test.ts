@@ -10,6 +10,6 @@ test.each([
   ['@bob', ofLobby, 'tags'],
   ['lobby', `${ofLobby}-9`, 'tags'],
   ['lobby', 'abc-5', 'tags'],
-])('in %s, a reaction to %s is sent as %s', (room, id, type) => {
+])('a reaction needs a valid message ID of its room: in %s, %s becomes the command %s', (room, id, type) => {
   expect(commandOf(room, { '+reply': id, '+draft/react': 'yes' }).type).toBe(type);
 });

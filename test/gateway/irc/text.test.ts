@@ -18,9 +18,9 @@ test.each([
     '\u0002bold\u0002 and \u000304,12red\u000f, \u0011code\u0011',
     { text: '**bold** and red, `code`', kind: 'message' },
   ],
-])('%j', (text, read) => expect(readText(text, 'message')).toEqual(read));
+])('converts the IRC formatting and CTCP in %j', (text, read) => expect(readText(text, 'message')).toEqual(read));
 
-test('what is left has no control characters, which the chat refuses', () => {
+test('converted text has no control characters, which the chat would refuse', () => {
   fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => expect(plain(text)).not.toMatch(/(?![\t\n])\p{Cc}/u)));
 });
 

@@ -12,7 +12,7 @@ import { ALICE } from '../../chat/world';
 import { until } from '../../protocol/transport/until';
 import { certificate, HOST, Phone, type Posted, pushService } from './service';
 
-// It is an ES module, which Jest cannot load.
+// web-push is an ES module, which Jest cannot load.
 jest.mock('web-push', () => {
   const how = { bundle: true, write: false, platform: 'node' } as const;
   const { outputFiles } = require('esbuild').buildSync({ ...how, entryPoints: [require.resolve('web-push')] });
@@ -34,7 +34,7 @@ const PUSH: DuePush = {
   ended: [],
 };
 
-describe('a push', () => {
+describe('a push notification', () => {
   let service: Awaited<ReturnType<typeof pushService>>;
   let loopback: Network;
   let posted: Posted[];
@@ -83,7 +83,7 @@ describe('a push', () => {
     expect(Math.ceil((claims.exp - Date.now() / 1000) / 86_400)).toBe(1);
   });
 
-  test('has the signature of the one before, until that gets old', async () => {
+  test('reuses the previous VAPID signature until that gets old', async () => {
     await send();
     await send();
     const later = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3 * 3_600_000);
@@ -104,7 +104,7 @@ describe('a push', () => {
     expect([await send(), posted.length]).toEqual([result, 1]);
   });
 
-  test('waits for an answer only so long, and not for its body', async () => {
+  test('times out without a response, and does not wait for the response body', async () => {
     respond = (answer) => answer.writeHead(201).write('it never ends');
     expect(await send()).toBe('taken');
     respond = () => {};
@@ -131,25 +131,25 @@ describe('a push', () => {
     },
   );
 
-  test('makes none without TLS', async () => {
+  test('is never sent without TLS', async () => {
     expect([await send({}, `http://${HOST}`), service.counts.connections]).toEqual(['gone', 0]);
   });
 
-  test('is connected only to the addresses of a name that were checked', async () => {
+  test('connects only to resolved addresses that were checked to be public', async () => {
     const resolve = jest.fn(async () => ['127.0.0.1', '127.0.0.2']);
     expect(await send({ resolve, isPublic: (address) => address === '127.0.0.2' })).toBe('failed');
     expect([resolve.mock.calls.length, service.counts.connections]).toEqual([1, 0]);
   });
 });
 
-test('which addresses are public', () => {
+test('private, loopback, multicast and reserved addresses do not count as public', () => {
   const local = '0.0.0.0 10.1.2.3 100.64.0.1 127.0.0.1 169.254.0.1 172.31.0.1 192.168.1.1 224.0.0.1 255.255.255.255';
   const localV6 = ':: ::1 ::ffff:10.0.0.1 64:ff9b::a00:1 2001:db8::1 2002:a00:1:: fd00::1 fe80::1 ff02::1 name';
   const reachable = ['172.32.0.1', '100.128.0.1', '2a00::1'];
   expect([...`${local} ${localV6}`.split(' '), ...reachable].filter(INTERNET.isPublic)).toEqual(reachable);
 });
 
-describe('what a device gets', () => {
+describe('the push payload', () => {
   const MESSAGE = {
     kind: 'message',
     position: 40,
@@ -172,7 +172,7 @@ describe('what a device gets', () => {
     why,
   });
 
-  test('the web app: the message with its link, or what to close', () => {
+  test('for the web app has the message and its link, or the notifications to close', () => {
     const said = (push: DuePush) => JSON.parse(webMessage(push).payload);
     expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',
@@ -183,13 +183,13 @@ describe('what a device gets', () => {
     expect(said({ ...PUSH, ended: [ended('a', 1, 'read'), ended('a', 2, 'quietly')] })).toEqual({ close: ['1-1'] });
   });
 
-  test('Safari: of what is over, only deletions', () => {
+  test('for Safari closes notifications only for deleted messages', () => {
     const notifications = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
     const message = webMessage({ ...PUSH, endpoint: 'https://web.push.apple.com/one', ended: notifications });
     expect(message).toEqual({ payload: '{"close":["2-2"]}', ended: [1, 2, 3] });
   });
 
-  test('with the longest names and texts it fits into a push', () => {
+  test('fits the size limit with the longest names and texts', () => {
     for (const letter of ['語', '"', '\u0001', '😀']) {
       for (const length of [8, 27, 128]) {
         const nick = '語'.repeat(length);
@@ -200,7 +200,7 @@ describe('what a device gets', () => {
     }
   });
 
-  test('an IRC client: one line, for one room or one deletion', () => {
+  test('for an IRC client is one PRIVMSG, MARKREAD or REDACT line', () => {
     expect(ircMessage(messageIn('@ann', 'a\r\nb'), 'gateway').payload).toMatch(
       /^@msgid=\S+;time=\S+ :ann!\S+ PRIVMSG bob :a {2}b$/,
     );

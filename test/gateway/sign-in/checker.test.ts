@@ -97,7 +97,7 @@ class Team extends World {
 
 describe.each(Object.entries(KINDS))('with %s', (_, kind) => {
   test.each([1, 2, 5])(
-    'no fault locks out any of %i people, and afterwards a disabled one is out within an hour',
+    'no provider fault locks out any of %i people, and a disabled person is locked out within an hour',
     async (size) => {
       const [team, random] = [new Team(size, kind), seededRandom(size)];
       for (const fault of [...FAULTS, ...FAULTS]) {
@@ -115,7 +115,7 @@ describe.each(Object.entries(KINDS))('with %s', (_, kind) => {
   );
 });
 
-test('checks add no events, and ask about each person four times an hour', async () => {
+test('each person is checked with the provider four times an hour, without adding events', async () => {
   const team = new Team(40);
   const { position } = team.state;
   await team.run(61);
@@ -123,7 +123,7 @@ test('checks add no events, and ask about each person four times an hour', async
 });
 
 test.each([2, 5])(
-  'if all of %i are refused, the admins are told, and nobody is suspended before signing in works',
+  'if the provider refuses all %i people, admins are told, and suspensions wait until a sign-in works',
   async (size) => {
     const team = new Team(size);
     team.tokens.clear();
@@ -137,7 +137,7 @@ test.each([2, 5])(
   },
 );
 
-test('somebody who was disabled during an outage is out after it, if their token is known to be good', async () => {
+test('a person who was disabled during a provider outage is locked out after it', async () => {
   const team = new Team(3);
   [team.fault, team.disabled] = ['down', [1]];
   await team.run(DAY, DAY);
@@ -146,7 +146,7 @@ test('somebody who was disabled during an outage is out after it, if their token
   expect(team.lockedOut).toEqual([1]);
 });
 
-test('without refresh tokens, people are asked once, and sign in again every week', async () => {
+test('without refresh tokens, people get one reminder, and must sign in again every week', async () => {
   const team = new Team(2, NO_TOKENS);
   await team.run(6 * DAY, DAY);
   expect([team.lockedOut, team.history.filter(({ kind }) => kind === 'notice').length]).toEqual([[], 2]);

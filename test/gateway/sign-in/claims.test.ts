@@ -24,14 +24,14 @@ test.each([
   ['\u212aim@example.org', true, '', false],
   ['kim@notexample.org', true, 'kim@notexample.org', false],
   ['kim@evil.test@example.org', true, 'kim@evil.test@example.org', false],
-])('the address %s, verified: %s', (given, verified, email, mayJoin) => {
+])('only a verified email in an allowed domain may join: %s, verified: %s', (given, verified, email, mayJoin) => {
   expect(personIn(configOf({ domains: ['example.org'] }), { email: given, email_verified: verified })).toMatchObject({
     email,
     mayJoin,
   });
 });
 
-test('groups match as a whole, and a missing claim matches none', () => {
+test('required groups match by their exact name, and a missing groups claim matches none', () => {
   const config = configOf({ groups: ['staff'] });
   const claimed = [['staff'], 'staff', 'ex-staff', undefined];
   expect(claimed.map((groups) => isInRequiredGroups(config, { groups }))).toEqual([true, true, false, false]);

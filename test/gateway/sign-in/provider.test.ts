@@ -66,7 +66,7 @@ test.each<[Reply, string]>([
   [refusal(400, 'invalid_grant', 'User disabled'), 'denied'],
   [refusal(400, 'invalid_grant', 'Offline user session not found'), 'invalid'],
   [[200, 'Down for maintenance'], 'lost'],
-])('a refresh that gets %j is %s', async (token, result) => {
+])('a token refresh with the response %j counts as %s', async (token, result) => {
   expect(await check({ token })).toMatchObject({ result });
 });
 
@@ -83,7 +83,7 @@ test.each<[string, Reply, string]>([
   ['chat', [502, 'Bad Gateway'], 'confirmed'],
   ['chat', [303, '', '/user/settings/change_password'], 'confirmed'],
   ['other', [303, '', '/user/settings/change_password'], 'denied'],
-])('somebody in the group %s whose userinfo is %j is %s', async (group, userinfo, result) => {
+])('a person in the group %s with the userinfo response %j is %s', async (group, userinfo, result) => {
   const claims = { iss: config.issuer, aud: 'synod', sub: '3', iat: 1, exp: 2 ** 40, groups: [group] };
   const parts = [{ alg: 'RS256' }, claims, {}].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'));
   const tokens = { token_type: 'bearer', access_token: 'a', refresh_token: 'new', id_token: parts.join('.') };
@@ -106,7 +106,7 @@ test.each<[typeof replies, RegExp]>([
   [{ authorization: [302, '', '/sign-in/callback?error=invalid_scope'] }, /^problem.*invalid_scope$/],
   [{ '.well-known': [404, ''] }, /^problem: discovery.*404$/],
   [{ '.well-known': [200, { issuer: 'https://id.example.org' }] }, /^problem.*its issuer is "https:..id.example.org"/],
-])('the doctor at a provider that answers %j', async (given, expected) => {
+])('synod doctor diagnoses a provider that responds with %j', async (given, expected) => {
   expect(await complaints(given)).toMatch(expected);
 });
 

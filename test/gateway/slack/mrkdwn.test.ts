@@ -15,7 +15,7 @@ test.each([
   expect(mrkdwnOf({ text, ...findMentions(text, (nick) => (nick === 'ann' ? 7 : undefined)) })).toBe(expected);
 });
 
-test('the name of each emoji, with any skin tone, leads back to it', () => {
+test('every emoji, with any skin tone, converts to its Slack name and back', () => {
   const names = emojiNamed('', Infinity).filter(({ name }) => !name.startsWith('skin-tone'));
   const all = names.flatMap(({ name }) => [emojiOf(`:${name}:`), emojiOf(`:${name}::skin-tone-3:`)]);
   expect(all.filter((emoji) => emojiOf(`:${emojiName(emoji)}:`) !== emoji)).toEqual([]);

@@ -74,17 +74,17 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
   'slack-webhook-js': ['Deploy of release 7 (https://ci.example.org/7) done 🎉', 'Host: web1'],
 };
 
-test.each(requests)('what $sender has sent is read, whatever its header says', ({ sender, contentType, body }) => {
+test.each(requests)('a request from $sender is parsed with any Content-Type', ({ sender, contentType, body }) => {
   for (const type of [contentType, FORM, JSON_TYPE, ''])
     expect(read(body, type)).toEqual({ text: LINES[sender]?.join('\n') });
 });
 
-test.each(requests)('what $sender has sent is also read with the headers of a code host', ({ sender, body }) => {
+test.each(requests)('a request from $sender is also parsed with the headers of a code host', ({ sender, body }) => {
   for (const host of ['gitea', 'gitlab'] as const)
     expect(outcomeOf(Buffer.from(body), JSON_TYPE, 65_536, { host, name: 'push' })).toBe(LINES[sender]?.join('\n'));
 });
 
-test('long unknown JSON begins with its most telling fields, and has all fields behind the fold', () => {
+test('long unknown JSON is posted with its most informative fields first, followed by all fields', () => {
   const counters = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`n${at}`, at]));
   const check = { url: 'https://up.example.org/7', status: 'down', title: 'Ask @channel', log: '````\n@here' };
   const { text = '' } = read(JSON.stringify({ ...counters, check, eventType: 'outage' }));
@@ -100,7 +100,7 @@ test('long unknown JSON begins with its most telling fields, and has all fields 
   expect(findMentions(text, () => 1).mentions).toEqual([]);
 });
 
-test('a long JSON string is a text', () => {
+test('a body that is one long JSON string is posted as text', () => {
   const text = `${'line\n'.repeat(20)}end`;
   expect(read(JSON.stringify(text), JSON_TYPE)).toEqual({ text });
 });
@@ -122,11 +122,11 @@ test.each([
 });
 
 test.each([
-  ['colours', '\ufeff\n\u001b[31mred\u001b[0m\u0000\r\n50%\r100%\n', 'red\n50%\n100%'],
-  ['colours in JSON', '{"text":"\\u001b[1ma\\ud800"}', 'a\ufffd'],
+  ['ANSI colours', '\ufeff\n\u001b[31mred\u001b[0m\u0000\r\n50%\r100%\n', 'red\n50%\n100%'],
+  ['ANSI colours in JSON', '{"text":"\\u001b[1ma\\ud800"}', 'a\ufffd'],
   ['a form that is not encoded', 'payload={"text": "a & 100% + b"}', 'a & 100% + b'],
   ['a form with more fields', 'a=b&payload=%7B%22text%22:%22a+%26+b%22%7D&c=d', 'a & b'],
-  ['a string of JSON', '"a\\nb"', 'a\nb'],
+  ['a JSON string', '"a\\nb"', 'a\nb'],
   ["Mattermost's Markdown", '{"text":"**a** [b](https://b.org)","channel":"c"}', '**a** [b](https://b.org)'],
   [
     'all parts of an embed',
@@ -146,7 +146,7 @@ test.each([
     '{"username":"ann","ok":false,"none":null,"jobs":[{"id":1,"log":"a\\nb"},"c"],"__proto__":1}',
     'username: ann\nok: false\njobs:\n  - id: 1\n    log:\n      a\n      b\n  - c\n__proto__: 1',
   ],
-])('%s', (_, body, text) => {
+])('extracts the message text from a body with %s', (_, body, text) => {
   expect(read(body, JSON_TYPE)).toEqual({ text });
 });
 
@@ -166,7 +166,7 @@ test.each([
   ['{"text":"a","replace_original":true,"delete_original":false,"enforce_nonce":false}', FORM, 'a'],
   ['{"text":"a","priority":{"priority":"urgent"}}', FORM, 'a'],
   ['{"message":"a","priority":5}', FORM, 'a\npriority: 5'],
-])('%j as %s is read', (body, type, text) => {
+])('parses the body %j with the type %s', (body, type, text) => {
   expect(read(body, type)).toEqual({ text });
 });
 
@@ -194,16 +194,16 @@ test('a form with files needs no text, and does not show its list of them', () =
 });
 
 test.each(['', ' \r\n', '\u001b[0m', '{}', '[]', '{"text":" ","username":"a"}', '{"content":"","embeds":[]}'])(
-  '%j is empty',
+  '%j is refused as empty',
   (body) => expect(read(body)).toEqual({ problem: expect.stringContaining('empty') }),
 );
 
 test.each(['{', '{"text":"a', '{"text":"a\nb"}', "{'text':'a'}", '[{"a"', 'payload=%7B%22text', '{text: a}'])(
-  '%j is meant as JSON, and is none',
+  '%j is refused as malformed JSON',
   (body) => expect(read(body, JSON_TYPE)).toEqual({ problem: expect.stringContaining('like JSON') }),
 );
 
-test('what is too long is cut between characters, with a mark', () => {
+test('an overlong text is truncated at a character boundary, with a note', () => {
   expect(read('a'.repeat(64), FORM, 64)).toEqual({ text: 'a'.repeat(64) });
   expect(read(`a${'😀'.repeat(16)}`, FORM, 64)).toEqual({ text: `a${'😀'.repeat(9)}${CUT}` });
 });
@@ -212,8 +212,8 @@ const many = (count: number, item: unknown) => Array<unknown>(count).fill(item);
 
 // Without their bounds, these take minutes, or overflow the stack or a string.
 test.each<[string, () => string]>([
-  ['deep lists', () => `{"text":"a","b":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
-  ['words behind much else', () => JSON.stringify({ b: many(100_000, [1]), text: 'a' })],
+  ['deeply nested lists', () => `{"text":"a","b":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
+  ['its text after a huge field', () => JSON.stringify({ b: many(100_000, [1]), text: 'a' })],
   [
     'a long name in many mentions',
     () => JSON.stringify({ text: `a<@b|${'c'.repeat(60_000)}>${'<@b>'.repeat(99_999)}` }),
@@ -222,7 +222,7 @@ test.each<[string, () => string]>([
     'many attachments beside many words',
     () => JSON.stringify({ text: 'a '.repeat(50_000), attachments: many(40_000, { fallback: 'b' }) }),
   ],
-])('of a body with %s the beginning is read', (_, body) => {
+])('an oversized body with %s is truncated, with a note', (_, body) => {
   expect(read(body())).toEqual({ text: expect.stringMatching(/^a.*\n\[the rest was left out\]$/s) });
 });
 

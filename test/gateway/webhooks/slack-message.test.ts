@@ -28,7 +28,7 @@ test.each([
     `std::thread::id 1:100:2 ${URL}/:x:/ \`\`\`\n\`:x:\n\`\`\``,
     `std::thread::id 1:100:2 ${URL}/:x:/ \`\`\`\n\`:x:\n\`\`\``,
   ],
-])('the text %s', (text, expected) => {
+])('converts the Slack markup in %s', (text, expected) => {
   expect(read({ text })).toEqual({ text: expected, leftOut: [] });
 });
 
@@ -57,7 +57,7 @@ test.each<[string, object, string]>([
     'a |  | 0',
   ],
   ['a chart', { type: 'data_visualization', title: 'a', chart: { segments: [{ label: 'b', value: 2 }] } }, 'a\nb: 2'],
-  ['a kind that is new', { type: 'new', block_id: 'id', title: 'a', inner: [{ block: marked('b') }] }, 'a\nb'],
+  ['an unknown type', { type: 'new', block_id: 'id', title: 'a', inner: [{ block: marked('b') }] }, 'a\nb'],
   [
     'rich text',
     rich(
@@ -72,11 +72,11 @@ test.each<[string, object, string]>([
     ),
     `**a** @ann👋🏼\n  2. <b>\n> c\n> ${URL}?a&b\n\`\`\`:x:\`\`\``,
   ],
-])('%s', (_, block, text) => {
+])('converts a Slack block to text: %s', (_, block, text) => {
   expect(read({ blocks: [block, { type: 'divider' }] })).toEqual({ text, leftOut: [] });
 });
 
-test('what both the text and the blocks say is there once, and what only one says is kept', () => {
+test('the text and the blocks of a message are merged without duplicates', () => {
   const list = {
     type: 'rich_text_list',
     style: 'ordered',
@@ -116,7 +116,7 @@ test.each<[string, object, string]>([
     { is_share: true, from_url: `${URL}/archives/C9/p1`, author_name: 'ann', text: 'a\nb' },
     '> ann: a\n> b',
   ],
-])('an attachment with %s', (_, attachment, text) => {
+])('converts an attachment with %s', (_, attachment, text) => {
   expect(read({ text: URL.replace('/a', '/z'), attachments: [attachment] })).toEqual({
     text: `https://example.org/z\n${text}`,
     leftOut: [],
@@ -142,7 +142,7 @@ test.each<[string, object]>([
   expect(read({ text: URL, ...more })).toEqual({ text: URL, leftOut: [what] });
 });
 
-test('any JSON is read', () => {
+test('arbitrary JSON is converted without throwing', () => {
   const key = fc.constantFrom(
     'type',
     'text',
