@@ -30,7 +30,7 @@ function digestOf(messages: readonly Record<string, unknown>[]): string {
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
-test('a backup under load has all that was acknowledged; old clients and an old server follow its restore', async () => {
+test('a backup under load has all acknowledged posts; running clients and a stale server adopt its restore', async () => {
   const [cluster, single] = [await created(3), await created(1)];
   const backup = path.join(cluster.folder, 'backup');
   cluster.startAll();
@@ -69,7 +69,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   expect(await botEnd).toBe('other-log');
   alice.post('after', 'after the restore');
   await alice.allAcked();
-  // It has ended if it heard the others before they voted.
+  // Server 3 has exited if it heard the others before they voted.
   await cluster.untilLogged('server 3', /is not the one that a majority of the cluster has/);
   await cluster.signal('server 3', 'SIGTERM');
   cluster.startServer(3);
@@ -119,7 +119,7 @@ test('somebody from an imported log gets their nick by an invitation, and an exp
   ]);
 }, 120_000);
 
-test('if a round ends every server, a backup from a stopped folder has all that was confirmed before it', async () => {
+test('if a round crashes every server, a backup from a stopped folder has all confirmed before it', async () => {
   const cluster = await created(3);
   const rescued = path.join(cluster.folder, 'rescued');
   const withBug = (FATAL: string, ...args: readonly string[]) => {

@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** One line on standard error, nothing of a stack. */
+/** Expects one line on stderr, without a stack trace. */
 function expectOneLine(stderr: string, ...parts: readonly (string | RegExp)[]): void {
   const lines = stderr.trimEnd().split('\n');
   expect(lines).toHaveLength(1);
@@ -76,12 +76,12 @@ test('an unknown level in SYNOD_LOG is refused', async () => {
   expect([status, stderr]).toEqual([78, 'synod: SYNOD_LOG: found "loud", allowed: debug, info, warn, error\n']);
 });
 
-test('an empty SYNOD_CONFIG names no file', async () => {
+test('an empty SYNOD_CONFIG falls back to the default configuration', async () => {
   const { stderr } = await synod(['server', '--id', '9'], '', { ...process.env, SYNOD_CONFIG: '' });
   expectOneLine(stderr, 'cluster-3.json', 'servers');
 });
 
-test.each(['tcp://127.0.0.1:99999', 'tcp://127.0.0.1', 'here'])('%s is no address to connect to', async (address) => {
+test.each(['tcp://127.0.0.1:99999', 'tcp://127.0.0.1', 'here'])('%s is refused as an address', async (address) => {
   const { status, stderr } = await synod(['chat', '--plain', '--connect', address], 'hi\n');
   expect(status).toBe(2);
   expectOneLine(stderr, '--connect', address);
@@ -106,7 +106,7 @@ test('a server that is not in the configuration does not start', async () => {
   expectOneLine(stderr, 'servers', '9', '1, 2, 3');
 });
 
-test('a port in use is named', async () => {
+test('the error for a port in use names the port', async () => {
   let address = '';
   cluster.configure((config) => {
     address = (config.servers as { pub: string }[])[0]?.pub ?? '';
@@ -131,7 +131,7 @@ test('a data folder that holds something else is not taken for a new one', async
   expectOneLine(stderr, folder);
 });
 
-test('a data folder that a living server has is locked', async () => {
+test('a data folder that a running server uses is locked', async () => {
   cluster.startAll();
   await cluster.untilServing();
   const { status, stderr } = await synod(['server', '--config', cluster.config, '--id', '1']);
@@ -139,7 +139,7 @@ test('a data folder that a living server has is locked', async () => {
   expectOneLine(stderr, 'server-1');
 });
 
-test('a second server with the id of a living one is refused by the balancer', async () => {
+test('the balancer refuses a second server with the ID of a running one', async () => {
   cluster.startAll();
   await cluster.untilServing();
   const ports = await freePorts(2);
@@ -155,7 +155,7 @@ test('a second server with the id of a living one is refused by the balancer', a
   expect(stderr).toMatch('a server with this id is running already');
 });
 
-test('no server reachable ends a client with its own status', async () => {
+test('a client that reaches no server exits with a distinct status', async () => {
   const { status, stderr } = await synod(
     ['chat', '--plain', '--config', cluster.config, '--nick', 'early', '--connect-timeout', '2'],
     'hello\n',
@@ -169,13 +169,13 @@ test.each([
   [['synod://lobby/0'], 'synod://lobby/0: not a link'],
   [['synod://lobby/7', '--room', 'dev'], 'leave out --room'],
   [['synod://lobby/7'], 'only opens in the interactive chat'],
-])('a link that cannot be opened: %j', async (args, said) => {
+])('synod chat with an unusable link is a usage error: %j', async (args, said) => {
   const { status, stderr } = await synod(['chat', ...args, '--config', cluster.config]);
   expect(status).toBe(2);
   expectOneLine(stderr, said);
 });
 
-test('a nick that is none is a usage error that says what is allowed', async () => {
+test('an invalid nick is a usage error that says what is allowed', async () => {
   const { status, stderr } = await synod(['chat', '--plain', '--config', cluster.config, '--nick', 'a b']);
   expect(status).toBe(2);
   expectOneLine(stderr, 'nick');

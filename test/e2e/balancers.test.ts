@@ -12,9 +12,9 @@ afterAll(() => {
   return cluster.stop();
 });
 
-test('nothing is lost and nobody leaves when one balancer is killed, and later the other stands still', async () => {
+test('no message or session is lost when one balancer is killed, and later the other freezes', async () => {
   cluster = await Cluster.create({ servers: 1, balancers: 2 });
-  // Everybody begins on the first one.
+  // All clients start on the first balancer.
   cluster.startBalancer(1);
   cluster.startServer(1);
   await cluster.untilLogged('balancer', /ready/);
@@ -25,7 +25,7 @@ test('nothing is lost and nobody leaves when one balancer is killed, and later t
 
   await cluster.addBalancer(2);
   await cluster.signal('balancer', 'SIGKILL');
-  // The fourth is the gateway's sender of pushes.
+  // The fourth client is the gateway's push sender.
   await cluster.until(({ balancers }) => balancers[1]?.clients === 4, 'everybody on the second one');
   await load.acks(50);
   await cluster.addBalancer(1);
@@ -40,7 +40,7 @@ test('nothing is lost and nobody leaves when one balancer is killed, and later t
   expect(anna.lines.filter((line) => / (?:QUIT|PART)\b/.test(line))).toEqual([]);
   expect(load.clients.flatMap(({ events }) => events).filter(({ event }) => event === 'offline')).toEqual([]);
 
-  // A key file alone knows the second one, too.
+  // A client with only a key file also knows the second balancer.
   await cluster.signal('balancer 2', 'SIGCONT');
   await cluster.signal('balancer', 'SIGTERM');
   const history = await synod(['history', '--key', path.join(cluster.folder, 'keys/client.key'), '--to', '1']);

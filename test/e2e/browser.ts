@@ -18,10 +18,10 @@ const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
 /** The same engine without the browser's own interface. It needs less than half the processor time. */
 const HEADLESS_SHELL = findProgram('chromium-headless-shell');
 
-/** Those of the test that runs. */
+/** The cluster and ports of the running test. */
 export let cluster: Cluster;
 export let ports: { readonly irc: number; readonly web: number };
-/** What no page may do. */
+/** Problems observed in any page, which fail the test. */
 export let offences: string[];
 let browser: Browser;
 let sharedBrowser: Browser;

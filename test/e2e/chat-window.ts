@@ -10,7 +10,7 @@ export const F2 = '\u001bOQ';
 export interface ChatWindowOptions {
   /** The file of the cluster's configuration. */
   readonly config: string;
-  /** What the person keeps lies below it: the key, what was not posted. */
+  /** The folder for the user's key and unsent posts. */
   readonly folder: string;
   readonly nick: string;
   readonly flags?: readonly string[];
@@ -54,7 +54,6 @@ export class ChatWindow {
     });
   }
 
-  /** Presses keys. */
   write(keys: string): void {
     this.pty.write(keys);
   }
@@ -64,7 +63,6 @@ export class ChatWindow {
     this.write(`${line}\r`);
   }
 
-  /** What the screen shows. */
   get text(): string {
     const { active } = this.terminal.buffer;
     return Array.from({ length: this.terminal.rows }, (_, row) =>
@@ -101,7 +99,7 @@ export class ChatWindow {
     return this.end;
   }
 
-  /** Nothing of it is left. */
+  /** Kills the process, if it still runs. */
   async dispose(): Promise<void> {
     if (!this.hasEnded) this.pty.kill('SIGKILL');
     await this.end;

@@ -16,7 +16,7 @@ test('/status tells which servers are there, and what one more failure would do'
   await cluster.until(({ leader }) => leader !== 0 && leader !== first, 'another leader');
   const bob = cluster.client('bob');
   await bob.joined();
-  // The killed one is silent by now, or soon.
+  // The killed server may take a moment to be reported as silent.
   const silent = (event: ClientEvent) =>
     event.type === 'cluster' && JSON.stringify(event.servers).includes('"state":"silent"');
   const seen = bob.until(silent, 'the silent server');

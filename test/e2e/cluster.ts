@@ -14,7 +14,7 @@ import { type Launch, RealCluster } from '../harness/real-cluster';
 import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
 
-/** Between two looks at the status or at a log. */
+/** The polling interval for the status and the logs. */
 const LOOK_MS = 100;
 
 const V8_FLAGS: readonly string[] = require('../v8-flags');
@@ -29,7 +29,7 @@ export class FaultyDisk {
 
   /** From the next write on: `well`, `slow MILLISECONDS` or `fail TEXT`. */
   does(what: string): void {
-    // As a whole: the server may look at any moment.
+    // Written atomically, because the server may read the file at any moment.
     writeFileSync(`${this.file}.next`, what);
     renameSync(`${this.file}.next`, this.file);
   }
@@ -74,9 +74,9 @@ export interface ClusterSettings {
   readonly initFlags?: readonly string[];
   readonly servers?: number;
   readonly balancers?: number;
-  /** Each process under one that starts it again. */
+  /** Runs each process under a supervisor that restarts it. */
   readonly supervised?: boolean;
-  /** Whether its clients post as fast as others may, not as fast as they can. */
+  /** Whether the usual rate limits apply to the test's clients. */
   readonly limited?: boolean;
   /** Whether only people who are invited get in, as after a plain `synod init`. */
   readonly closed?: boolean;
@@ -157,7 +157,7 @@ export class Cluster extends RealCluster {
     return (await synod(['history', '--config', this.config, '--room', 'lobby'])).stdout;
   }
 
-  /** From its next start on the server has a disk that does as it is told. */
+  /** Injects disk faults into a server, from its next start on. */
   faultyDisk(id: number): FaultyDisk {
     const disk = this.disks.get(`server ${id}`) ?? new FaultyDisk(path.join(this.folder, `disk-${id}`));
     this.disks.set(`server ${id}`, disk);
@@ -165,9 +165,9 @@ export class Cluster extends RealCluster {
   }
 
   /**
-   * From its next start on, time can pass at once for the server.
-   * @param isMonotonicToo false: only its time of day changes, so no timeout runs out
-   * @returns a function that says how far its clocks are ahead
+   * Lets a test move a server's clocks forward, from its next start on.
+   * @param isMonotonicToo false: only the wall clock moves, so no timeout expires
+   * @returns a function that sets how far the clocks are ahead
    */
   fastClock(id: number, isMonotonicToo = true): (aheadMs: number) => void {
     const file = path.join(this.folder, `clock-${id}`);
@@ -192,7 +192,7 @@ export class Cluster extends RealCluster {
     return JSON.parse(stdout) as StatusReport;
   }
 
-  /** The same without a process of its own, which would cost more than all that is waited for. */
+  /** Fetches the status in this process, because starting `synod status` for each poll is too slow. */
   private async fetchReport(): Promise<StatusReport> {
     const config = loadConfig(this.config);
     const keys = statusKeys(config);
@@ -225,7 +225,7 @@ export class Cluster extends RealCluster {
     await this.until(({ balancers }) => balancers[id - 1]?.phase === 'serving', `balancer ${id}`);
   }
 
-  /** Until every server votes, and holds and has applied the same. */
+  /** Waits until all servers vote, and have the same log and state. */
   untilEqual(): Promise<StatusReport> {
     return this.until(
       ({ servers }) =>

@@ -1,4 +1,4 @@
 export { BIN } from '../harness/real-cluster';
 
-/** Generous: what a test waits for comes as an event; this is only the bound at which it is given up. */
+/** A generous timeout: tests wait for events, so only a failing test waits this long. */
 export const PATIENCE_MS = 60_000;

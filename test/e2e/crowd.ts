@@ -1,4 +1,4 @@
-/** Many clients in this one process: what they share with `synod chat` is all but the terminal. */
+/** Many clients in one process, with the same code as `synod chat` apart from the terminal. */
 import { clientSecurity } from '../../src/cli/security';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';

@@ -60,7 +60,7 @@ test('a restore is refused for a minority of the hosts, and while a host that is
   expect(restore('a.example.org', 'b.example.org')).toContain('c.example.org still runs');
 });
 
-test('growing is refused, and changes nothing, if --this-host leads to another machine', async () => {
+test('adding servers is refused, and changes nothing, if --this-host resolves to another machine', async () => {
   await synod(['init', '--url', 'https://chat.example.org', '--out', at('one')]);
   const before = readFileSync(at('one/cluster.json'), 'utf8');
   writeFileSync(at('dns.js'), "require('node:dns/promises').lookup = async () => [{ address: '192.0.2.1' }];");

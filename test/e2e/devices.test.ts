@@ -15,7 +15,7 @@ afterAll(() => cluster.stop());
 /** The key of another device. */
 const device = (name: string) => ['--identity', path.join(cluster.folder, `${name}.pem`)];
 
-test('a new device joins with a code, hears and says everything that the first one does, and is removed', async () => {
+test('a new device joins with a code, reads and posts as the same person, and can be removed', async () => {
   const laptop = cluster.client('alice', '--room', 'den', ...device('laptop'));
   await laptop.joined('den');
   laptop.write('{"type":"command","text":"/devices add"}');
@@ -44,7 +44,7 @@ test('a new device joins with a code, hears and says everything that the first o
   await laptop.end();
 });
 
-test('closing a client is not leaving, and a script that posts now and then adds only its messages', async () => {
+test('closing a client does not leave its rooms, so a script that posts repeatedly joins only once', async () => {
   const bob = cluster.client('bob', '--room', 'hall');
   await bob.joined('hall');
   const chat = ['chat', '--config', cluster.config, '--nick', 'cron', '--room', 'hall'];
@@ -55,13 +55,13 @@ test('closing a client is not leaving, and a script that posts now and then adds
     return event.room === 'hall' && event.nick === 'cron' ? [event.type === 'message' ? event.text : event.event] : [];
   });
   expect(seen).toEqual(['join', 'backup 1 done', 'backup 2 done', 'backup 3 done']);
-  // With no room named, it is in the same one still.
+  // Without --room, the client is still in its earlier room.
   const again = cluster.client('cron');
   const welcome = await again.until(({ type }) => type === 'welcome', 'a welcome');
   expect(welcome).toMatchObject({ rooms: ['hall'] });
 });
 
-test('a message to somebody who is away waits, also through changes of both nicks', async () => {
+test('a direct message to an offline person is delivered later, even if both change their nicks', async () => {
   const carol = cluster.client('carol', '--commands', ...device('carol'));
   await carol.joined();
   await carol.end();
@@ -83,7 +83,7 @@ test('a message to somebody who is away waits, also through changes of both nick
   expect(texts).toEqual(['call me', 'today']);
 });
 
-test('a nick stays its person\u2019s, whoever comes while it is away', async () => {
+test('a nick stays reserved for its owner while they are offline', async () => {
   const refusal = async (nick: string) => {
     const other = cluster.client(nick, ...device('mallory'));
     expect(await other.exited).toBe(1);
@@ -97,7 +97,7 @@ test('a nick stays its person\u2019s, whoever comes while it is away', async () 
   await cluster.client('paul', ...device('paul')).joined();
 });
 
-test('who reads the history becomes nobody, and can still join a person with a code', async () => {
+test('synod history creates no account, and its device can still be linked to a person with a code', async () => {
   const owner = cluster.client('olga', ...device('olga'));
   owner.post('1', 'for all to read');
   await owner.allAcked();
@@ -110,7 +110,7 @@ test('who reads the history becomes nobody, and can still join a person with a c
   expect(everybody).not.toContain(`"${userInfo().username}`);
 });
 
-test('somebody who has never chatted makes webhooks and bots, and gets only their secrets as output', async () => {
+test('a user who has never chatted can create webhooks and bots, and stdout has only their secrets', async () => {
   const run = async (...args: string[]) => {
     const { stdout, stderr, status } = await synod([...args, '--config', cluster.config, ...device('maker')]);
     expect([status, status === 0 ? '' : stderr]).toEqual([0, '']);

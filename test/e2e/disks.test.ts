@@ -1,6 +1,6 @@
 /**
- * Disks that are full, fail, are slow or lose what was written: whoever has one stops before it acknowledges anything
- * more or is not waited for, and has everything again once its disk is well.
+ * Disks that are full, fail, are slow or lose writes. The affected server either stops before it acknowledges more, or
+ * is not waited for. It catches up once its disk works again.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -25,7 +25,7 @@ import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);
 
-/** What a server's store and a few seconds of posts take is more. */
+/** Too small for a server's store and a few seconds of posts. */
 const SMALL = '6m';
 const LARGE = '200m';
 const DISK_FULL = 74;
@@ -41,13 +41,13 @@ async function stopCluster(): Promise<void> {
 }
 afterAll(stopCluster);
 
-/** It takes the place of the one before. */
+/** Replaces the previous cluster. */
 async function newCluster(): Promise<void> {
   await stopCluster();
   cluster = await Cluster.create();
 }
 
-/** A file system of that size there. @returns false where the system does not let us */
+/** Mounts a file system on the folder. @returns false if mounting is not permitted */
 function mount(folder: string, options: string): boolean {
   try {
     execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', folder], { stdio: 'ignore' });
@@ -62,7 +62,7 @@ function umount(folder: string): void {
   try {
     execFileSync('umount', ['-l', folder], { stdio: 'ignore' });
   } catch {
-    // It is gone already.
+    // Already unmounted.
   }
 }
 
@@ -74,7 +74,7 @@ function fill(file: string): void {
       try {
         for (;;) writeSync(open, bytes);
       } catch {
-        // Full, as far as such writes go.
+        // No further write of this size fits.
       }
     }
   } finally {
@@ -117,7 +117,7 @@ withMounts(
   },
 );
 
-/** Ends the servers, and looks at what they have. */
+/** Stops the servers, and verifies their data folders. */
 async function verified(running: Cluster): Promise<void> {
   await Promise.all(running.serverIds.map((id) => running.signal(`server ${id}`, 'SIGTERM')));
   const { stdout, status } = await synod(['verify', '--config', running.config]);
@@ -132,7 +132,7 @@ const FAILURES = [
 
 const SLOW_SYNC_MS = 200;
 
-describe('in one cluster, one after the other', () => {
+describe('disk faults in one cluster', () => {
   let disks: readonly FaultyDisk[];
   let load: Load;
   beforeAll(async () => {
@@ -143,10 +143,10 @@ describe('in one cluster, one after the other', () => {
     load = await Load.start(cluster);
   });
 
-  test.each(FAILURES)('a server stops with its own status when %s, and comes back with all', async (_, code) => {
+  test.each(FAILURES)('a server exits with status 74 when %s, and catches up after a restart', async (_, code) => {
     load.resume();
     const { leader } = await cluster.untilServing();
-    // The leader's, then that of one that follows.
+    // First the leader's disk fails, then a follower's.
     for (const id of [leader, (leader % 3) + 1]) {
       const disk = disks[id - 1] as FaultyDisk;
       disk.does(`fail ${code}`);
@@ -164,7 +164,7 @@ describe('in one cluster, one after the other', () => {
     await cluster.untilEqual();
   });
 
-  test.each(['leader', 'follower'])('nobody waits for the slow disk of a %s', async (whose) => {
+  test.each(['leader', 'follower'])('commits do not wait for the slow disk of a %s', async (whose) => {
     await load.stop();
     await Promise.all(load.clients.map((poster) => poster.kill()));
     const { leader } = await cluster.untilServing();
@@ -173,7 +173,7 @@ describe('in one cluster, one after the other', () => {
     await client.joined();
     disk.does(`slow ${SLOW_SYNC_MS}`);
     const before = disk.syncs;
-    // Each is said when the one before is acknowledged: whoever waited for that disk would wait for a sync for each.
+    // Posts one at a time, so that waiting for the slow disk would cost one of its syncs for each post.
     for (let number = 1; number <= 200; number += 1) {
       client.post(`${whose}-${number}`, `${whose}-${number}`);
       await client.allAcked();
@@ -186,7 +186,7 @@ describe('in one cluster, one after the other', () => {
     await cluster.untilEqual();
   });
 
-  test('after all that, the data folders are intact and agree', () => verified(cluster));
+  test('after all faults, the data folders are intact and agree', () => verified(cluster));
 });
 
 function isIn({ state }: ServerReport): boolean {
@@ -211,7 +211,7 @@ function endOf(file: string): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1;
 }
 
-/** In place: a process may have it open. */
+/** Changes the file in place, because a process may have it open. */
 function flip(file: string, at: number): void {
   const open = openSync(file, 'r+');
   const byte = Buffer.alloc(1);
@@ -230,7 +230,7 @@ describe('a server whose journal', () => {
     load = await Load.start(cluster);
   });
 
-  /** Killed amid a write it would not know of that one: to lose it would be no damage. */
+  /** Stops a follower between writes: losing a write that it had not finished would not count as damage. */
   async function stopFollower(): Promise<{ id: number; folder: string }> {
     const id = (await cluster.untilServing()).leader === 3 ? 2 : 3;
     await cluster.signal(`server ${id}`, 'SIGTERM');
@@ -238,7 +238,7 @@ describe('a server whose journal', () => {
     return { id, folder: cluster.dataDir(id) };
   }
 
-  test.each(DAMAGES)('%s gets what it lacks from the others', async (_, damage) => {
+  test.each(DAMAGES)('%s sets its data aside and recovers from its peers', async (_, damage) => {
     load.resume();
     await load.acks(200);
     const { id, folder } = await stopFollower();
@@ -254,7 +254,7 @@ describe('a server whose journal', () => {
     expect(existsSync(`${folder}/damaged/owner.json`)).toBe(true);
   });
 
-  test('is gone leaves its folder as it is while no others run', async () => {
+  test('is missing exits without touching its folder if no peers are running', async () => {
     const { id, folder } = await stopFollower();
     const others = cluster.serverIds.filter((each) => each !== id);
     await Promise.all(others.map((each) => cluster.signal(`server ${each}`, 'SIGKILL')));
@@ -286,7 +286,7 @@ test('a server whose history is damaged gets those files again, while its client
   await client.kill();
   const damaged = 2;
   const history = path.join(cluster.folder, `server-${damaged}`, 'history');
-  // Without those that are being written.
+  // Excludes the segments that are still being written.
   const names = () => readdirSync(history).filter((name) => /^\d/.test(name));
   await cluster.until(() => names().length >= 11, 'a segment for each megabyte');
   const segments = names().map((name) => path.join(history, name));
@@ -294,7 +294,7 @@ test('a server whose history is damaged gets those files again, while its client
     if (at % 3 === 0) rmSync(segment);
     else flip(segment, statSync(segment).size >> 1);
   }
-  // One for each server, who read back to the first message.
+  // One reader for each server, which pages back to the first message.
   const readers = cluster.serverIds.map((id) => cluster.client(`reader-${id}`));
   await Promise.all(readers.map((reader) => reader.joined()));
   await Promise.all(readers.map((reader) => readBack(reader, messages)));

@@ -1,4 +1,4 @@
-/** What DESIGN promises, with real processes: servers and the balancer die under load, and nothing is lost. */
+/** Fault tolerance with real processes: servers and the balancer die under load, and nothing is lost. */
 import { Cluster, type ClusterSettings } from './cluster';
 import { checkTranscripts, Load } from './load';
 
@@ -54,7 +54,7 @@ describe('on disks', () => {
     await nothingIsLost();
   });
 
-  test('with more than f servers dead nothing is acknowledged and clients are told; with one back posts go on', async () => {
+  test('without a majority nothing is acknowledged and clients are told; posting resumes when it is back', async () => {
     await load.acks(50);
     const first = await currentLeader();
     await cluster.signal(`server ${first}`, 'SIGKILL');
@@ -75,7 +75,7 @@ describe('on disks', () => {
     await nothingIsLost();
   });
 
-  test('a leader that stands still for three election timeouts and goes on does no harm', async () => {
+  test('a leader that freezes for three election timeouts and then resumes does no harm', async () => {
     await load.acks(100);
     const leader = await currentLeader();
     await cluster.signal(`server ${leader}`, 'SIGSTOP');
@@ -85,7 +85,7 @@ describe('on disks', () => {
     await nothingIsLost();
   });
 
-  test('kill -9 of the balancer under load and its return lose nobody', async () => {
+  test('kill -9 and restart of the balancer under load loses no client', async () => {
     await load.acks(100);
     await cluster.signal('balancer', 'SIGKILL');
     cluster.startBalancer();
@@ -105,7 +105,7 @@ describe('on disks', () => {
       'its return',
     );
     await load.acks(100);
-    // It counts again: with another one dead there is still a majority.
+    // The wiped server votes again, so there is still a majority when another one dies.
     const other = cluster.serverIds.find((id) => id !== leader && id !== wiped) ?? 0;
     await cluster.signal(`server ${other}`, 'SIGKILL');
     await load.acks(100);
@@ -127,7 +127,7 @@ describe('on disks', () => {
 describe('in memory', () => {
   shareCluster({ initFlags: ['--storage=memory'] });
 
-  test('f servers may lose everything, and nothing is lost', async () => {
+  test('no message is lost when a minority of the servers lose all their data', async () => {
     await load.acks(100);
     const leader = await currentLeader();
     await cluster.signal(`server ${leader}`, 'SIGKILL');

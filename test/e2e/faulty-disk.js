@@ -1,7 +1,7 @@
 /**
- * Loaded before a server (`node --require`), it makes its disk do what the file named by FAULTY_DISK_FILE says, from one
- * write of the journal to the next: `slow 200` takes so many milliseconds longer for each, `fail CODE` writes nothing and
- * fails with that code of the system, anything else is a disk as it is. The file with `.syncs` after its name counts writes.
+ * Preloaded into a server (`node --require`) to inject disk faults. Each journal write obeys the file FAULTY_DISK_FILE:
+ * `slow 200` adds 200 ms, `fail CODE` writes nothing and fails with that error code, and anything else has no effect.
+ * The file with the suffix `.syncs` counts the writes.
  */
 const fs = require('node:fs');
 
@@ -28,7 +28,7 @@ fs.writev = instead(writev, (fd, buffers, at, written) => {
   else write();
 });
 
-/** With what `promisify` needs to know of the function. */
+/** Copies the properties that `promisify` needs to the replacement. */
 function instead(original, replacement) {
   return Object.defineProperties(replacement, Object.getOwnPropertyDescriptors(original));
 }

@@ -50,7 +50,7 @@ test('prints all messages of a room, a part of them, or those that a search find
     expect(await history('--search', 'xx from:alice')).toEqual(texts.toReversed());
   };
   await look();
-  // From a snapshot they start with nothing in memory that was before it.
+  // After a restart from a snapshot, the servers have no earlier messages in memory.
   await Promise.all(cluster.serverIds.map((id) => cluster?.signal(`server ${id}`, 'SIGKILL')));
   for (const id of cluster.serverIds) cluster.startServer(id);
   await cluster.untilServing();

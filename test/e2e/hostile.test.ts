@@ -1,6 +1,6 @@
 /**
- * `npm run hostile`: what somebody sends to the ports of a running cluster who has no key, a client's, or a server's. What
- * is too large here is so by one byte, level or frame. It is refused, and nobody else notices.
+ * `npm run hostile`: attacks on the ports of a running cluster, with no key, a client's key or a server's key.
+ * Oversized input exceeds its limit by one byte, level or frame. It must be refused without affecting other clients.
  */
 
 import { connect } from 'node:net';
@@ -35,12 +35,12 @@ import type { JsonClient } from './json-client';
 jest.setTimeout(120_000);
 
 const NOTHING = Buffer.alloc(0);
-/** Of somebody else, or nobody. */
+/** Assignments that belong to other clients, or to none. */
 const ASSIGNMENTS = [0, 1, 2, 99, 65_535];
 
 let cluster: Cluster;
 let config: ClusterConfig;
-/** Who does nothing wrong. */
+/** A well-behaved client. */
 let client: JsonClient;
 let before: StatusReport;
 const strangers: zmq.Socket[] = [];
@@ -58,7 +58,7 @@ afterAll(() => cluster.stop());
 beforeEach(async () => {
   before = await cluster.untilEqual();
 });
-/** The same processes, leader and ballot; the log has one message more, which was posted here, and nothing else. */
+/** After each attack, processes, leader and ballot are unchanged, and the log gains only the message posted here. */
 afterEach(async () => {
   for (const socket of strangers.splice(0)) socket.close();
   client.post(`post-${client.posted.length}`, 'still here');
@@ -73,7 +73,7 @@ afterEach(async () => {
   expect(after.servers[0]?.position).toBe((before.servers[0]?.position ?? 0) + 1);
 });
 
-/** With a holder's key, at a port of another one. */
+/** Socket options for connecting with the key of `holder` to a port of `at`. */
 function keysOf(holder: string, at: string) {
   const { publicKey, secretKey } = readKeyFile(keyFileOf(config, holder));
   const theirs = readPublicKeys(config).get(at) ?? null;
@@ -178,7 +178,7 @@ describe("with a client's key", () => {
     await until('each is answered', () => refusals().length === payloads.length);
   });
 
-  test('posts for a session that it has not opened, and words in the name of others, are not heard', async () => {
+  test('posts for an unopened session, and frames that impersonate other clients, are ignored', async () => {
     const stranger = come();
     await stranger.say(hello());
     const own = (await stranger.hears('assigned')).assignment;
@@ -200,7 +200,7 @@ describe("with a client's key", () => {
     await stranger.hears('refused');
   });
 
-  test('a message with other frames is dropped, and one with too large a frame ends the connection', async () => {
+  test('a message with malformed frames is dropped, and an oversized frame closes the connection', async () => {
     const stranger = come();
     for (const count of [1, 3, MAX_FRAMES + 1]) await stranger.say(Array(count).fill(hello()[0]));
     for (let kind = 0; kind < 256; kind += 1) await stranger.say([Buffer.of(kind), NOTHING]);
@@ -244,11 +244,11 @@ describe("with a server's key", () => {
   const come = () => new Stranger<ToServerFrame>('server-1', config.balancers[0].servers, decodeToServer);
 
   test.each([
-    ['of a living server', 2, {}, 'duplicate-server'],
-    ['of no server', 99, {}, 'unknown-server'],
+    ['with the ID of a running server', 2, {}, 'duplicate-server'],
+    ['with an unknown server ID', 99, {}, 'unknown-server'],
     ['of another cluster', 1, { cluster: 'another' }, 'other-cluster'],
     ['of another version', 1, { version: PROTOCOL_VERSION + 1 }, 'other-version'],
-  ])('a beat %s is refused', async (_, server, fields, reason) => {
+  ])('a heartbeat %s is refused', async (_, server, fields, reason) => {
     const stranger = come();
     await stranger.say(beat(server, fields));
     expect(await stranger.hears('refused')).toEqual({ type: 'refused', reason });
@@ -265,7 +265,7 @@ describe("with a server's key", () => {
     expect(client.events.some(({ reason }) => reason === 'forged')).toBe(false);
   });
 
-  test('requests in the name of no peer, of another cluster, or in an old ballot change nothing', async () => {
+  test('requests from an unknown peer, from another cluster, or with an old ballot change nothing', async () => {
     for (const { id, rep } of config.servers) {
       const socket = new zmq.Request({ ...keysOf(`server-${id === 1 ? 2 : 1}`, `server-${id}`) });
       strangers.push(socket);
@@ -277,7 +277,7 @@ describe("with a server's key", () => {
         const [answer] = await socket.receive();
         return codec.decodePeer(answer as Buffer);
       };
-      // The first leader's: whoever leads now has at least that.
+      // The lowest ballot, so the current leader's is at least as high.
       const ballot = { counter: 1, server: 1 };
       const prepare = { type: 'Prepare', ballot, from: 0 } as const;
       for (const from of [0, id, 99]) expect(await sendRequest(from, prepare)).toHaveProperty('bad');

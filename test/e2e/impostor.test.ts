@@ -1,4 +1,4 @@
-/** Somebody else at the address of a part that does not run: nobody takes a word from it, and nobody is stopped by it. */
+/** An impostor listens at the address of a stopped process. No other process may trust it, or be stopped by it. */
 
 import { keyFileOf } from '../../src/config/keys/holders';
 import { pairOf, readKeyFile } from '../../src/config/keys/key-file';
@@ -15,7 +15,7 @@ jest.setTimeout(120_000);
 /** Within so many milliseconds a post is acknowledged, whatever an impostor does. */
 const ACK_MS = 1000;
 
-/** What a server says of it; whether the other end's greeting is read before it closes is chance. */
+/** A server's warning about an impostor. Its text depends on whether the greeting is read before the close. */
 const WHY = /tcp:\S+ (?:has a different key than this process expects|and this process do not agree on encryption)/;
 
 let cluster: Cluster;
@@ -27,7 +27,7 @@ afterEach(async () => {
 
 type Guise = readonly [name: string, keys: KeyPair | undefined];
 
-/** With whose keys it comes. */
+/** The keys that the impostor tries. */
 function guises(config: ClusterConfig, holders: readonly string[]): readonly Guise[] {
   const own = (holder: string) => pairOf(readKeyFile(keyFileOf(config, holder)));
   return [
@@ -61,7 +61,7 @@ function logWatch(names: readonly string[]) {
   };
 }
 
-test('an impostor at the addresses of a server that is down is not heard, whatever key of another it has', async () => {
+test("an impostor at a stopped server's addresses is ignored, with any key but that server's", async () => {
   cluster = await Cluster.start();
   const config = loadConfig(cluster.config);
   const client = cluster.client('still');
@@ -79,7 +79,7 @@ test('an impostor at the addresses of a server that is down is not heard, whatev
   for (const [guise, keys] of guises(config, others)) {
     const there = await Impostor.ofServer(config, away, keys);
     impostor = there;
-    // Each living server comes to both addresses.
+    // Each running server connects to both addresses.
     const { pub, rep } = config.servers[away - 1] as { pub: string; rep: string };
     await until('all have come', () => [pub, rep].every((address) => (there.met.get(address) ?? 0) >= living.length));
     expect([guise, (await postedIn(client, guise)) < ACK_MS]).toEqual([guise, true]);
@@ -135,7 +135,7 @@ test("an impostor at the balancer's addresses stops no server and no client, and
   expect(await client.end()).toBe(0);
 });
 
-test('what an impostor says is believed where it has the key of the one whose addresses it has', async () => {
+test('control case: an impostor with the real key of the process that it replaces is trusted', async () => {
   cluster = await Cluster.start();
   const config = loadConfig(cluster.config);
   const client = cluster.client('misled');
@@ -145,7 +145,7 @@ test('what an impostor says is believed where it has the key of the one whose ad
   impostor = await Impostor.ofServer(config, 1, own('server-1'));
   await cluster.until(({ servers }) => servers[1]?.ballot === '1000000.1', 'server 2 follows the impostor');
   await impostor.close();
-  // That much a server may do. When it is gone, nothing of it has stayed.
+  // A server's key allows this much. Once the impostor is gone, the cluster recovers fully.
   cluster.startServer(1);
   await cluster.untilServing();
   await postedIn(client, 'after all');

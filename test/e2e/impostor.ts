@@ -1,4 +1,4 @@
-/** Somebody who has the address of a part of the cluster, but not its key, and lies to all who come. */
+/** Listens at the address of a cluster process without having its key, and sends forged messages to all who connect. */
 import * as zmq from 'zeromq';
 import type { ClusterConfig } from '../../src/config/schema';
 import { readMonitor } from '../../src/protocol/transport/connection';
@@ -9,7 +9,7 @@ import { createPeerCodec } from '../../src/protocol/wire/peer';
 
 const BETWEEN_LIES_MS = 10;
 const NOTHING = Buffer.alloc(0);
-/** A ballot that nobody has come to yet: whoever takes it from its server follows that. */
+/** Higher than any real ballot, so a server that trusts the impostor follows it. */
 const counter = 1_000_000;
 
 interface Stall {
@@ -22,7 +22,7 @@ export class Impostor {
   readonly met = new Map<string, number>();
   /** Connections that came through the handshake. */
   admitted = 0;
-  /** Messages that somebody sent here. */
+  /** Messages received. */
   heard = 0;
   private lying: NodeJS.Timeout | undefined;
   private readonly ended: Promise<void>[] = [];
@@ -54,7 +54,7 @@ export class Impostor {
     return impostor;
   }
 
-  /** At both addresses of the balancer: tells each who comes to go away for good. */
+  /** Impersonates the balancer at both its addresses, and sends a fatal refusal to all who connect. */
   static async ofBalancer({ balancers: [balancer] }: ClusterConfig, keys: KeyPair | undefined): Promise<Impostor> {
     const [clients, servers] = [balancer.clients, balancer.servers].map((address) => ({
       socket: new zmq.Router({ linger: 0, sendTimeout: 0, ...curve(keys) }),

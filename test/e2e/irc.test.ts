@@ -98,7 +98,7 @@ test('three clients lose nothing while the leader and the balancer die, and the 
   }
 }, 180_000);
 
-test('whoever returns gets what they missed, once, and nothing else', async () => {
+test('a client that reconnects gets exactly the messages that it missed, once', async () => {
   const port = await cluster.startGateway();
   const finn = await member(port, 'finn');
   await finn.does('JOIN #yard', 'PRIVMSG #yard :long ago');
@@ -125,7 +125,7 @@ test('whoever returns gets what they missed, once, and nothing else', async () =
   expect([heard('#yard'), heard('#porch'), heard('ella')]).toEqual([['just now'], ['first'], texts]);
 }, 120_000);
 
-test('a new nick is told once, in however many rooms somebody is', async () => {
+test('a nick change is announced once, however many rooms the user is in', async () => {
   const port = await cluster.startGateway();
   const [gina, hugo] = [await member(port, 'gina'), await member(port, 'hugo')];
   for (const one of [gina, hugo]) await one.does('JOIN #one,#two,#three');
@@ -143,7 +143,7 @@ test('a new nick is told once, in however many rooms somebody is', async () => {
   expect(await again.until(/ JOIN /)).toMatch(/^:gigi!gigi@\w+\.synod JOIN /);
 }, 120_000);
 
-test('a sender with a random nick is only an anonymous user', async () => {
+test('a client that posts without logging in is listed as anonymous', async () => {
   const port = await cluster.startGateway();
   const owner = await member(port, 'owner');
   await owner.does('JOIN #builds');

@@ -54,7 +54,7 @@ export class JsonClient {
     this.child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.stderr += text;
     });
-    this.child.stdin?.on('error', () => {}); // The process was killed: what it had not read is not of interest.
+    this.child.stdin?.on('error', () => {}); // Writes fail once the process was killed, which is expected.
     if (this.child.stdout) createInterface({ input: this.child.stdout }).on('line', (line) => this.onLine(line));
   }
 
@@ -101,7 +101,7 @@ export class JsonClient {
     return this.until((event) => event.type === 'status' && event.state === 'online', 'online');
   }
 
-  /** It has joined the room, and history has been read. */
+  /** Waits until the client has joined the room and read its history. */
   joined(room = 'lobby'): Promise<ClientEvent> {
     return this.until(
       (event) =>
@@ -134,7 +134,7 @@ export class JsonClient {
     return String(answer.token ?? answer.link);
   }
 
-  /** Every post handed over so far is acknowledged. */
+  /** Waits until all posts so far are acknowledged. */
   async allAcked(): Promise<void> {
     const acked = new Set(this.acked);
     const wanted = new Set(this.posted.filter((id) => !acked.has(id)));
@@ -145,7 +145,7 @@ export class JsonClient {
     }, `acknowledgements of ${wanted.size} posts`);
   }
 
-  /** The room's transcript has all of these texts. */
+  /** Waits until the room's transcript has all of these texts. */
   async sees(texts: readonly string[], room = 'lobby'): Promise<void> {
     const missing = new Set(texts);
     for (const { text } of this.transcript(room)) missing.delete(text);

@@ -15,7 +15,7 @@ import { projectWithPackage } from './packed';
 let project: string;
 let cluster: Cluster;
 let key: string;
-/** Of the bot `helper`, which is in #ops. */
+/** The token of the bot `helper`, which is in #ops. */
 let token: string;
 const programs: ChildProcess[] = [];
 const chats: Chat[] = [];
@@ -98,7 +98,7 @@ describe('the installed package', () => {
     expect(readdirSync(installed('dist/web'))).toEqual(expect.arrayContaining(['index.html', 'main.js.br']));
   });
 
-  test('has the program once, in less than 10 MB', () => {
+  test('has only the bundled program, and is smaller than 10 MB', () => {
     const files = readdirSync(installed(''), { recursive: true, encoding: 'utf8' });
     const unbundled = files.filter((name) => /^dist\/(?!program\/|web\/).*\.js$/.test(name));
     expect(unbundled.sort()).toEqual(['dist/client/library/index.js', 'dist/paxos/index.js']);
@@ -115,7 +115,7 @@ describe('the installed package', () => {
     expect(command(['demo', '--nick', 'alice'], 'hello\n')).toContain('#lobby <alice> hello\n');
   });
 
-  test('has no cluster of its own: no data get into it', () => {
+  test('ships no cluster configuration, so no data is written into it', () => {
     expect(() => command(['status'])).toThrow('no configuration: name one with --config');
     expect(existsSync(installed('config'))).toBe(false);
   });
@@ -173,7 +173,7 @@ test('the deploy bot waits for a second person, even if it is killed meanwhile, 
   expect(first.stdout + second.stdout).toBe(`staging ${'fence' in locked && locked.fence}\n`);
 });
 
-test('the deploy bot looks again after it has waited, and stops all that a deploy has started', async () => {
+test("the deploy bot rechecks a request after waiting, and kills a deploy's processes if it loses the lock", async () => {
   const [alice, bob, twin] = [await person('alice'), await person('bob'), await bot()];
   await twin.send({ type: 'remove-consumer', name: 'deploys' });
   await twin.send({ type: 'add-consumer', name: 'deploys' });
@@ -204,7 +204,7 @@ test('the deploy bot looks again after it has waited, and stops all that a deplo
   await next(alice, (event) => event.type === 'unlocked' && event.lock === 'production' && event.how === 'released');
 });
 
-test('a consumer answers a conversation, although somebody else has the nick by then', async () => {
+test("a consumer's reply to a direct message reaches the sender, even if their nick has changed hands", async () => {
   const [carol, dave, chat] = [await person('carol'), await person('dave'), await bot()];
   await chat.send({ type: 'add-consumer', name: 'private' });
   const { index } = await carol.post('@helper', 'question');
@@ -220,7 +220,7 @@ test('a consumer answers a conversation, although somebody else has the nick by 
   expect(await carol.history('@helper')).toMatchObject([{ reactions: [{}] }, { text: 'one' }, { text: 'two' }]);
 });
 
-test('a consumer commits nothing at a break, and goes on after answers that are refused', async () => {
+test('a consumer commits nothing when its loop breaks, and continues after refused replies', async () => {
   const [alice, chat] = [await person('alice'), await bot()];
   await chat.send({ type: 'add-consumer', name: 'careful' });
   for (const text of ['one', 'two', 'end']) await alice.post('ops', text);
@@ -297,7 +297,7 @@ test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a 
   await expect(chat.send({ type: 'react', room, index: 1 } as never)).rejects.toThrow('emoji is missing');
 });
 
-test('locks go to one after the other, with rising fences, and an owner can take that of a bot', async () => {
+test("a lock is granted in turn with increasing fencing numbers, and an owner can take their bot's lock", async () => {
   const [owner, chat] = [await person('owner'), await bot()];
   const first = await chat.lock('Shared');
   await expect(owner.lock('shared', { wait: false })).rejects.toMatchObject({ code: 'locked' });
@@ -316,13 +316,13 @@ test('locks go to one after the other, with rising fences, and an owner can take
 });
 
 describe('synod lock', () => {
-  /** Its processes ignore SIGTERM. One has lost its parent, and one its environment. */
+  /** A command whose processes ignore SIGTERM. One has lost its parent, and one its environment. */
   const STUBBORN = 'trap "" TERM; (sleep 600 & echo $!); env -i sleep 600 & echo $!; echo $$; wait';
-  /** The guard has a sixth of it for killing, and a renewal may take half of it. A busy machine can hold up either for seconds. */
+  /** The guard has a sixth of the lease for killing, and a renewal half. A busy machine delays either by seconds. */
   const LEASE_S = '24';
   const running = (stdout: string) => allProcesses().filter(({ pid }) => stdout.split('\n').includes(String(pid)));
 
-  test('a newcomer waits, runs the command with its fence, and passes on signals and the status', async () => {
+  test('waits for the lock, runs the command with its fencing number, and forwards signals and exit status', async () => {
     const chat = await bot();
     const held = await chat.lock('turn', { why: 'tests' });
     const script = 'trap "exit 7" TERM; echo $SYNOD_FENCE; sleep 600 & echo $!; wait';
@@ -339,7 +339,7 @@ describe('synod lock', () => {
     expect([running(child), await chat.query('locks', 'turn')]).toEqual([[], []]);
   });
 
-  test('if it is killed or stopped itself, nothing runs any more when the next one gets the lock', async () => {
+  test('after SIGKILL or SIGSTOP, its command has ended before the next holder gets the lock', async () => {
     const chat = await bot();
     const survive = async (signal: NodeJS.Signals) => {
       const run = start([BIN, 'lock', signal, '--lease', LEASE_S, '--', 'sh', '-c', STUBBORN]);
@@ -386,7 +386,7 @@ test('every error has a code', async () => {
 });
 
 test('a slow program misses no message, and does not hold them all in memory; nor does a consumer', async () => {
-  // More than a chat keeps for somebody who does not read: without a pause on the way it would give up.
+  // More messages than the library buffers, so it would fail without backpressure.
   const code = `
     import { connect } from 'synod';
     const key = process.argv[1];

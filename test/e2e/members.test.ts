@@ -8,7 +8,7 @@ import { checkTranscripts, Load } from './load';
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-test('three grow to five, shrink to three and replace a dead one, while people talk', async () => {
+test('a cluster grows from three servers to five, shrinks to three and replaces a dead one, under load', async () => {
   cluster = await Cluster.create();
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   cluster.startAll();
@@ -46,7 +46,7 @@ test('three grow to five, shrink to three and replace a dead one, while people t
   await cluster.until(({ leader, servers }) => leader !== 0 && servers.length === 4, 'the status shows a leader');
   await change([6], 'replace', '3', at(6));
 
-  // No founder is left. A server without a disk finds its way all the same.
+  // None of the original servers is left. A wiped server must still find the cluster.
   await cluster.signal('server 4', 'SIGKILL');
   cluster.wipe(4);
   cluster.startServer(4);

@@ -51,7 +51,7 @@ test('posts show in status --watch and in the metrics', async () => {
   await untilAnswer('server 1', 'metrics', counted);
 });
 
-test('the alerts and the dashboard use only metrics that there are', async () => {
+test('the alerts and the dashboard use only metrics that exist', async () => {
   await untilAnswer('server 1', 'metrics', /^synod_check\{/m);
   const served = (await Promise.all(WATCHED.map((name) => get(name, 'metrics')))).join('');
   const queries = ops('prometheus/alerts.yml') + ops('grafana/dashboard.json');
@@ -60,7 +60,7 @@ test('the alerts and the dashboard use only metrics that there are', async () =>
   expect(used.filter((name) => !served.includes(`\n${name} `) && !served.includes(`\n${name}{`))).toEqual([]);
 });
 
-test('every server knows of a backup', async () => {
+test('a backup is recorded on every server, and shown by synod doctor', async () => {
   const doctor = async () => (await synod(['doctor', '--config', cluster.config])).stdout;
   expect(await doctor()).toMatch(/^ok +backup +there is no backup yet/m);
   const made = await synod(['backup', path.join(path.dirname(cluster.config), 'copy'), '--config', cluster.config]);
@@ -82,7 +82,7 @@ test('the doctor tries all ports from all servers, and names a server that is go
   expect(status).toBe(1);
 });
 
-test('what cannot serve is alive, but not ready', async () => {
+test('a process that cannot serve passes /healthz, but fails /readyz', async () => {
   for (const name of ['server 2', 'server 3']) await cluster.signal(name, 'SIGKILL');
   for (const name of ['server 1', 'balancer']) await untilAnswer(name, 'readyz', /^503/);
   await cluster.signal('balancer', 'SIGKILL');
@@ -90,7 +90,7 @@ test('what cannot serve is alive, but not ready', async () => {
   for (const name of ['server 1', 'gateway']) expect(await get(name, 'healthz')).toMatch(/^200/);
 });
 
-test('with --log json every line is JSON, also the last words', async () => {
+test('with --log json every line is JSON, including a fatal error', async () => {
   const { stderr } = await synod(['server', '--config', cluster.config, '--id', '9', '--log', 'json']);
   expect(JSON.parse(stderr)).toMatchObject({ level: 'error' });
   for (const line of WATCHED.flatMap((name) => (cluster.logs.get(name) ?? '').trim().split('\n'))) {

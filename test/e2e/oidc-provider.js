@@ -37,7 +37,7 @@ const provider = new Provider(`http://127.0.0.1:${port}`, {
 provider.use(async (context, next) => {
   await next();
   const { body } = context;
-  // Its pages would load a font from the internet.
+  // The provider's pages would load a font from the internet.
   if (typeof body === 'string') context.body = body.replace(/@import url\(.*?\);/, '');
   if (!body?.id_token) return;
   const [head, payload, signature] = body.id_token.split('.');

@@ -35,7 +35,7 @@ let webhook = '';
 let withOneServer = '';
 
 class Program {
-  /** Both outputs, in their order. */
+  /** stdout and stderr, interleaved. */
   log = '';
   readonly child: ChildProcess;
   readonly ended: Promise<unknown>;
@@ -44,7 +44,7 @@ class Program {
     const env = { ...process.env, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
     this.child = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...words], { env, stdio: ['ignore', 'pipe', 'ignore'] });
     this.child.stdout?.on('data', (part) => (this.log += part));
-    // That comes when no process is left which has the output.
+    // `close` fires only when no child process holds the output open any more.
     this.ended = once(this.child, 'close').then(([status]) => status);
     started.push(this);
   }
@@ -64,7 +64,7 @@ class Program {
 
 const run = () => new Program(process.execPath, BIN, 'run', '--config', config, '--metrics', String(ports.metrics));
 const children = () => allProcesses().flatMap(({ pid, parent }) => (parent === host.child.pid ? pid : []));
-/** On a busy machine, a warning about that may come at any time. */
+/** A busy machine may log a warning after the link. */
 const LAST_LINK = /\n(https:\S+#join=\S+)\n(?:$|.* warn: )/;
 
 function configure(change: (content: { gateway: object; limits?: object }) => void): void {
@@ -94,7 +94,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test('its last line invites the admin', async () => {
+test('synod run prints a working invitation link for the first admin', async () => {
   host = run();
   const link = await host.says(LAST_LINK);
   expect((await synod(['chat', link, '--identity', at('ann.pem'), '--plain'], 'hello\n')).status).toBe(0);
@@ -108,9 +108,9 @@ test('its last line invites the admin', async () => {
   webhook = added.stdout.trim().replace(/.*\/hooks/, 'hooks');
 });
 
-test('its gateway sends pushes', () => host.says(/sends the pushes/));
+test('the gateway of synod run becomes the sender of push notifications', () => host.says(/sends the pushes/));
 
-test('a second one for the same cluster ends, and leaves the first alone', async () => {
+test('a second synod run for the same cluster exits with an error', async () => {
   expect([71, 73]).toContain(await run().ended);
 });
 
@@ -172,7 +172,7 @@ async function expectAllGetsThrough(url: string, ca: () => Buffer, guesser: stri
   expect(new Set(await many(20, '127.0.0.9'))).toEqual(new Set([401]));
 }
 
-testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himself', async () => {
+testWith(['caddy'], 'the chat works through Caddy, and failed logins throttle only their own address', async () => {
   // Without HTTP/3, as `freePorts` holds the UDP ports.
   const options = [
     'admin off',
@@ -216,7 +216,7 @@ function ircAt(options: ConnectionOptions, password = token) {
   return client;
 }
 
-testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', async () => {
+testWith(['nginx', 'openssl'], 'the chat works through nginx, including IRC', async () => {
   certify('nginx', 30);
   for (const name of ['web.conf', 'irc.conf']) {
     const text = readFileSync(path.join(__dirname, '../../ops/nginx', name), 'utf8')
@@ -251,7 +251,7 @@ testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', a
 
 testWith(
   ['openssl'],
-  'SIGHUP takes a new certificate and configuration, and the one process returns when it is killed',
+  'synod run reloads its certificate and configuration on SIGHUP, and restarts a killed child',
   async () => {
     certify('gateway', 30);
     configure(({ gateway }) =>
@@ -296,12 +296,12 @@ testWith(
     await host.says(/(?:gateway is ready.*){3}/s);
     expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
     for (const { socket } of [irc, back]) socket.destroy();
-    // Others may read the log, and the admin is in.
+    // The admin has joined, so the log, which others may read, has no invitation link.
     expect(host.log).not.toMatch(/join=|no link/);
   },
 );
 
-test('synod members gives this host a name for the new ones, and each host runs its own part', async () => {
+test('synod members add needs --this-host to grow a single host, and each host then runs its own parts', async () => {
   withOneServer = readFileSync(config, 'utf8');
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];
   const [nameless, mistyped] = await Promise.all([synod(add), synod([...add, '--this-host', '192.0.2.201'])]);
@@ -325,7 +325,7 @@ test('synod members gives this host a name for the new ones, and each host runs 
   await until('each part has a process of its own', () => children().length === 3);
 });
 
-test('when the server of the one process is removed, its balancer and its gateway go on', async () => {
+test('if the server of a single-process host is removed, its balancer and gateway keep running', async () => {
   await host.stop();
   const grown = JSON.parse(readFileSync(config, 'utf8'));
   writeFileSync(config, withOneServer);

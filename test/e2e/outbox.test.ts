@@ -1,4 +1,4 @@
-/** What was typed into a window that is killed is said by the next one: once, in order. */
+/** Messages typed into a window that is killed are posted by the next window, once and in order. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -29,7 +29,7 @@ function draftsFile(): string {
   return file === '' ? '' : readFileSync(path.join(state, 'synod', file), 'utf8');
 }
 
-test('three messages that are typed while no server runs, and a window that is killed', async () => {
+test('messages typed while no server runs survive a killed window, and are posted once, in order', async () => {
   cluster = await Cluster.create();
   shell = new Shell({ XDG_STATE_HOME: state });
   const open = `'${process.execPath}' '${BIN}' chat --config '${cluster.config}' --nick alice\r`;
@@ -52,7 +52,7 @@ test('three messages that are typed while no server runs, and a window that is k
   shell.write(`reset; ${open}`);
   await shell.until(/\d:\d\d +alice: first[\s\S]*\d:\d\d +alice: second[\s\S]*\d:\d\d +alice: third/, true);
   expect(outboxes()).toHaveLength(1);
-  // What was being typed is there, too: it is cut, and nothing is left to be kept.
+  // The draft was restored too. Ctrl-U clears it, so that nothing is left to save.
   await shell.until(/half a tho/, true);
   shell.write('\u0015/quit\r');
   await shell.until(/prompt\$\s*$/, false);

@@ -10,7 +10,7 @@ const TSC = path.join(ROOT, 'node_modules/typescript-native/bin/tsc');
 /** With the certificates that `own-data.ts` has put aside. */
 const NPM_ENV = { NODE_EXTRA_CA_CERTS: process.env.NPM_EXTRA_CA_CERTS, ...process.env };
 
-/** A module with all that a careful project asks of its types. */
+/** The strictest compiler options that a user of the package is likely to have. */
 const STRICT = {
   compilerOptions: {
     strict: true,

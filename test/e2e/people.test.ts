@@ -14,7 +14,7 @@ const DAY_MS = 24 * 3600 * 1000;
 let cluster: Cluster;
 let setAhead: (ms: number) => void;
 let ircPort: number;
-/** She has made the cluster, and has the private room #board. */
+/** Ann created the cluster, and has the private room #board. */
 let ann: JsonClient;
 const ircClients: IrcClient[] = [];
 
@@ -64,7 +64,7 @@ async function says(client: JsonClient, text: string, room = 'lobby'): Promise<v
 
 const linkFor = async (nick: string, by = ann) => String((await does(by, `/people invite ${nick}`)).link);
 
-/** Somebody new comes in by Ann's link, on a device with their name. */
+/** A new person joins by Ann's invitation, on a device named after them. */
 async function newcomer(nick: string, room = 'lobby'): Promise<JsonClient> {
   const link = await linkFor(nick);
   if (room === 'board') await does(ann, `/invite ${nick}`, room);
@@ -110,7 +110,7 @@ test('a key file alone lets nobody read or write', async () => {
   expect(await rowsOf('people', 'list')).toMatchObject([{ name: 'ann', role: 'admin', state: 'active' }]);
 });
 
-test('a link is all that a new machine needs, and only once', async () => {
+test('an invitation link is all that a new machine needs, and works only once', async () => {
   const home = path.join(cluster.folder, 'home');
   // Not this checkout, whose own cluster may have been started.
   const [checkout, installed] = [path.join(__dirname, '../..'), path.join(cluster.folder, 'package')];
@@ -129,7 +129,7 @@ test('a link is all that a new machine needs, and only once', async () => {
   expect(await refusalOf(cluster.client('hugo', link, ...device('second')))).toMatchObject({ code: 'bad-code' });
 });
 
-test('a recovery gives everything back on the same device, and a copy of its old key stays out', async () => {
+test('account recovery restores access on the same device, and a copy of the old key is refused', async () => {
   const lost = await newcomer('bob', 'board');
   await says(lost, 'hello', 'board');
   await says(ann, 'between us', '@bob');
@@ -163,7 +163,7 @@ test('a recovery gives everything back on the same device, and a copy of its old
   await fresh.end();
 });
 
-test('of somebody who is removed nothing gets in any more, until that is undone', async () => {
+test('a removed person has no access until the removal is undone', async () => {
   const alice = await newcomer('alice');
   await says(alice, 'her line');
   expect(await alice.command('/people invite friend')).toMatchObject({ code: 'missing-role' });
@@ -206,7 +206,7 @@ test('of somebody who is removed nothing gets in any more, until that is undone'
   await back.end();
 });
 
-test('an admin keeps order and gives roles, and only admins read what was done', async () => {
+test('an admin mutes, kicks and assigns roles, and only admins can read the audit log', async () => {
   const mallory = await newcomer('mallory');
   expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'missing-role' });
   await does(ann, '/mute mallory everywhere shouting');
@@ -243,7 +243,7 @@ test('a room with a typo in its name is renamed, and its messages come along', a
   expect(await does(ann, '/rooms')).toMatchObject({ rows: ['board', 'lobby', 'marketing'].map((name) => ({ name })) });
 });
 
-test('who posts faster than one may is slowed down, and loses nothing', async () => {
+test('a person who exceeds the rate limit is slowed down, and loses no post', async () => {
   const quick = await newcomer('quick', 'race');
   for (let index = 0; index < 300; index += 1) quick.post(String(index), `line ${index}`, 'race');
   expect(await quick.end()).toBe(0);
@@ -253,7 +253,7 @@ test('who posts faster than one may is slowed down, and loses nothing', async ()
   );
 });
 
-test('a restore says who comes back, and ends the invitations that were open', async () => {
+test('a restore warns that removed people regain access, and revokes open invitations', async () => {
   const backup = path.join(cluster.folder, 'backup');
   await (await newcomer('rex')).end();
   const link = await linkFor('sam');
@@ -274,7 +274,7 @@ test('a restore says who comes back, and ends the invitations that were open', a
   await rex.end();
 });
 
-test('after two weeks away people are who they were, and a stolen device is still out', async () => {
+test('after two weeks offline people keep their accounts, and a stolen device is still refused', async () => {
   const [stolen, carol] = [await newcomer('dave', 'board'), await newcomer('carol', 'board')];
   const [password, unused] = [await passwordOf(carol), await linkFor('late')];
   const desk = cluster.client('dave', String((await does(stolen, '/devices add')).link), ...device('desk'));
@@ -283,7 +283,7 @@ test('after two weeks away people are who they were, and a stolen device is stil
   await does(desk, `/devices remove ${(rows as { name: string }[])[0]?.name}`);
   await Promise.all([desk.end(), carol.end(), stolen.exited]);
 
-  // After a jump the server may wait for some seconds before it ends anything.
+  // After a clock jump, the server may wait a few seconds before it expires anything.
   let aheadMs = 15 * DAY_MS;
   await until('the link has run out', async () => {
     aheadMs += 30_000;
@@ -317,7 +317,7 @@ test('a removal does nothing until the admin has chosen what becomes of the webh
   await run('webhook', 'remove', 'watchdog');
 });
 
-test('erasing somebody asks first, and then leaves nothing that they wrote', async () => {
+test('erasing a person needs confirmation, and then leaves nothing that they wrote', async () => {
   const erna = await newcomer('erna');
   await says(erna, 'my home address');
   await says(erna, 'my diagnosis', '@ann');
@@ -343,7 +343,7 @@ test('an admin who has lost everything gets back in with the key of a server', a
   expect(await attempt('people', 'list', ...clientKey)).toMatchObject({ status: 1, stdout: '' });
 });
 
-test('on the host, the key of a server manages accounts for a device that has none, and adds no member', async () => {
+test("on a server's host, admin commands work with the server's key, without creating an account", async () => {
   const names = async () => (await rowsOf('people', 'list')).map(({ name }) => name);
   const before = await names();
   const [link] = await Promise.all([run('invite', 'ida'), run('webhook', 'add', 'lobby', '--name', 'pager')]);

@@ -30,15 +30,15 @@ function statusOf(history: readonly object[], what = 'posts'): number | null {
 (lack ? describe.skip : describe)('Porcupine', () => {
   afterAll(removeFolder);
 
-  test.each(RIGHT)('accepts %s', (_, steps, kept) => expect(statusOf(historyOf(steps, kept))).toBe(0));
+  test.each(RIGHT)('accepts as linearizable: %s', (_, steps, kept) => expect(statusOf(historyOf(steps, kept))).toBe(0));
 
-  test.each(NOT_LINEARIZABLE)('finds "%s" in %s, if the room has %s', (_, steps, kept) => {
+  test.each(NOT_LINEARIZABLE)('detects "%s" in the history %s, if the room has %s', (_, steps, kept) => {
     expect(statusOf(historyOf(steps, kept))).toBe(1);
   });
 
   test.each(RIGHT_LOCKS)('accepts %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(0));
 
-  test.each(WRONG_LOCKS)('finds %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1));
+  test.each(WRONG_LOCKS)('detects %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1));
 
   test.each(['posts', 'locks'])('refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
 

@@ -15,7 +15,7 @@ import { closedLater } from './programs';
 const PROTOCOL = 41;
 const PACKET = { loggedIn: 3, data: 8 };
 const FIELD = { from: 3, category: 5, pair: 7, id: 9, body: 21 };
-/** It is well, with the id 1 and the token 2. */
+/** A successful check-in response, with the ID 1 and the token 2. */
 const CHECKED_IN = Buffer.from([0x08, 1, 0x39, 1, 0, 0, 0, 0, 0, 0, 0, 0x41, 2, 0, 0, 0, 0, 0, 0, 0]);
 
 function varint(number: number): readonly number[] {

@@ -114,7 +114,7 @@ testWith(
       onPhone.some((line) => / PRIVMSG #lobby :and now, @bob\?$/.test(line)),
     );
 
-    // He reads the first one elsewhere.
+    // Bob reads the first message on another device.
     const [, time] = /time=(\S+)/.exec(onPhone[0] ?? '') ?? [];
     irc.send(`MARKREAD #lobby timestamp=${time}`);
     await comesSilently(second);
@@ -126,7 +126,7 @@ testWith(
       expect.stringContaining('UNREGISTER'),
     );
 
-    // The other one leads to its message, and goes when that is read.
+    // The other notification links to its message, and closes when that is read.
     const place = await worker.evaluate('registration.getNotifications().then(([{ data }]) => data.link)');
     expect(place).toBe(`synod://lobby/${ann.transcript().at(-1)?.position}`);
     page = await context.newPage();
@@ -148,7 +148,7 @@ testWith(
     await worker.evaluate(CLICK);
     await page.getByText('psst', { exact: true }).first().waitFor();
 
-    // A browser that is put out gets no push that could take a message off its screen.
+    // A browser that was signed out gets no further push that could close its notifications.
     await worker.evaluate(`registration.showNotification('', { body: 'unread', data: { room: 'dev', index: 1 } })`);
     await has(ON_SCREEN, ['unread']);
     await enter('/devices remove Chrome on Linux');

@@ -8,7 +8,7 @@ jest.setTimeout(240_000);
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-test('the balancer and the leader are aborted, and take too much memory', async () => {
+test('the balancer and the leader are restarted after an abort or excess memory use, and lose nothing', async () => {
   const { NODE_OPTIONS = '' } = process.env;
   process.env.NODE_OPTIONS = `${NODE_OPTIONS} --require ${path.join(__dirname, 'swollen.js')}`;
   cluster = await Cluster.start({ supervised: true }).finally(() => Object.assign(process.env, { NODE_OPTIONS }));

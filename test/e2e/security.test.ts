@@ -34,7 +34,7 @@ async function outcomeOf(socket: zmq.Dealer | zmq.Request | zmq.Subscriber, addr
   return type;
 }
 
-/** Each port with the kind of socket that connects to it, whose it is and for whom. */
+/** Each port, with its socket type, its owner and the role that may connect. */
 function portsOf(file: string) {
   const {
     balancers: [balancer],
@@ -50,7 +50,7 @@ function portsOf(file: string) {
   ].map((port) => ({ kind: zmq.Dealer, ...port }));
 }
 
-test('every port of a cluster admits its role, and no other key, and nothing in the clear', async () => {
+test('each port accepts only the keys of its role, and no unencrypted connection', async () => {
   cluster = await Cluster.start();
   const config = loadConfig(cluster.config);
   const known = readPublicKeys(config);
@@ -119,7 +119,7 @@ test('the key of a server, and then of the balancer, is replaced under load, and
   for (const secret of [...before, ...secretsIn(cluster)]) expect(cluster.showLogs()).not.toContain(secret);
 });
 
-test('a server that goes on with its old key is told to start again, and does when it has', async () => {
+test('a server whose key was replaced logs that it needs a restart, and rejoins after one', async () => {
   cluster = await Cluster.start();
   await synod(['keygen', '--config', cluster.config, '--for', 'server-1']);
   const { keys } = loadConfig(cluster.config);
@@ -130,7 +130,7 @@ test('a server that goes on with its old key is told to start again, and does wh
   await cluster.signal('server 1', 'SIGTERM');
   cluster.startServer(1);
   await cluster.untilEqual();
-  // With a key that is not on the list it does not even begin.
+  // A server whose key is not on the list does not start.
   await cluster.signal('server 1', 'SIGTERM');
   copyFileSync(path.join(keys, 'server-2.key'), path.join(keys, 'server-1.key'));
   const { status, stderr } = await synod(['server', '--config', cluster.config, '--id', '1']);
@@ -157,7 +157,7 @@ test('a client whose key was replaced, or who has none, is told so', async () =>
   expect((await chat('--config', cluster.config)).status).toBe(0);
 });
 
-test('who is connected with a key that is replaced is cut off, and nobody else', async () => {
+test('replacing a key closes only the connections that use it', async () => {
   cluster = await Cluster.start();
   const config = loadConfig(cluster.config);
   const keygen = (...flags: string[]) => synod(['keygen', '--config', cluster.config, ...flags]);
@@ -199,7 +199,7 @@ test('who is connected with a key that is replaced is cut off, and nobody else',
   expect(await bob.end()).toBe(0);
 });
 
-test('without keys nothing starts, nor with those that others may read', async () => {
+test('nothing starts if its keys are missing or readable by other users', async () => {
   cluster = await Cluster.create();
   const config = loadConfig(cluster.config);
   const { keys } = config;
@@ -217,19 +217,19 @@ test('without keys nothing starts, nor with those that others may read', async (
   for (const { status, stderr } of await results()) expect([status, stderr]).toEqual([78, expected]);
 });
 
-test('a server that starts while its key is being changed waits for the list', async () => {
+test('a server that starts during a change of its key waits for the new list of public keys', async () => {
   cluster = await Cluster.create({ supervised: true });
   const config = loadConfig(cluster.config);
   const list = readFileSync(publicKeysFile(config), 'utf8');
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'server-2'])).status).toBe(0);
   const changed = readFileSync(publicKeysFile(config), 'utf8');
-  // As it is between the two writes.
+  // The state between the two writes of a key change.
   writeFileSync(publicKeysFile(config), list);
   writeFileSync(changeLock(config), '1');
   cluster.startAll();
   await cluster.untilLogged('server 1', /started/);
   await new Promise((resolve) => setTimeout(resolve, 500));
-  // As a whole: the server looks again and again.
+  // Written atomically, because the server polls the file.
   writeFileSync(`${publicKeysFile(config)}.next`, changed, { mode: 0o644 });
   renameSync(`${publicKeysFile(config)}.next`, publicKeysFile(config));
   rmSync(changeLock(config));
@@ -255,7 +255,7 @@ test('a client without a key is told what it needs', async () => {
   ]);
 });
 
-test('status asks those for whom there is a key, and says whom it did not ask', async () => {
+test('synod status queries only the processes that it has a key for, and says which it skipped', async () => {
   cluster = await Cluster.create();
   const { keys } = loadConfig(cluster.config);
   const status = () => synod(['status', '--config', cluster.config]);

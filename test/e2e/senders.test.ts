@@ -29,12 +29,12 @@ beforeAll(async () => {
 });
 afterEach(closeAll);
 afterAll(async () => {
-  // It would wait some seconds for servers that are gone.
+  // The gateway stops first, or it would wait a few seconds for the stopped servers.
   await cluster.signal('gateway', 'SIGTERM');
   await cluster.stop();
 });
 
-testWith(['git', 'curl'], 'the webhook for Git tells what was pushed', async () => {
+testWith(['git', 'curl'], 'the example Git hook posts what was pushed', async () => {
   const [shared, own] = [path.join(cluster.folder, 'shop.git'), path.join(cluster.folder, 'own')];
   const env = { PATH: process.env.PATH, HOME: cluster.folder };
   const git = (folder: string, ...words: string[]) =>
@@ -63,7 +63,7 @@ testWith(['git', 'curl'], 'the webhook for Git tells what was pushed', async () 
 
 testWith(
   ['python3'],
-  'the bot in Python answers each person once: after its death, twice running, and with a new gateway',
+  'the Python bot answers each command once, despite a kill, a second instance and a gateway restart',
   async () => {
     const env = { ...process.env, SYNOD_TOKEN: await alice.add('bot', 'pinger') };
     const startBot = async () => {
@@ -137,7 +137,7 @@ testWith(
     });
     await until('Alertmanager sends', () => gate.waiting.length === alerts.length);
     const { leader } = await cluster.untilServing();
-    // On a busy machine its own 4 s may be too few to hear the answer.
+    // On a busy machine, the sender's default timeout of 4 s may be too short.
     const address = `mmost://${gate.host}${(await addWebhook('backup')).replace('/hooks', '')}?rto=60`;
     const apprise = run('apprise', ['--title', 'Backup failed', '--body', '2 <warnings> & 1 error', address]);
     await Promise.race([apprise, until('apprise sends', () => gate.waiting.length > alerts.length)]);
@@ -175,7 +175,7 @@ testWith(
   },
 );
 
-testWith(['schemathesis'], 'the API does what its document says', async () => {
+testWith(['schemathesis'], 'schemathesis finds no difference between the API and its OpenAPI document', async () => {
   const token = await alice.add('bot', 'fuzzer');
   const options = ['--seed=1', '--max-examples=3', '--phases=fuzzing', '--generation-database=none', '--no-color'];
   const config = `--config-file=${path.join(__dirname, 'schemathesis.toml')}`;
@@ -185,7 +185,7 @@ testWith(['schemathesis'], 'the API does what its document says', async () => {
 
 testWith(
   ['schemathesis'],
-  'bots in both Bolts answer, react and upload once for each mention, while the leader is killed',
+  'Slack Bolt bots (JS and Python) reply, react and upload once per mention, while the leader is killed',
   async () => {
     const bots = { py: python(), js: process.execPath };
     const add = async (nick: string) => {
@@ -275,7 +275,7 @@ async function run(program: string, words: readonly string[], options: ExecFileO
   return stdout.trim();
 }
 
-/** It runs until the test ends. */
+/** Starts a program that runs until the test ends. */
 function start(program: string, words: readonly string[], env = process.env) {
   const child = spawn(program, words, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   closedLater({ close: () => kill(child) });

@@ -36,7 +36,7 @@ test('a message typed at one client is acknowledged there and read by another, a
   expect(await bob.end()).toBe(0);
 });
 
-test('who comes later reads the last messages of the room', async () => {
+test("a client that joins later gets the room's recent messages", async () => {
   const early = cluster.client('early', '--room', 'late-show');
   await early.joined('late-show');
   for (let number = 1; number <= 5; number += 1) early.post(`early-${number}`, `early-${number}`, 'late-show');
@@ -60,7 +60,7 @@ test('direct messages reach the one they are for, and nobody else', async () => 
   expect(eve.events.some((event) => event.text === 'between us')).toBe(false);
 });
 
-test('a nick that somebody has is refused with its code', async () => {
+test('a nick that is taken is refused with its error code', async () => {
   const first = cluster.client('twin');
   await first.joined();
   const second = cluster.client('Twin', '--identity', path.join(cluster.folder, 'another.pem'));
@@ -83,7 +83,7 @@ test('/me, /topic, /nick and /leave are seen by the room', async () => {
   }
 });
 
-test('thirty clients on three servers are ten on each', async () => {
+test('thirty clients are spread evenly over three servers', async () => {
   const fresh = await Cluster.start();
   const crowd = new Crowd();
   try {
@@ -142,7 +142,7 @@ test('a line over the limit and a line that is not UTF-8 are refused, and the li
   expect(loud.transcript('limits').map(({ text }) => text)).toEqual(['loud-1', 'loud-2']);
 });
 
-test('synod status tells leader, servers and balancer', async () => {
+test('synod status reports the leader, the servers and the balancer', async () => {
   const status = await cluster.until(({ servers }) => servers.every(({ pid }) => pid > 0), 'all servers');
   expect(status.leader).toBeGreaterThan(0);
   for (const server of status.servers) {

@@ -107,7 +107,7 @@ testSignIn(
   },
 );
 
-testSignIn('a new name appears on the messages that others have open, and finds its person', async () => {
+testSignIn('a new display name appears on messages that others have open, and in @ completion', async () => {
   const person = async (nick: string) => enter(await invite(nick));
   const [bert, nina] = await Promise.all([person('bert'), person('nina')]);
   await say(bert, 'good morning');
@@ -121,7 +121,7 @@ testSignIn('a new name appears on the messages that others have open, and finds 
   expect(await nina.inputValue('textarea')).toBe('@bert ');
 });
 
-testSignIn('a newcomer comes by the join link, and approves a terminal that polls another gateway', async () => {
+testSignIn("a new user joins by the join link, and approves a terminal's sign-in at another gateway", async () => {
   const joinLink = async (...args: string[]) =>
     (await synod(['join-link', ...args, '--config', cluster.config])).stdout;
   const page = await visit((await joinLink('add', '--uses', '1', '--url', first)).trim(), PHONE);
@@ -159,7 +159,7 @@ testSignIn('a newcomer comes by the join link, and approves a terminal that poll
   expect(list).toMatch(/used up.*1 of 1 joined: maria/s);
 });
 
-testSignIn("a recovery code works once, and the next person at a browser gets nothing of the last one's", async () => {
+testSignIn("a recovery code works once, and a browser's next user does not get the previous user's draft", async () => {
   const [link, nextLink] = await Promise.all([invite('rita', '--url', first), invite('rolf', '--url', first)]);
   const lost = await enter(link, PHONE);
   await press(lost, 'Get a recovery code');

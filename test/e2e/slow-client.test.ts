@@ -13,10 +13,10 @@ const SERVERS = TIMES > 1 ? 3 : 1;
 /** 120 megabytes: far more than all queues on the way may hold. */
 const POSTS = 30_000;
 const TEXT_BYTES = 4_000;
-/** Then somebody says something now and then, until it has not read for so long. */
+/** How long the client stays frozen. Occasional posts fill the time after the bulk posts. */
 const SILENT_MS = 60_000;
 const BETWEEN_MS = 100;
-/** Of a process, beyond what it has after as much was said and everybody read: garbage comes and goes. */
+/** Allowed memory growth of a process over the same load without a frozen client. Leaves room for garbage. */
 const MAX_MORE_MB = 80;
 
 let cluster: Cluster | undefined;
@@ -31,7 +31,7 @@ function residentMb({ balancer, servers }: StatusReport): readonly number[] {
   });
 }
 
-/** It says so much, and that is all acknowledged. @returns what was said */
+/** Posts in bulk, and waits for all acknowledgements. @returns the texts */
 async function talk(poster: JsonClient, from: number): Promise<readonly string[]> {
   const texts: string[] = [];
   for (let post = from; post < from + POSTS; post += 1) {
@@ -44,7 +44,7 @@ async function talk(poster: JsonClient, from: number): Promise<readonly string[]
   return texts;
 }
 
-/** Now and then a message, until that moment. @returns what was said */
+/** Posts occasionally until `untilMs`. @returns the texts */
 async function chat(poster: JsonClient, untilMs: number): Promise<readonly string[]> {
   const texts: string[] = [];
   while (performance.now() < untilMs) {
@@ -57,7 +57,7 @@ async function chat(poster: JsonClient, untilMs: number): Promise<readonly strin
   return texts;
 }
 
-test('it costs no more than its queue, and reads in order what it missed', async () => {
+test('a frozen client costs the cluster bounded memory, and catches up in order when it resumes', async () => {
   const all = await Cluster.start({ servers: SERVERS });
   cluster = all;
   const sleeper = all.client('sleeper');

@@ -1,4 +1,4 @@
-/** A log that is cut: what a server has that comes back to it, restarted or wiped, and what the folders then hold. */
+/** Log truncation: how a restarted or wiped server catches up, and what the data folders then contain. */
 import { readdirSync } from 'node:fs';
 import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
@@ -55,7 +55,7 @@ async function verified(running: Cluster): Promise<void> {
   expect(status).toBe(0);
 }
 
-test('the log is cut behind snapshots, and a restart goes on from there', async () => {
+test('the log is truncated after snapshots, and a restart continues from there', async () => {
   const running = await started();
   const client = running.client('alice');
   await client.joined();
@@ -80,7 +80,7 @@ test('the log is cut behind snapshots, and a restart goes on from there', async 
   expect(messages).toEqual(Array.from({ length: 500 }, (_, at) => MESSAGES + 100 - 500 + 1 + at));
 });
 
-test('a wiped server gets snapshot and history from its peers, votes, and has the same', async () => {
+test('a wiped server gets snapshot and history from its peers, votes, and has the same state', async () => {
   const running = await started();
   const client = running.client('alice');
   await client.joined();

@@ -11,7 +11,7 @@ import { checkTranscripts, Load } from './load';
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-test('a cluster is upgraded one process at a time under load, and goes back once', async () => {
+test('a cluster is upgraded one process at a time under load, with one rollback', async () => {
   cluster = await Cluster.create();
   // Snapshots of both versions have to be the same bytes.
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));

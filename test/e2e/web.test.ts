@@ -42,7 +42,7 @@ const STATUS = '.room [role=status]';
 const message = (page: Page, hasText: string, place = '.room') =>
   page.locator(`${place} .message`).filter({ has: page.locator('.text', { hasText }) });
 const stored = (page: Page) => page.evaluate<string>('JSON.stringify(localStorage)');
-/** The page has its own files for times without a network. */
+/** Whether the service worker has cached the app for offline use. */
 const isKept = (page: Page) => page.evaluate('navigator.serviceWorker.ready.then(() => {})');
 
 async function search(page: Page, words: string): Promise<void> {
@@ -165,12 +165,12 @@ testPage(
   { balancers: 2 },
 );
 
-testPage('a link works once, until it is taken back; so does a device', async () => {
+testPage('an invitation link works once unless revoked, and a removed device is signed out', async () => {
   const refused = async (link: string, why: RegExp) => sees(await join(await visit(link)), why, 'main');
   await sees(await visit(`http://127.0.0.1:${ports.web}`), /You need an invitation/, 'main');
   expect((await synod(['invite', 'bob', '--config', cluster.config])).stderr).toMatch(/^synod: whoever uses.*\n$/);
   const [single, unused] = [await invite('bob'), await invite('tom')];
-  // A filter of mail opens the link, and clicks on nothing.
+  // A mail scanner opens the link, but clicks nothing.
   const filter = await visit(single);
   await sees(filter, 'Join as bob', 'main');
   const loaded = await filter.evaluate<string[]>(
@@ -322,7 +322,7 @@ testPage(
 );
 
 testPage(
-  'an open page notices a new version, and keeps that one for times without a network',
+  'an open page detects a new version of the app, and caches it for offline use',
   async () => {
     const net = await network();
     const page = await enter(await invite('bob', '--url', net.url));
@@ -366,7 +366,7 @@ testPage(
   },
 );
 
-testPage('a page that slept for longer than its session lives goes on', async () => {
+testPage('a page whose session ended while it was offline reconnects', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const net = await network();
@@ -392,7 +392,7 @@ testPage('a page that slept for longer than its session lives goes on', async ()
 });
 
 testPage(
-  'a secret is answered, edited and deleted, and is in no byte anywhere, also on a server that was away',
+  'a message that is replied to, edited and deleted leaves no trace, even on a server that was down',
   async () => {
     const SECRET = 'tulip-4711';
     const [backup, data] = [
@@ -512,7 +512,7 @@ testPage(
     await sees(page, 'number 520.', '.highlighted');
     await page.press('.to-end', 'Enter');
     await sees(page, 'number 600.', '.messages:focus');
-    // A slow finger leaves the end, also if the messages are drawn again after each of its steps.
+    // Slow scrolling must get away from the bottom, even if the messages are redrawn after each step.
     await until('the end is left', async () => {
       await page.evaluate(`{
         document.querySelector('.messages').scrollTop -= 3;
@@ -570,7 +570,7 @@ testPage(
 );
 
 testPage(
-  'what Safari and other browsers lack, or do differently, does no harm; a link can be shared',
+  'the app copes with missing or different browser APIs, as in Safari, and can share a link',
   async () => {
     const page = await visit(await invite('bob'));
     await page.evaluate(`{
@@ -608,7 +608,7 @@ testPage(
 );
 
 testPage(
-  'the keyboard is enough, text stays text, and axe finds nothing at any size',
+  'the app works by keyboard alone, escapes markup, and passes axe at any size',
   async () => {
     const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
     await Promise.all([ann.joined(), dana.joined()]);
@@ -778,7 +778,7 @@ testPage(
 );
 
 testPage(
-  'a page asks before it makes a room, and ends with a sentence when its person is recovered or removed',
+  'creating a room needs confirmation, and the page explains a recovered or removed account',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -885,7 +885,7 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
   expect(await page.evaluate(cached)).not.toContain('/files/');
 });
 
-testPage('somebody returns to 300 messages, and finds and answers those for them without a slash command', async () => {
+testPage('a user returns to 300 messages, and finds and answers their mentions without a slash command', async () => {
   const { maya, ada } = await busyDay(cluster);
   const { hash } = new URL(String((await maya.command('/devices add')).link));
   const page = await enter(`http://127.0.0.1:${ports.web}/${hash}`);

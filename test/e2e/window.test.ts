@@ -4,9 +4,9 @@ import { Cluster } from './cluster';
 
 jest.setTimeout(240_000);
 
-/** Posted before anybody looks; as many messages have to be seen on the way back. */
+/** Messages posted before the window opens. Paging back must show them all. */
 const EARLIER = 10_000;
-/** Between two beats of a server, the last of which is the last sign of it; and what two decimals of a second hide. */
+/** Tolerances for the reported outage: the heartbeat interval, and rounding to hundredths of a second. */
 const BEAT_MS = 250;
 const ROUNDING_MS = 10;
 const PAGE_UP = '\u001b[5~';
@@ -24,7 +24,7 @@ async function started(): Promise<Cluster> {
   return cluster;
 }
 
-/** Somebody at a window, in the lobby. */
+/** Opens a window in the lobby. */
 async function at(running: Cluster, nick: string, rows = 24, columns = 80): Promise<ChatWindow> {
   const window = new ChatWindow({ config: running.config, folder: running.folder, nick, rows, columns });
   windows.push(window);
@@ -36,7 +36,7 @@ function timesOf(window: ChatWindow, text: string): number {
   return window.text.split(text).length - 1;
 }
 
-test('what one says the other sees, and both go on when the server of one is killed, told of what became of it', async () => {
+test('two users keep chatting when the server of one is killed, and the outage is reported', async () => {
   const running = await started();
   // So wide that the outage has one row.
   const alice = await at(running, 'alice', 24, 150);
@@ -44,7 +44,7 @@ test('what one says the other sees, and both go on when the server of one is kil
   alice.say('good morning');
   await bob.until(/alice: good morning/);
   const server = await alice.server();
-  // It has stopped before it can take what she says: that is sent, and sent again to the next one.
+  // The server is frozen before Alice posts, so her message has to be resent to the next server.
   const stoppingMs = performance.now();
   await running.signal(`server ${server}`, 'SIGSTOP');
   const stoppedMs = performance.now();
@@ -70,7 +70,7 @@ test('what one says the other sees, and both go on when the server of one is kil
   expect(await alice.quit()).toBe(0);
 });
 
-test('without a majority it says so at once; what is typed meanwhile is posted when there is one again', async () => {
+test('the window reports a lost majority at once, and posts typed meanwhile are sent when it is back', async () => {
   const running = await started();
   const alice = await at(running, 'alice');
   const bob = await at(running, 'bob');
@@ -78,13 +78,13 @@ test('without a majority it says so at once; what is typed meanwhile is posted w
   const killed = running.serverIds.filter((id) => id !== left);
   for (const id of killed) await running.signal(`server ${id}`, 'SIGKILL');
   await Promise.all([alice, bob].map((window) => window.until(/Reconnecting\. Your messages will be sent\./)));
-  // His server is gone and the other one cannot take his session: it tells him all the same how things are.
+  // Bob's server is gone. The remaining one cannot open his session, but still reports the cluster's status.
   for (const window of [alice, bob]) {
     window.write(F2);
     await window.until(/(no majority|no server available) for \d+ s/);
     window.write(F2);
   }
-  // Her server is there and takes it; of his nobody does, and no other one can take his session.
+  // Alice's server is up and receives her post. Bob has no server, so his post stays unsent.
   alice.say('said meanwhile');
   await alice.until(/… alice: said meanwhile/);
   bob.say('kept meanwhile');
@@ -117,7 +117,7 @@ test(`${EARLIER} messages are paged back, each of them once`, async () => {
   expect(seen.size).toBe(EARLIER);
 });
 
-/** The numbers of the messages on the screen, which are in a row. */
+/** Records the numbers of the messages on screen, which must be consecutive. */
 function note(window: ChatWindow, seen: Set<number>): readonly number[] {
   const numbers = [...window.text.matchAll(/line (\d+)\./g)].map(([, number]) => Number(number));
   expect(numbers).toEqual(numbers.map((_, at) => (numbers[0] ?? 0) + at));

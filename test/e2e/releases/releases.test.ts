@@ -160,7 +160,7 @@ describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => 
     expect(report).toMatch(/#news: voice is dropped for .*bob/);
   });
 
-  test('of an invitation tree (ann, bob, carol, dave), everybody stays, and only the admin invites', async () => {
+  test('everybody in an old invitation chain keeps their account, but only the admin can invite', async () => {
     const invite = (token: string) => chat.api(token).post('invite-person', { nick: 'newcomer' });
     expect(await chat.signIn(KEYS.dave)).toBe('dave');
     for (const token of [kept.bob, kept.carol]) await expect(invite(token)).rejects.toThrow(/^4\d\d .*admin/);
@@ -168,7 +168,7 @@ describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => 
     expect(report.match(/\w+(?= was invited by a member)/g)).toEqual(['carol', 'dave']);
   });
 
-  test('a free topic is dropped and reported', async () => {
+  test('the old setting that let any member change the topic is dropped and reported', async () => {
     await expect(chat.api(kept.carol).post('topic', { room: 'wiki', text: 'Mine' })).rejects.toThrow(/^403/);
     expect(report).toContain('#wiki: the free topic is dropped');
   });

@@ -37,7 +37,7 @@ export class TeamChat {
     private readonly webPort: number,
   ) {}
 
-  /** Starts nothing. */
+  /** Creates the chat without starting any process. */
   static async create(): Promise<TeamChat> {
     const cluster = await Cluster.create({ servers: 1, closed: true });
     for (const name of ['gateway', 'oidc'])
