@@ -86,7 +86,7 @@ test('if the preferred balancer is down, the client uses the other one and repor
   expect([first.sent, other.sent, told]).toEqual([[], ['info-request', 'hello'], ['up']]);
 });
 
-test('a closed connection is replaced without waiting, and nothing is queued for it', () => {
+test('the client switches balancers at once when its connection closes, and queues nothing on the old one', () => {
   const { first, told, post, reachOther } = assigned();
   first.setConnection('down');
   post();
@@ -141,7 +141,7 @@ test('the client stays if its balancer answers before the alternative does', () 
   expect([other.isClosed, told]).toEqual([true, []]);
 });
 
-test('a balancer without servers is left only for one of this cluster that has some', () => {
+test('the client leaves a balancer without servers only for a serving balancer of the same cluster', () => {
   const { first, told, reachOther } = assigned();
   first.says({ type: 'wait', reason: 'no-majority', connected: 0, needed: 2 });
   pass(250);
@@ -174,7 +174,7 @@ test('the silence timeout resets to 1 s after 10 s without a failover', () => {
   expect(sockets).toHaveLength(3);
 });
 
-test('on a slow network the client stays: a large frame gets more time, and a slow probe lengthens the timeout', () => {
+test('a slow network causes no failover: large frames and slow probes extend the timeout', () => {
   const { sockets, told, post, reachOther } = assigned();
   post(64 * 1024);
   pass(2750);

@@ -120,7 +120,7 @@ describe('posting', () => {
     expect(groupsIn(script.acks(3, 1, 3).look()).flatMap((group) => group.texts)).toEqual(['11', '12']);
   });
 
-  test('each group says up to which command all outcomes are known', () => {
+  test('each batch carries the sequence number up to which all commands are acknowledged', () => {
     const script = new Script().online();
     script.look();
     expect(settledIn(script.post('a', 'b', 'c').look())).toEqual([0]);
@@ -168,7 +168,7 @@ describe('posting', () => {
       return script.says(error);
     };
 
-    test('is refused through the log, and does not hold later messages', () => {
+    test('fails with a hint to upgrade, and does not block later messages', () => {
       const script = rejected();
       const resent = script.says(error).look();
       expect(groupsIn(resent)).toEqual([{ session: SESSION, firstSeq: 1, texts: ['pushed', 'a'] }]);

@@ -88,7 +88,7 @@ describe('queries', () => {
     expect(requestsIn(script.welcome({ server: 2 }).look(), 'query')).toHaveLength(4);
   });
 
-  test('the id comes back with the answer or the error', () => {
+  test("the caller's query ID is returned with the result or the error", () => {
     const script = new Script().online();
     const origin = { id: 'q', line: 7 };
     for (const room of ['one', 'two'])

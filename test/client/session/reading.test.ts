@@ -35,7 +35,7 @@ describe('reading', () => {
     expect(eventsIn(filled, 'message').map(({ index }) => index)).toEqual([2, 3, 4, 5]);
   });
 
-  test('a missing message of one room delays those of other rooms', () => {
+  test('after a lost delivery, messages of all rooms are held back until the gap is filled', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'));
     script.look();
@@ -120,7 +120,7 @@ describe('reading', () => {
 });
 
 describe('history', () => {
-  test('a joined room shows its last messages first, and all other rooms wait for them', () => {
+  test("after a join, new events of all rooms wait until the room's recent messages have been emitted", () => {
     const script = new Script({ history: 2 }).online();
     script.deliver(ownJoin(1, 0, 'quiet'));
     script.look();

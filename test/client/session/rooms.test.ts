@@ -89,7 +89,7 @@ test('with onlyJoined, a room joined on another device is shown only if this cli
   expect(shownIn(script.deliver(ownJoin(9, 2, 'lobby', other), message(10, 3)).look())).toEqual([]);
 });
 
-test('a client that returns to a room shows the messages that the replay of its kick left out', () => {
+test('after a kick and a rejoin, the client emits only the earlier messages that it had not received', () => {
   const script = new Script({ history: 5 }).assigned(1);
   script.welcome({ position: 10, rooms: ROOMS }).page({ after: 10, through: 10, live: true });
   script.deliver(message(11, 6), { ...ownJoin(13, 7), kind: 'kick', details: '{"by":"bob"}' }, ownJoin(14, 7));

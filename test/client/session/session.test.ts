@@ -186,7 +186,7 @@ describe('finding a server', () => {
     expect(eventsIn(effects, 'ended')).toEqual([{ type: 'ended', status: 1 }]);
   });
 
-  test('a refusal that comes twice uses up one spare nick', () => {
+  test('a duplicate nick-in-use refusal does not skip a fallback nick', () => {
     const script = new Script({ spareNicks: ['alice-2'] }).assigned(1);
     script.refused('nick-in-use');
     const effects = script.refused('nick-in-use', SESSION, 'alice').look();
@@ -230,7 +230,7 @@ test('a refused signature is reported and tried again', () => {
   expect(requestsIn(script.pass(6000).look(), 'open')).toMatchObject([{ nick: 'alice' }]);
 });
 
-test('a server that welcomes the session has a majority until it says otherwise', () => {
+test('the no-majority status is cleared when another server accepts the session', () => {
   const script = new Script().online().says({ type: 'state', majority: false, reason: '1 of 3 servers' });
   expect(eventsIn(script.look(), 'status').at(-1)).toMatchObject({ state: 'no-majority' });
   script.assigned(2, 'moved').welcome({ server: 2 }).page({ after: 0, through: 0, live: true });
@@ -326,7 +326,7 @@ describe('resuming', () => {
     expect(script.session.unconfirmedMessages).toBe(3);
   });
 
-  test('a post is unconfirmed if the session ends after the kick was read, and no query waits for the post', () => {
+  test("after a kick and the session's end, a pending post is reported unconfirmed and blocks no query", () => {
     const script = new Script()
       .online()
       .deliver(ownJoin(1, 0))
@@ -397,7 +397,7 @@ describe('resuming', () => {
     expect(decodeGroup(group)).toMatchObject({ commands: rooms.map((room) => ({ type: 'join', room })) });
   });
 
-  test('a removal ends the session with an error', () => {
+  test('the session ends with an error if the user was removed from the chat', () => {
     const script = new Script().online();
     script.look();
     const effects = script.refused('removed').look();
@@ -447,13 +447,13 @@ describe('resuming', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9, 10, 12]);
   });
 
-  test.each(['log-rolled-back', 'other-log'])('after %s, no summary claims that nothing was lost', (code) => {
+  test.each(['log-rolled-back', 'other-log'])('after %s, no outage summary is emitted', (code) => {
     const script = new Script().online().assigned(2, 'lost').refused(code);
     script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
     expect(eventsIn(script.look(), 'outage')).toEqual([]);
   });
 
-  test('if the next session is gone as well, no message is shown again', () => {
+  test('no message is emitted twice if the session after a rollback ends too', () => {
     const script = new Script().online();
     const events = [ownJoin(1, 0), message(40, 9), message(50, 10)];
     script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).assigned(2, 'lost').look();
@@ -516,7 +516,7 @@ describe('ending', () => {
     expect(script.pass(10_000).look()).toEqual([]);
   });
 
-  test('if the end was committed but not acknowledged, the session has ended all the same', () => {
+  test('a session whose close command was committed but not acknowledged ends with status 0', () => {
     const script = new Script().online();
     script.did(script.session.close(0)).assigned(2, 'moved');
     script.look();

@@ -8,13 +8,13 @@ const watching = () => new Script().online().sendQuery({ type: 'sidebar', room: 
 const answer = (script: Script, rows = rowsOf(), next = 0) =>
   script.says({ type: 'sidebar', id: requestsIn(script.look(), 'sidebar')[0]?.id ?? 0, rows, next });
 
-test('pages become one event, with the rooms first and then the latest conversation', () => {
+test('all sidebar pages are merged into one event: rooms first, then conversations by recency', () => {
   const script = answer(watching(), rowsOf({ room: '@old', latest: 1 }, { room: 'dev' }), 5);
   const events = eventsIn(answer(script, rowsOf({ room: '@new', latest: 2 })).look(), 'sidebar');
   expect(events.map(({ rows }) => rows.map(({ room }) => room))).toEqual([['dev', '@new', '@old']]);
 });
 
-test('changes during a fetch lead to one more fetch', () => {
+test('many changes during a sidebar fetch cause only one more fetch', () => {
   const script = watching();
   for (let at = 0; at < 300; at += 1) script.says({ type: 'sidebar-changed', room: `r${at}` });
   expect(requestsIn(answer(script).look(), 'sidebar')).toMatchObject([{ room: '' }]);

@@ -105,7 +105,7 @@ describe('attention', () => {
     ['`alice`, `@here`', undefined, 0],
     ['@here lunch', undefined, 1],
     ['hi @alice', 'muted', 0],
-  ] as const)('%j at the level %s gives %d notifications', (text, level, count) => {
+  ] as const)("%j with the room's notification level %s gives %d notifications", (text, level, count) => {
     const story = away().hear(...(level ? [levels(level)] : []), said(text));
     expect(ofType(story, 'notify')).toHaveLength(count);
     expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
@@ -178,7 +178,7 @@ describe('attention', () => {
   });
 });
 
-test('an invitation is confirmed, and is an unread direct message for its recipient', () => {
+test('a room invitation shows a notice to its sender, and is an unread direct message for its recipient', () => {
   const invitation = { room: '@bob', invitation: 'plans', index: 1, position: 2 };
   expect(rows(Story.online().hear(message({ ...invitation, nick: 'alice', session: OWN }))).at(-1)).toContain(
     'you invited bob to #plans',
@@ -187,17 +187,17 @@ test('an invitation is confirmed, and is an unread direct message for its recipi
   expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 1]);
 });
 
-test('a private room has a mark', () => {
+test('a private room is marked in the title and in the room list', () => {
   const story = Story.online().hear(roomEvent({ event: 'option', option: 'invite-only', position: 2 }));
   expect([shown(story).title, shown(story).rooms[0] ?? ''].map(bare)).toEqual([' #lobby ◆ · private', '1 #lobby ◆']);
 });
 
-test('people in a room have different colours while there are enough', () => {
+test('people in a room get distinct nick colours until the palette runs out', () => {
   const nicks = Array.from({ length: 12 }, (_, at) => `person${at * 12}`);
   expect(new Set(nicks.map((nick) => colourNumber(nick, nicks, 12))).size).toBe(12);
 });
 
-test.each([true, false])('with repliesOnly %s in a room, the hint above the input follows it', (repliesOnly) => {
+test.each([true, false])('the "only moderators start messages" hint follows repliesOnly=%s', (repliesOnly) => {
   const story = Story.online().hear(sidebar({ room: 'lobby', repliesOnly }));
   expect(JSON.stringify(shown(story)).includes('Only moderators start messages here')).toBe(repliesOnly);
 });

@@ -110,7 +110,7 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   expect(rows(story).join('\n')).not.toMatch(/servers|Message deleted/);
 });
 
-test('a deletion from this window is confirmed', () => {
+test('deleting a message shows the notice "Message deleted"', () => {
   const story = withMessages().hear({ ...change('delete', 2), session: OWN });
   expect(rows(story).at(-1)).toMatch(/-- Message deleted$/);
 });

@@ -125,7 +125,7 @@ describe('rooms that are not open', () => {
     expect(story.effects()).toEqual([]);
   });
 
-  test('are not taken from a narrower search, whose only match would be accepted at once', () => {
+  test('are not completed from the results for a longer prefix', () => {
     const story = among();
     story.hear({
       type: 'answer',

@@ -27,7 +27,7 @@ const posted = (story: Story) =>
     return effect.type === 'post' && effect.command.type === 'say' ? [`${effect.id} ${effect.command.text}`] : [];
   });
 
-test('a failed post is kept even after its message was dropped', () => {
+test('a failed post can be retried even after newer messages have pushed it out of memory', () => {
   const story = failing('precious');
   for (let index = 2; index < MAX_ENTRIES + 100; index += 1) story.hear(message({ index }));
   story.effects();
@@ -109,7 +109,7 @@ describe('a window that resumes a saved session', () => {
     expect(echoes(story)).toEqual(['new queued']);
   });
 
-  test('is in all rooms at once, and fetches members and messages only for the room that is shown', () => {
+  test('lists all rooms at once, and fetches members and messages only for the room that is shown', () => {
     const story = new Story();
     story.effects();
     const rooms = ['Lobby', 'dev', ...Array.from({ length: 254 }, (_, at) => `r${at}`)];

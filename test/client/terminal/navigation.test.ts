@@ -91,7 +91,7 @@ describe('a thread', () => {
     expect(story.chat.thread?.readThrough).toBe(20);
   });
 
-  test('leaves unread what is hidden, and Esc uncovers one layer at a time', () => {
+  test('leaves covered messages unread, and Esc closes the help first, then the thread', () => {
     const story = inThread()
       .hear(message({ index: 3 }))
       .press('f1')
@@ -159,7 +159,7 @@ describe('the quick switcher', () => {
     expect(story.press('C-k', 'return').chat.current).toMatchObject({ name: 'lobby', draft: 'draft' });
   });
 
-  test('runs an action by its words, but not by scattered letters', () => {
+  test('runs an action on a word match, but not on a fuzzy match', () => {
     expect(posted(Story.online().press('C-k').enter('pause'))).toEqual([{ type: 'pause', minutes: 60 }]);
     expect(posted(Story.online().press('C-k').enter('pse'))).toEqual([]);
   });

@@ -123,7 +123,7 @@ describe('links', () => {
     expect(painted(shown)).toEqual({});
   });
 
-  test('a cell changes with its link, even if its character stays', () => {
+  test('a cell is redrawn when its link target changes, even if its character does not', () => {
     const shown = new Shown(Story.online({ columns: 80, rows: 12 }));
     const say = (text: string) => {
       shown.story = Story.online({ columns: 80, rows: 12 }).hear(message({ index: 2, text }));

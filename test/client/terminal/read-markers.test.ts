@@ -178,7 +178,7 @@ describe('a room with 300 unread messages', () => {
   });
 });
 
-test('a room that is not loaded adds live messages to the count, and has it renewed after a deletion', () => {
+test('an unloaded room counts new messages as unread, and refetches the count if an unread one is deleted', () => {
   const story = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev', read: 2, messages: 9, unread: 4 }));
   const live = [{ index: 9 }, { index: 10 }, { index: 11, session: OWN }, { index: 12, target: 1, threadOnly: true }];
   story.hear(...live.map((fields) => message({ room: 'dev', ...fields }))).effects();

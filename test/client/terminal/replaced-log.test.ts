@@ -36,7 +36,7 @@ test.each(['other-log', 'log-rolled-back'])(
   },
 );
 
-test('messages of the old log stay on the screen, without their mark, before those of the new log', () => {
+test('messages of the old log stay on the screen, before those of the new log, without a gap between', () => {
   const story = renewed().press('M-1');
   const history = messages(1, 2, { nick: 'carol' }).map((message) => ({
     ...message,

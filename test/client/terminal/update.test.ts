@@ -477,7 +477,7 @@ describe('earlier messages', () => {
     expect(story.effects()).toEqual([{ ...requested, query: { ...query, before: 47 } }]);
   });
 
-  test('are fetched up to a join or leave, with the message right before it', () => {
+  test('include the message right before the oldest loaded join event', () => {
     const story = new Story().hear(roomEvent({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
     story.effects();
     expect(story.press('pageup').effects()).toEqual([requested]);

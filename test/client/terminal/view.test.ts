@@ -339,7 +339,7 @@ describe('a message', () => {
     shownOf(story.state).conversation.find((row) => bare(row).includes(text)) ?? '';
   const [DIM, REVERSE] = ['\u001b[2m', '\u001b[7m'];
 
-  test('has no mark once it is committed, and its text starts in the same column as that of others', () => {
+  test('has no pending marker once committed, and is aligned with the messages of others', () => {
     const story = Story.online().hear(
       message({ index: 2, text: 'theirs' }),
       message({ index: 3, text: 'mine', nick: 'alice', session: OWN }),
