@@ -1,4 +1,4 @@
-/** Keeps the layout of docs/explanation/architecture.md true: who may import whom, and where time, chance and node may come in. */
+/** Enforces docs/explanation/architecture.md: allowed imports, and where clocks, randomness and Node may be used. */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ function readSources(folder: string): readonly SourceFile[] {
     .map((name) => ({ path: name, text: readFileSync(path.join(folder, name), 'utf8') }));
 }
 
-test('the source keeps the rules', () => {
+test('src obeys the import rules', () => {
   expect(SOURCES.length).toBeGreaterThan(50);
   expect(SOURCES.flatMap(violationsOf)).toEqual([]);
 });
@@ -40,13 +40,13 @@ test('the chat has no import cycle, not even one of types', () => {
   expect(cyclesAmong([...files, back]).join('\n')).toContain('chat/ids.ts → chat/features/index.ts');
 });
 
-test('the balancer never loads what unpacks payloads', () => {
+test('the balancer never imports the code that decodes payloads', () => {
   expect(packagesBehind('balancer/core.ts', SOURCES)).not.toContain('msgpackr');
   expect(packagesBehind('balancer/process.ts', SOURCES)).not.toContain('msgpackr');
   expect(packagesBehind('protocol/wire/peer.ts', SOURCES)).toContain('msgpackr');
 });
 
-describe('a rule sees what breaks it', () => {
+describe('the import rules reject', () => {
   test.each([
     ['paxos/replica.ts', `import { ChatState } from '../chat/state';`, 'paxos may not import chat'],
     ['chat/apply.ts', `import type { Ballot } from '../paxos/ballot';`, 'chat may not import paxos'],
@@ -136,12 +136,12 @@ describe('a rule sees what breaks it', () => {
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
     ['protocol/wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
-  ])('%s: %s', (name, text, expected) => {
+  ])('in %s: %s', (name, text, expected) => {
     expect(violationsOf({ path: name, text }).join('\n')).toContain(expected);
   });
 });
 
-describe('a rule lets pass what keeps it', () => {
+describe('the import rules allow', () => {
   test.each([
     ['protocol/wire/peer.ts', `import type { Ballot } from '../../paxos/ballot'; import { scan } from './scan';`],
     ['protocol/wire/peer.ts', `import { type Ballot, type Round } from '../../paxos/ballot';`],
@@ -153,7 +153,7 @@ describe('a rule lets pass what keeps it', () => {
     ['balancer/core.ts', `import { PROTOCOL_VERSION } from '../protocol/wire/frames';`],
     ['server/core.ts', `import type { ServerLimits } from '../config/server-limits';`],
     ['main.ts', `import { Command } from 'commander'; import { run } from './cli/server';`],
-  ])('%s: %s', (name, text) => {
+  ])('in %s: %s', (name, text) => {
     expect(violationsOf({ path: name, text })).toEqual([]);
   });
 });
@@ -191,7 +191,7 @@ const LINTED: readonly (readonly [string, string, string])[] = [
   ['main.ts', `process.exit(0);`, ''],
 ];
 
-test('the linter sees what breaks its rules, and nothing else', () => {
+test('the linter reports violations of its rules, and accepts valid code', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-lint-'));
   copyFileSync(path.join(SRC, '../biome.jsonc'), path.join(folder, 'biome.jsonc'));
   const places = LINTED.map(([name, text]) => {

@@ -14,7 +14,7 @@ export interface SourceFile {
 /** What a part may import of another: all of it, its types, or some files of it. A name that ends with a slash is a folder. */
 type Grant = 'all' | 'types' | readonly string[];
 
-/** Of the chat: what commands, texts and events are, and how they are put together. Not how they are applied. */
+/** The files of chat that define commands, texts and events, without the code that applies them. */
 const WHAT_IS_SAID: readonly string[] = [
   'commands',
   'ids',
@@ -45,7 +45,7 @@ const WHAT_IS_SAID: readonly string[] = [
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
-/** Of the client: what runs in a browser as well. */
+/** The parts of the client that also run in a browser. */
 const SHARED_CLIENT: readonly string[] = ['session/', 'model/', 'commands/', 'text/'];
 /** Other parts may import the types of any file of a part of which they may import some files. */
 const TYPES_COUNT: readonly string[] = ['balancer', 'web'];
@@ -326,7 +326,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   commander: ['cli/', 'main.ts'],
 };
 
-/** What is wrong with a file, a line each; empty: nothing. */
+/** One line for each rule that the file violates. */
 export function violationsOf(file: SourceFile): readonly string[] {
   const found = importsOfFile(file).flatMap((one) => [...layering(file, one), ...packages(file, one)]);
   return found.map((what) => `${file.path}: ${what}`);

@@ -1,4 +1,4 @@
-/** What src/lib/schema.ts describes, in words: for docs/reference/protocol.md. */
+/** Formats the schemas of src/lib/schema.ts as text, for docs/reference/protocol.md. */
 
 import { KINDS, numberOfKind } from '../src/chat/messages/event-kinds';
 import { record, type Schema } from '../src/lib/schema';

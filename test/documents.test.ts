@@ -125,7 +125,7 @@ test('the documents have the versions of the protocol and of the data', () => {
   expect(read('CHANGELOG.md')).toContain(`Protocol version ${PROTOCOL_VERSION}, data format ${FORMAT}.`);
 });
 
-test('the documents name files that there are', () => {
+test('every file that the documents name exists', () => {
   const folders = ['.', 'src', 'test', 'src/client'];
   // The changelog and the decision records also name files of the past.
   for (const document of DOCUMENTS.filter((file) => !/^CHANGELOG|\/adr\//.test(file))) {

@@ -1,4 +1,4 @@
-/** Before all tests: the keys and the state that they make lie in a folder of their own, which is gone at the end. */
+/** Global setup: keeps the keys and state that tests create in a temporary folder, which is removed at the end. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -26,7 +26,7 @@ export function personKey(number: number): PersonKey {
   return keyText(person(number).key);
 }
 
-/** A key of nobody's, another one for each session, for where nothing is signed. */
+/** A fake key derived from the session ID, for tests that check no signature. */
 export function keyFor(session: SessionId): PersonKey {
   return Buffer.from(session.repeat(4), 'hex').toString('base64url');
 }
@@ -42,10 +42,10 @@ export function sessionId(number: number, salted = number): SessionId {
 
 type Open = Extract<ClientRequest, { readonly type: 'open' }>;
 
-/** Of whoever opens a session for the first time. */
+/** The progress of a client that opens its first session. */
 export const NOTHING_SEEN: Seen = { position: 0, epoch: '', settled: 0 };
 
-/** A person's request for the session with the salt of its own number, or what is put in its place. */
+/** A person's request to open their default session. `fields` overrides parts of it. */
 export function openRequest(
   number: number,
   nonce: Uint8Array,

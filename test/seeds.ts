@@ -1,9 +1,9 @@
-/** Where chance in tests comes from. Both numbers are fixed, so a test says the same each time. `npm run search` sets others. */
+/** The seed and the number of random cases. Both are fixed, so tests are repeatable. `npm run search` varies them. */
 
 /** The seed of all random cases, or the first of several. */
 export const SEED = Number(process.env.SYNOD_SEED ?? 1);
 
-/** Tests try so many times as many random cases as they ask for. */
+/** A multiplier for the number of random cases in each test. */
 export const TIMES = Number(process.env.SYNOD_RUNS ?? 1);
 
 /** Seeds for a test that wants so many runs. */

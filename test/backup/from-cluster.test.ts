@@ -93,7 +93,7 @@ test('a later backup gets only segments that are new or damaged, and keeps nothi
   expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);
 });
 
-test('a backup that is interrupted sooner or later leaves the earlier one', async () => {
+test('a backup that is interrupted at any point leaves the previous one intact', async () => {
   const folder = newFolder();
   await copy(folder);
   const earlier = [...posted];
@@ -127,7 +127,7 @@ test.each<[string, (answer: Message) => Message | undefined]>([
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('servers that get nothing committed may be behind: their backup needs --without-majority', async () => {
+test('a backup from servers that cannot commit needs --without-majority, as they may be behind', async () => {
   const folder = newFolder();
   const cutOff: Meddle = async ({ type }, pass) => (type === 'Forward' ? { type: 'Taken', serial: 0 } : pass());
   const machine = { ...hurried, clock: { ...systemClock, monotonicMs: () => 1000 * performance.now() } };
@@ -137,7 +137,7 @@ test('servers that get nothing committed may be behind: their backup needs --wit
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a backup does not replace that of another cluster, or one that has more, or other files', async () => {
+test("a backup overwrites neither another cluster's backup, a newer backup, nor unrelated files", async () => {
   await expect(copy(await backupOf(World.withTwo()))).rejects.toThrow('belongs to another cluster');
   const ahead = new World();
   ahead.state.logId = (await copy(newFolder())).snapshot.chat.logId;

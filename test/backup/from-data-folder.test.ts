@@ -40,7 +40,7 @@ test.each([
   [24, 24],
   [15, 15],
   [10, 10],
-])('with the rounds before %s, a backup has those that the server accepted, up to %i', async (before, end) => {
+])('a backup limited to the rounds before %s has the accepted rounds up to %i', async (before, end) => {
   const folder = newFolder();
   expect((await copy(folder, before)).round).toBe(end);
   expect((await messagesIn(folder)).map(({ text }) => text)).toEqual(
@@ -48,7 +48,7 @@ test.each([
   );
 });
 
-test('rounds that are cut off cannot be left out, and a backup that has more is not replaced', async () => {
+test('a backup cannot end before the start of the truncated log, or replace a newer backup', async () => {
   const folder = newFolder();
   await expect(copy(folder, 9)).rejects.toThrow('its log begins at round 10');
   await copy(folder);

@@ -44,7 +44,7 @@ function talked(): World {
   return world;
 }
 
-test('a restored folder is intact, has the people and rooms, and nothing of the old servers', async () => {
+test('a restored folder verifies, and has the people and rooms but no state of the old servers', async () => {
   const [world, folder] = [talked(), newFolder()];
   const backup = await backupOf(world);
   await restore(backup, folder);
@@ -115,7 +115,7 @@ function worldOf({ chat, round }: Snapshot): World {
   return world;
 }
 
-test('a restore ends all claims to locks, but a lease keeps its lock taken until its program has stopped', async () => {
+test('a restore ends all lock claims, but a leased lock stays blocked until its holder has stopped', async () => {
   const world = talked();
   world.does(ALICE, lock('staging', 'holder'), lock('staging', 'waiter'), lock('by-hand'), lock('forever'));
   const later = worldOf(await restore(await backupOf(world)));
@@ -154,7 +154,7 @@ test('any damaged file of a backup is noticed before anything is written', async
   for (const { name } of [{ name: 'backup.json' }, file, ...segments]) {
     damage(backup, name);
     await expect(restore(backup, folder)).rejects.toMatchObject({ status: 65, message: expect.stringContaining(name) });
-    // This undoes it.
+    // Applying the damage again reverts it.
     damage(backup, name);
   }
   expect(readdirSync(folder)).toEqual([]);
@@ -173,7 +173,7 @@ test('a server refuses what an interrupted restore left, and the next restore re
   expect(snapshotsIn(folder)).toEqual([snapshotsIn(fresh)[0]]);
 });
 
-test('a restore replaces a folder only until a log has begun in it', async () => {
+test('a restore overwrites a data folder only if no server has written a log to it', async () => {
   const [backup, folder] = [await backupOf(talked()), newFolder()];
   await (await openStorage(folder, identityOf(4))).close();
   await restore(backup, folder);
@@ -188,7 +188,7 @@ test('a restore replaces a folder only until a log has begun in it', async () =>
   await expect(restore(folder)).rejects.toThrow('to back it up, run synod backup FOLDER --id');
 });
 
-test('a configuration that still tells of changes of members is refused', async () => {
+test('a restore refuses a configuration that still records membership changes', async () => {
   const config = path.join(newFolder(), 'cluster.json');
   const written = JSON.parse(readFileSync(path.join(__dirname, '../../config/cluster-1.json'), 'utf8'));
   const servers = [{ ...written.servers[0], dataDir: 'data' }];
@@ -196,7 +196,7 @@ test('a configuration that still tells of changes of members is refused', async 
   await expect(restoreCommand(await backupOf(talked()), { config })).rejects.toThrow('remove "founders"');
 });
 
-test('a host that does not know its name restores the server whose key it has, and says what comes back', async () => {
+test("restore picks the host's server by its key, and lists the changes that are undone", async () => {
   const [out, from] = [newFolder(), await backupOf(talked())];
   await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });
   const told = await restoreCommand(from, { config: path.join(out, 'b.example') });

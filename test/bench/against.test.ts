@@ -1,7 +1,7 @@
-/** Two builds are compared turn by turn: what the machine does meanwhile must not change the result. */
+/** Two builds are compared in alternating runs, so that changes in the machine's speed cancel out. */
 import { comparePairs, type Pair, showCompared, type TurnFigures } from '../../bench/against/pairs';
 
-/** A turn on a machine that has so much of its usual speed. */
+/** A run on a machine at this fraction of its usual speed. */
 function turn(speed: number, own: Partial<TurnFigures> = {}): TurnFigures {
   return {
     postsPerSec: speed * 10_000,
@@ -15,7 +15,7 @@ function turn(speed: number, own: Partial<TurnFigures> = {}): TurnFigures {
   };
 }
 
-test('a machine that changes its speed from pair to pair changes no ratio', () => {
+test('speed changes of the machine between pairs of runs do not affect the ratio', () => {
   const pairs = [1, 0.2, 0.5, 0.9, 0.3].map((speed): Pair => {
     return { here: turn(speed, { postsPerSec: speed * 20_000 }), there: turn(speed) };
   });
@@ -24,7 +24,7 @@ test('a machine that changes its speed from pair to pair changes no ratio', () =
   expect(p50Ms).toMatchObject({ here: 20, ratio: 1 });
 });
 
-test('turns are compared within their pair, as the machine was as fast for both only there', () => {
+test('the result is the median of the ratios within pairs, not the ratio of the medians', () => {
   const pairs = [
     [1, 1],
     [0.1, 2],
@@ -35,27 +35,27 @@ test('turns are compared within their pair, as the machine was as fast for both 
   expect(comparePairs(pairs).postsPerSec).toMatchObject({ here: 3000, there: 1000, ratio: 2 });
 });
 
-test('one turn that was disturbed does not count', () => {
+test('a single outlier run does not affect the ratio', () => {
   const usual = { here: turn(1), there: turn(1) };
   const { postsPerSec } = comparePairs([usual, { here: turn(0.1), there: turn(1) }, usual, usual, usual]);
   expect(postsPerSec).toMatchObject({ ratio: 1, ratioFrom: 1, ratioTo: 1 });
 });
 
-test('half of the pairs are between the two ratios beside the median', () => {
+test('the reported range of ratios is the interquartile range', () => {
   const pairs = [1, 2, 3, 4, 5].map(
     (times): Pair => ({ here: turn(1, { p99Ms: times }), there: turn(1, { p99Ms: 1 }) }),
   );
   expect(comparePairs(pairs).p99Ms).toMatchObject({ ratio: 3, ratioFrom: 2, ratioTo: 4 });
 });
 
-test('what was not measured is left out', () => {
+test('metrics that were not measured are omitted', () => {
   const inMemory = turn(1, { diskBytesPerByte: 0 });
   const compared = comparePairs([{ here: inMemory, there: inMemory }]);
   expect(Object.keys(compared)).toHaveLength(6);
   expect(compared).not.toHaveProperty('diskBytesPerByte');
 });
 
-test('a person reads the other build first, then this one', () => {
+test('the table shows the baseline, then this build, then the ratio', () => {
   const there = turn(1);
   const here = turn(1, { postsPerSec: 21_000 });
   const lines = showCompared(comparePairs([{ here, there }]), '9afb8e9').split('\n');

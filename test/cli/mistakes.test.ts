@@ -62,23 +62,23 @@ const IS_FILE = /is a file; name a folder/;
 const IS_FOLDER = /is a folder; name a file/;
 
 test.each([
-  ['a closed folder of keys', mode('keys', 0), useKeys, 78, NO_PERMISSION('keys')],
-  ['… for keygen', mode('keys', 0), newKey(), 71, NO_PERMISSION('keys')],
+  ['an unreadable key folder', mode('keys', 0), useKeys, 78, NO_PERMISSION('keys')],
+  ['an unreadable key folder (keygen)', mode('keys', 0), newKey(), 71, NO_PERMISSION('keys')],
   ['a read-only folder of keys', mode('keys', 0o500), newKey('client'), 71, NO_PERMISSION('keys')],
-  ['a closed key', mode('keys/server-1.key', 0), useKeys, 78, NO_PERMISSION('server-1.key')],
-  ['a closed configuration', mode('cluster.json', 0), useKeys, 78, NO_PERMISSION('cluster.json')],
-  ['a closed data folder', mode('server-1', 0), readLog(), 71, NO_PERMISSION('server-1')],
-  ['a file for the folder of keys', file('keys'), useKeys, 78, IS_FILE],
-  ['… for keygen', file('keys'), newKey(), 71, IS_FILE],
-  ['a file for the data folder', file('server-1'), readLog(), 71, IS_FILE],
-  ['a folder for a key', folder('keys/server-1.key'), useKeys, 78, IS_FOLDER],
-  ['… for keygen', folder('keys/server-1.key'), newKey('server-1'), 71, IS_FOLDER],
-  ['a folder for the own key', folder('me.pem'), () => signerFor({ identity: at('me.pem') }), 78, IS_FOLDER],
-  ['a folder for the secret of a gateway', nothing, gateway('keys'), 78, IS_FOLDER],
+  ['an unreadable key', mode('keys/server-1.key', 0), useKeys, 78, NO_PERMISSION('server-1.key')],
+  ['an unreadable configuration', mode('cluster.json', 0), useKeys, 78, NO_PERMISSION('cluster.json')],
+  ['an unreadable data folder', mode('server-1', 0), readLog(), 71, NO_PERMISSION('server-1')],
+  ['a file as the key folder', file('keys'), useKeys, 78, IS_FILE],
+  ['a file as the key folder (keygen)', file('keys'), newKey(), 71, IS_FILE],
+  ['a file as the data folder', file('server-1'), readLog(), 71, IS_FILE],
+  ['a folder as a key', folder('keys/server-1.key'), useKeys, 78, IS_FOLDER],
+  ['a folder as a key (keygen)', folder('keys/server-1.key'), newKey('server-1'), 71, IS_FOLDER],
+  ['a folder as the device key', folder('me.pem'), () => signerFor({ identity: at('me.pem') }), 78, IS_FOLDER],
+  ['a folder as the gateway secret', nothing, gateway('keys'), 78, IS_FOLDER],
   ['an empty secret of a gateway', file('secret'), gateway('secret'), 78, /copy it from another gateway/],
-  ['the list of keys for a key', nothing, chatWith('keys/public.json'), 78, /not a key file.*--for client$/],
-  ["a server's key for a client's", nothing, chatWith('keys/server-1.key'), 78, /such as client\.key$/],
-  ['a cut list of keys, for keygen', file('keys/public.json', '{'), newKey(), 78, /copy it from another host/],
+  ['public.json as a key', nothing, chatWith('keys/public.json'), 78, /not a key file.*--for client$/],
+  ['a server key as the client key', nothing, chatWith('keys/server-1.key'), 78, /such as client\.key$/],
+  ['a truncated key list (keygen)', file('keys/public.json', '{'), newKey(), 78, /copy it from another host/],
   ['no folder for temporary files', nothing, () => makeDemoFolder(at('no')), 71, /TMPDIR$/],
   ['a mistyped IPv4 address', nothing, initOn('10.0.0.256'), 2, /not a name or an IP address/],
   ['a mistyped IPv6 address', nothing, initOn('[fe80:1]'), 2, /not a name or an IP address/],
@@ -90,7 +90,7 @@ test.each([
     65,
     /move them away/,
   ],
-])('%s', async (_, mistake, command, status, expected) => {
+])('%s gives a one-line error and the matching exit status', async (_, mistake, command, status, expected) => {
   mistake();
   const failure = await failureOf(command);
   expect([failure.status, failure.message.split('\n')]).toEqual([status, [expect.stringMatching(expected)]]);
@@ -99,9 +99,9 @@ test.each([
 test.each([
   ['no keys', gone('keys')],
   ['an empty folder of keys', folder('keys')],
-  ['a cut key of a server', file('keys/server-1.key', '{"clu')],
-  ['a cut key of a client', file('keys/client.key', '{"clu')],
-  ['a cut list of keys', file('keys/public.json', '{"clu')],
+  ['a truncated server key', file('keys/server-1.key', '{"clu')],
+  ['a truncated client key', file('keys/client.key', '{"clu')],
+  ['a truncated key list', file('keys/public.json', '{"clu')],
 ])('%s: the command that the error names repairs it', async (_, mistake) => {
   mistake();
   const { message } = await failureOf(useKeys);
@@ -113,7 +113,7 @@ test.each([
 });
 
 test.each([
-  ['closed', mode('server-1', 0), 71],
+  ['unreadable', mode('server-1', 0), 71],
   ['missing', gone('server-1'), 65],
 ])('verify advises no repair for a folder that is %s', async (_, mistake, status) => {
   mistake();

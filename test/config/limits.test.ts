@@ -81,7 +81,7 @@ test('with the defaults, the queues of a server fit into its memory', () => {
   expect(server.pendingBytesOfAll + server.waitingBytes + readings).toBeLessThanOrEqual(120 * 1024 * 1024);
 });
 
-test('small rounds make the longest message shorter', () => {
+test('a small batchBytes lowers the maximum message size', () => {
   expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, batchBytes: 8192 }).chat.textBytes).toBe(4096);
 });
 

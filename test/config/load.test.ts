@@ -74,7 +74,7 @@ describe('a configuration is accepted', () => {
     expect(config.limits.paxos).toMatchObject({ heartbeatMs: 50, windowRounds: 8, batchBytes: 262_144 });
   });
 
-  test('and is closed unless it says otherwise', () => {
+  test('and needs invitations unless it says otherwise', () => {
     const without = (config: Written) => Object.assign(config, { access: undefined, people: undefined });
     expect(load(written(without)).access).toEqual({ mode: 'closed', unlimited: [], anonymousUsers: false });
     const [firstAdmin, url] = ['A'.repeat(43), 'https://chat.example.org'];
@@ -144,7 +144,7 @@ describe('the address where a process listens', () => {
     ['tcp://localhost:7302', 'tcp://localhost:7302'],
     ['tcp://10.0.0.1:7302', 'tcp://10.0.0.1:7302'],
     ['tcp://[2001:db8::1]:7302', 'tcp://[2001:db8::1]:7302'],
-  ])('is for %s by default %s', (pub, expected) => {
+  ])('for %s defaults to %s', (pub, expected) => {
     expect(listening((config) => Object.assign(server(config, 0), { pub }))[1]).toBe(expected);
   });
 
@@ -168,17 +168,17 @@ describe('the address where a process listens', () => {
       'servers[1].listen.rep: found "tcp://node2:7305", allowed: where to listen on this host, like tcp://*:7101 or tcp://10.0.0.1:7101',
     ],
     [
-      'a port that there is not',
+      'an invalid port',
       (config) => Object.assign(config.balancer, { listen: { servers: 'tcp://*:65536' } }),
       'balancer.listen.servers: found "tcp://*:65536", allowed: where to listen on this host, like tcp://*:7101 or tcp://10.0.0.1:7101',
     ],
     [
-      'something else to say about it',
+      'given with an unknown key',
       (config) => Object.assign(config.balancer, { listen: { client: 'tcp://*:7300' } }),
       'balancer.listen.client: unknown key, allowed: clients, servers; did you mean clients?',
     ],
     [
-      'one port for both of a server',
+      'one port for both server sockets',
       (config) => Object.assign(server(config, 1), { pub: 'tcp://a:7304', rep: 'tcp://b:7304' }),
       'servers[1].rep: found "tcp://*:7304", allowed: a unique port to listen on; servers[1].pub has the same',
     ],
@@ -210,26 +210,26 @@ describe('a configuration is refused with', () => {
       'servers[2].rep: found nothing, allowed: an address like tcp://127.0.0.1:7101',
     ],
     [
-      'a part that is missing',
+      'a missing section',
       (config) => delete (config as Partial<Written>).balancer,
       'balancers: found nothing, allowed: a list of 1 to 7 balancers',
     ],
     [
-      'a key that nobody knows',
+      'an unknown key',
       (config) => {
         server(config, 0).datadir = 'x';
       },
       'servers[0].datadir: unknown key, allowed: id, pub, rep, dataDir, listen; did you mean dataDir?',
     ],
     [
-      'a part that nobody knows',
+      'an unknown section',
       (config) => {
         config.colour = 'red';
       },
       'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, maxBackupAgeHours, keys, access, url, formerHost, gateway, people, signIn, timeouts, limits',
     ],
     [
-      'admins, who are in the log',
+      'a list of admins',
       (config) => {
         config.people = { admins: [] };
       },
@@ -243,7 +243,7 @@ describe('a configuration is refused with', () => {
       'url: found "http://chat.example.org", allowed: an address like https://chat.example.org, or http://localhost:6680',
     ],
     [
-      'a timeout that nobody knows',
+      'an unknown timeout',
       (config) => {
         config.timeouts = { electionTimeout: 400 };
       },
@@ -255,28 +255,28 @@ describe('a configuration is refused with', () => {
       'servers: found a list of 2, allowed: a list of 1, 3, 5 or 7 servers',
     ],
     [
-      'an id twice',
+      'a duplicate ID',
       (config) => {
         server(config, 2).id = 1;
       },
       'servers[2].id: found 1, allowed: a unique id; servers[0].id has the same',
     ],
     [
-      'an id of none',
+      'an invalid ID',
       (config) => {
         server(config, 0).id = 0;
       },
       'servers[0].id: found 0, allowed: a whole number from 1 to 65535',
     ],
     [
-      'an address twice',
+      'a duplicate address',
       (config) => {
         server(config, 1).rep = config.balancer.clients;
       },
       'servers[1].rep: found "tcp://127.0.0.1:7300", allowed: a unique address; balancer.clients has the same',
     ],
     [
-      'a cluster name that is none',
+      'an invalid cluster name',
       (config) => {
         config.cluster = 'a b';
       },
@@ -290,7 +290,7 @@ describe('a configuration is refused with', () => {
       'limits.roomsPerPerson: found 0, allowed: a whole number from 1 to 4096',
     ],
     [
-      'a leader that is given up at once',
+      'too short an election timeout',
       (config) => {
         config.timeouts = { electionTimeoutMs: 100 };
       },
@@ -317,7 +317,7 @@ describe('a configuration is refused with', () => {
   });
 
   test.each(['tcp://localhost:1', 'tcp://[::1]:7101', 'tcp://node-1.example.org:65535'])(
-    'with a wrong address, which %s is not',
+    'an invalid address only: %s is accepted',
     (address) => {
       const text = written((config) => {
         config.balancer.servers = address;
@@ -338,7 +338,7 @@ describe('a configuration is refused with', () => {
     },
   );
 
-  test('all problems at once', () => {
+  test('all of its problems listed at once', () => {
     const text = written((config) => {
       delete config.cluster;
       config.storage = 'tape';

@@ -28,7 +28,6 @@ function written(text: string): void {
   writeFileSync(file, text);
 }
 
-/** Changes a preference. */
 function changed(key: string, text: string) {
   return changePreference(file, readPreferences(file).preferences, key, text);
 }
@@ -90,7 +89,7 @@ test('a change keeps unknown keys, and what another window changed', () => {
   });
 });
 
-test('- restores the default', () => {
+test('setting a preference to "-" restores its default', () => {
   written('{"theme":"16","mouse":"on"}');
   expect(changed('mouse', '-')).toEqual({ ...DEFAULT_PREFERENCES, theme: '16' });
   expect(changed('theme', '-')).toMatchObject({ theme: 'dark' });
@@ -106,7 +105,7 @@ test.each([
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('a link to the file stays a link', () => {
+test('a symbolic link to the file survives a change', () => {
   const real = path.join(folder, 'real.json');
   writeFileSync(real, '{}');
   chmodSync(real, 0o644);

@@ -41,7 +41,7 @@ class Watch {
   }
 }
 
-test('a dead host is one message within two minutes, although its gateway is missed later, and one when it is back', () => {
+test('a dead host causes one alert within two minutes, including its gateway, and one when it is back', () => {
   const watch = new Watch();
   const servers = [server(1), server(2), { id: 3, state: 'unreachable' } as const];
   expect(watch.during(20_000, report({ servers }))).toEqual([]);
@@ -81,7 +81,7 @@ test('a host that keeps crashing is announced, although it is never gone for lon
   expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('Alert: server 3')]);
 });
 
-test('a new leader repeats nothing, and ends the alert of the old one', () => {
+test('a new leader does not repeat an open alert, and can resolve it', () => {
   const watch = new Watch();
   watch.during(2 * MINUTE_MS, WITHOUT_NODE_3);
   watch.announcer = new Announcer();
@@ -93,7 +93,7 @@ test('a new leader repeats nothing, and ends the alert of the old one', () => {
 test.each([
   ['the server of a host whose gateway is down dies', WITHOUT_GATEWAY_3, WITHOUT_NODE_3],
   ['a nearly full disk gets below 1 GB', withFree(5), withFree(0.5)],
-])('says that it has become worse when %s', (_, bad, worse) => {
+])('escalates an alert when %s', (_, bad, worse) => {
   const watch = new Watch();
   const counts = [bad, worse, bad, worse].map((found) => watch.during(10 * MINUTE_MS, found).length);
   expect(counts).toEqual([1, 1, 0, 0]);

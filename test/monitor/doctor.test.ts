@@ -20,7 +20,7 @@ const PORTS = ['tcp://a:1', 'tcp://a:2'].map((address) => ({
   domain: 'servers' as const,
 }));
 
-/** What is not well if server 3 is like this. */
+/** The doctor's complaints if server 3 has these properties. */
 function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[] {
   const well = { checkup: WELL, clock: { aheadMs: 0, errorMs: 0 } };
   const servers = [1, 2, 3].map((id) => ({
@@ -36,7 +36,7 @@ function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[]
     .map(({ level, text }) => `${level}: ${text}`);
 }
 
-/** What is not well from this host's view. */
+/** The doctor's complaints about this examination. */
 function diagnosed(more: Partial<Examination>): readonly string[] {
   const hosts = [{ name: 'this host', isServer: false, checkup: WELL }];
   return diagnose({ hosts, ports: [], checks: [], chatHosts: [], electionTimeoutMs: 400, ...more })
@@ -53,7 +53,7 @@ test.each<[Partial<WebProbe>, string]>([
   [{ status: 200 }, 'problem: U answers, but WebSockets do not get through'],
   [{ status: 502 }, 'problem: U answers with 502'],
   [{ error: 'ENOTFOUND' }, 'warning: this host cannot reach U: ENOTFOUND'],
-])('a visit of the web app: %j', (webApp, expected) => {
+])('diagnoses the web app from the probe result %j', (webApp, expected) => {
   expect(diagnosed({ webApp: { url: 'U', status: 0, error: '', ...webApp } }).join()).toBe(expected);
 });
 
@@ -105,7 +105,7 @@ test('shows every check that fails', () => {
   expect(diagnosed({ checks })).toEqual(expect.arrayContaining(failing));
 });
 
-test('hosts that are well get no advice', () => expect(found({})).toEqual([]));
+test('healthy hosts get no advice', () => expect(found({})).toEqual([]));
 
 test.each<[string, Partial<Checkup>]>([
   [
@@ -120,15 +120,15 @@ test.each<[string, Partial<Checkup>]>([
   ['problem: server 3: a sync takes 900.0 ms', { disk: { ...DISK, syncUs: 900_000 } }],
   ['problem: server 3 cannot write to its data folder (EROFS)', { disk: { ...DISK, error: 'EROFS' } }],
   ['warning: server 3 has its data in memory', { disk: { ...DISK, isMemory: true } }],
-])('%s', (text, checkup) => {
+])('reports "%s"', (text, checkup) => {
   expect(found({ checkup: { ...WELL, ...checkup } })).toEqual([expect.stringContaining(text)]);
 });
 
-test('a server that was not checked never passes as well', () => {
+test('a server that was not checked is never reported as healthy', () => {
   expect(found({ checkup: 'silent' })).toEqual(['problem: server 3 could not be checked']);
 });
 
-test('the clock that differs from most is wrong, and a slow answer is no wrong clock', () => {
+test('blames the clock that differs from the majority, and does not take a slow response for clock skew', () => {
   const clock = { aheadMs: -5000, errorMs: 1 };
   expect(found({ clock })).toEqual(['problem: server 3 is 5 s behind the others']);
   expect(found({}, { clock })).toEqual(['warning: this host is 5 s ahead of the others']);

@@ -53,7 +53,7 @@ test('metrics need the token, probes do not', async () => {
 });
 
 test.each(['0.0.0.0:9741', '[::]:9741', '0:9741', '127.example.org:9741', ':9741', '0', '65536', 'localhost', ''])(
-  '"%s" without a token is a wrong command line',
+  '"%s" without a token is a usage error',
   (address) => expect(openEndpoint(address, undefined, GATEWAY)).rejects.toMatchObject({ status: 2 }),
 );
 
@@ -62,7 +62,7 @@ test('a scrape that fails does not end the process', async () => {
   expect(await sendRequest('/metrics')).toMatchObject({ status: 500 });
 });
 
-test('idle connections make room for a probe', async () => {
+test('at the connection limit, idle connections are closed so that a health probe gets through', async () => {
   await open();
   const first = connect(port, '127.0.0.1');
   for (let more = 0; more < 64; more += 1) connect(port, '127.0.0.1');

@@ -14,14 +14,14 @@ function samplesOf({ core }: ServerHarness): Record<string, number> {
   return Object.fromEntries(samples);
 }
 
-test('a bucket has all that took at most its bound', () => {
+test('a histogram bucket counts all durations up to and including its bound', () => {
   const durations = new Durations();
   for (const ms of [0, 1, 1.5, 1e9]) durations.add(ms);
   const counts = Object.fromEntries(durations.buckets().map(({ boundMs, count }) => [boundMs, count]));
   expect(counts).toMatchObject({ 0.5: 1, 1: 2, 2.5: 3, 10000: 3, Infinity: 4 });
 });
 
-test('a server counts each post once, and no join', () => {
+test('the posts metric counts a resent post once, and does not count joins', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   for (const _ of ['first', 'again']) {

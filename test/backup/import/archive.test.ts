@@ -30,7 +30,7 @@ async function importZip(compress: boolean, change: (zip: string) => string) {
   return messagesIn(folder);
 }
 
-test('a zip64 file with a top folder, and with UTF-8 names that are not flagged as such', async () => {
+test('imports a zip64 file with a top folder and UTF-8 names that are not flagged as such', async () => {
   const centralHeaderFlags = new RegExp(`(PK${String.fromCharCode(1, 2)}....)..`, 'gs');
   expect(await importZip(true, (zip) => zip.replace(centralHeaderFlags, '$1\0\0'))).toMatchObject([
     { room: '雑談', text: 'hello' },

@@ -32,7 +32,7 @@ test.each([
   expect(log).toHaveLength(1);
 });
 
-test('a download waits as told, gives the token only to the file host, and is kept for the next run', async () => {
+test('a download obeys Retry-After, sends the token only to the file host, and is kept for the next run', async () => {
   const location = 'https://avatars.slack-edge.com/a';
   const { get, log, folder } = slackWith([
     status(429, { 'retry-after': '7' }),

@@ -4,7 +4,7 @@ import { Pins } from '../../../src/chat/features/pins';
 import { exported, newFolder } from '../folders';
 import { downloadsWith, imported } from './imported';
 
-test('a Slack export', async () => {
+test('imports the people, rooms and messages of a Slack export, and reports what it skipped', async () => {
   const at = (second: number, more: object) => ({ ts: `${1715938200 + second}.001900`, user: 'U1', ...more });
   const files = [{ name: 'a.png', permalink: 'https://example.org/a', url_private: 'https://example.org/a?t=token' }];
   const { said, messages, told, report, folder } = await imported({
@@ -56,7 +56,7 @@ const users = [{ id: 'U1', name: 'ann' }];
 const day = (...messages: object[]) =>
   messages.map((more, at) => ({ ts: `${1715938200 + at}.0`, text: 'hi', ...more }));
 
-test('each integration is an author, and each name under which it writes', async () => {
+test('each integration, and each username that it posts under, becomes a separate author', async () => {
   const bot = (bot_id: string, username?: string) => ({ subtype: 'bot_message', bot_id, username });
   const added = (id: string) => ({
     subtype: 'bot_add',
@@ -91,7 +91,7 @@ test('each integration is an author, and each name under which it writes', async
   expect(chat.people.get(chat.nicks.holderOf('app') ?? '')?.role).toBe('bot');
 });
 
-test('people of one name stay apart', async () => {
+test('two people with the same name get different nicks', async () => {
   const { messages, told } = await imported({
     'users.json': [...users, { id: 'U2', name: 'Ann' }],
     'channels.json': [{ id: 'C1', name: 'a' }],
@@ -101,7 +101,7 @@ test('people of one name stay apart', async () => {
   expect(told).toEqual(['the nick "Ann" with the id "U2" becomes Ann-2']);
 });
 
-test('what only some could read stays so', async () => {
+test('private channels stay private, and previews of their messages and ephemeral messages are dropped', async () => {
   const link = (channel_id: string) => ({
     user: 'U1',
     attachments: [{ is_msg_unfurl: true, channel_id, text: channel_id }],
@@ -123,7 +123,7 @@ test('what only some could read stays so', async () => {
   expect(said).toEqual(['a message ann: hi\n> C2', 'a message ann: hi', 'a message ann: hi', 'b-2 message ann: hi']);
 });
 
-test('an odd message or file ends nothing, and is counted', async () => {
+test('malformed messages and unsupported files are skipped and counted', async () => {
   const { said, report } = await imported({
     'users.json': users,
     'channels.json': [{ id: 'C1', name: 'a' }],
@@ -293,7 +293,7 @@ test('mentions follow renamed people and rooms, and an active person has the fir
   expect(chat.roomNamed('a')?.topic).toBe(converted);
 });
 
-test('the account that a new bot can continue has no direct messages', async () => {
+test("a Slack bot's direct messages go to a separate removed account, so that a new bot cannot read them", async () => {
   const { said, chat } = await imported({
     'users.json': [...users, { id: 'U2', name: 'hr', is_bot: true }],
     'channels.json': [{ id: 'C1', name: 'a' }],
@@ -306,7 +306,7 @@ test('the account that a new bot can continue has no direct messages', async () 
   expect(chat.personNamed('hr-slack')).toMatchObject({ role: 'guest', state: 'removed' });
 });
 
-test('the workspaces of an Enterprise Grid arrive, and do not get to read each other', async () => {
+test("the workspaces of an Enterprise Grid are imported without access to each other's rooms", async () => {
   const workspace = (name: string, id: string) => ({
     [`teams/${name}/users.json`]: [{ id, name }],
     [`teams/${name}/channels.json`]: [{ id: `C${id}`, name: 'general', members: [id] }],

@@ -57,7 +57,7 @@ describe('JSON Lines', () => {
     expect(jsonl(...(await exported(await backupOf(world))))).not.toContain('nearly full');
   });
 
-  test('an export keeps allowances, also that of the invitee of a former admin', async () => {
+  test("an export keeps each person's invitation allowance, even if their inviter is no longer an admin", async () => {
     const world = World.withTwo().governedBy(ALICE);
     for (const [by, nick, session] of [
       [ALICE, 'eve', id(3)],
@@ -72,7 +72,7 @@ describe('JSON Lines', () => {
     expect(['bob', 'eve', 'tom'].map((nick) => chat.personNamed(nick)?.allowance)).toEqual([2, undefined, 0]);
   });
 
-  test("without allowances, as in 0.3.0, a member's invitee gets none, and the import says so", async () => {
+  test('in an export of 0.3.0, a person invited by a member cannot invite, and the import says so', async () => {
     const { chat, told } = await imported({
       all: jsonl(
         { type: 'person', nick: 'eve', inviter: keyFor(BOB) },
@@ -254,7 +254,7 @@ describe('JSON Lines', () => {
     expect(chat.newNumber()).toBeGreaterThan(5e12);
   });
 
-  test('nobody becomes a bot by a link or by --me', async () => {
+  test('an imported bot is active at once, and cannot be claimed with --me', async () => {
     const all = jsonl({ type: 'person', nick: 'ci', role: 'bot' });
     expect([...(await imported({ all })).chat.people.values()]).toMatchObject([{ role: 'bot', state: 'active' }]);
     await expect(imported({ all }, 'ci')).rejects.toThrow('--me ci: that is a bot');
@@ -297,7 +297,7 @@ describe('JSON Lines', () => {
     await expect(imported({ all })).rejects.toThrow(/^.*:2: role: .*first import and export it with 0\.3\.0$/);
   });
 
-  test('an event finds its message, though a long text becomes several messages', async () => {
+  test('a reaction keeps its target when an earlier long text is split into several messages', async () => {
     const event = (target: number) => ({
       type: 'event',
       room: 'lobby',
@@ -315,7 +315,7 @@ describe('JSON Lines', () => {
     expect(told).toEqual(['left out 1 event, whose target is not an earlier message of the same room']);
   });
 
-  test('replies and edits keep their messages', async () => {
+  test('replies and edits keep their targets when messages are renumbered', async () => {
     const edit = {
       type: 'event',
       room: 'lobby',
@@ -343,7 +343,7 @@ describe('JSON Lines', () => {
     expect(records[2]).not.toHaveProperty('target');
   });
 
-  test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
+  test('only the importer can invite a user into an imported account, which keeps its rooms for months', async () => {
     const room = { type: 'room', name: 'staff', options: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, message({ room: ['ann', 'bob'] })) }, 'ann');
     const world = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
@@ -387,7 +387,7 @@ describe('JSON Lines', () => {
     expect(messages.map((one) => one.text.length)).toEqual([2, 2048, 952]);
   });
 
-  test('authors who are no people stay apart, from each other and from people', async () => {
+  test('authors without an account get nicks that differ from each other and from those of accounts', async () => {
     const long = 'x'.repeat(32);
     const nicks = [
       'Bob',
@@ -425,7 +425,7 @@ describe('JSON Lines', () => {
     await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody in the import has this username');
   });
 
-  test('a message for a private room never makes an open one', async () => {
+  test('a message for a private room never creates a public room', async () => {
     const room = { type: 'room', name: 'straße', options: ['invite-only'] };
     const files = { all: jsonl(room, message({ room: '#Straße' }), message({ room: 'STRASSE' })) };
     const { messages, privateRooms } = await imported(files);
@@ -433,7 +433,7 @@ describe('JSON Lines', () => {
     expect(privateRooms).toEqual(['strasse', 'strasse-2']);
   });
 
-  test('a topic that is cut is named, and a lone carriage return stays a line break', async () => {
+  test('a truncated topic is reported, and a lone carriage return stays a line break', async () => {
     const all = jsonl({ type: 'room', name: 'lobby', topic: 'a'.repeat(600) }, message({ text: 'a\rb\r\nc' }));
     const { told, messages } = await imported({ all });
     expect(told).toEqual(['left out the end of the topic of #lobby, as it is too long']);
@@ -469,7 +469,7 @@ describe('JSON Lines', () => {
     ['all:1: not valid JSON', '09:30 <dora> hello'],
     ['is not UTF-8', Buffer.from(jsonl(message({ text: 'ä' })), 'latin1')],
     ['found nothing to import', ''],
-  ])('refused: %s', async (what, all) => {
+  ])('invalid input is refused with "%s"', async (what, all) => {
     await expect(imported({ all })).rejects.toMatchObject({ status: 65, message: expect.stringContaining(what) });
   });
 
@@ -492,7 +492,7 @@ test('sorting on disk gives what a stable sort in memory gives', () => {
   expect([...sorter.sorted()]).toMatchObject(items.sort((a, b) => a.key - b.key));
 });
 
-test('a line may be longer than what is read at once, but not endless', () => {
+test('a line may be longer than the read buffer, up to a limit', () => {
   const file = path.join(newFolder(), 'file');
   const lines = ['a', '€'.repeat(100_000), '', 'b'];
   writeFileSync(file, lines.join('\n'));

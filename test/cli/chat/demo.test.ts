@@ -27,7 +27,7 @@ test('a demo removes the folders of killed demos, and leaves all others alone', 
   expect([dead, living, other].map((folder) => existsSync(folder))).toEqual([false, true, true]);
 });
 
-test('each command of the greeting has a row of its own', () => {
+test("the demo's greeting shows each command and link unbroken on one row", () => {
   const folder = '/tmp/synod-AbCdEf';
   const link = 'http://localhost:31999/#join=ABCDEFGH/nick=web';
   const how = { nick: 'a', room: 'lobby', greeting: greetingOf(folder, link) };

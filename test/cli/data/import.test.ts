@@ -34,7 +34,7 @@ test.each([
   [undefined, 'ann,bob,eve,gwen', '4 personal links'],
   [{ domains: ['Example.org'], required: false }, 'ann,eve,gwen', 'leads to 1 account'],
   [{ domains: ['example.org'], required: true }, 'ann,gwen', 'ADDRESS: eve'],
-])('with single sign-on %j, there are links for %s', async (oidc, nicks, advice) => {
+])('with single sign-on %j, invitation links are created for %s', async (oidc, nicks, advice) => {
   const { chat } = await imported(FILES, 'ann');
   const { csv, lines } = inviteEverybody(chat, { device: me.key, baseLink: 'https://example.org/#', file: '', oidc });
   expect(csv.match(/^\w+/gm)?.join()).toBe(`username,${nicks}`);
@@ -56,7 +56,7 @@ test('the folders of all hosts get the same snapshot, and one host cannot import
   await expect(importChat(from, { ...flags, config: path.join(out, 'h1') })).rejects.toThrow('2 is on another host');
 });
 
-test('after an interruption no server starts, not even from an earlier import, and all can be filled again', async () => {
+test('after an interrupted import no server can start, and all folders count as unused', async () => {
   const members = [1, 2, 3];
   const folders = members.map((server) => ({ dataDir: newFolder(), identity: { cluster: 'c', server, members } }));
   const { folder } = await imported(FILES);

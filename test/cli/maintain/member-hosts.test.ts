@@ -25,7 +25,7 @@ test.each([
   ['remove', 'b c', '2 3'],
   ['add', 'c d', '3=c:7402 6=d:7402'],
   ['replace', '3 9=d:7420', '3 9=d:7420'],
-])('members %s %s means the servers %s, if the ids up to 5 were used', (action, words, expected) => {
+])('synod members %s %s resolves to the servers %s, without reusing an ID', (action, words, expected) => {
   expect(serverWordsOf(action, words.split(' '), config, [1, 2, 3, 5]).join(' ')).toBe(expected);
 });
 
@@ -33,7 +33,7 @@ test('a host without a server cannot leave', () => {
   expect(() => serverWordsOf('remove', ['d'], config, [1, 2, 3])).toThrow('d: has no server');
 });
 
-test('a replaced host takes its balancer along, the new one gets one, and a host with only a balancer keeps it', () => {
+test('replacing a host replaces its balancer, and leaves balancer-only hosts alone', () => {
   const before = configWith([...config.balancers, balancerAt('edge', 4)]);
   expect(balancersFor(before, [serverAt('a', 1), serverAt('b', 2), serverAt('d', 4)])).toEqual([
     balancerAt('a', 1),
@@ -43,7 +43,7 @@ test('a replaced host takes its balancer along, the new one gets one, and a host
   ]);
 });
 
-test("if all hosts are behind the chat's URL, so is a new one", () => {
+test("a new host serves the chat's URL if all existing hosts do", () => {
   const before = configWith(config.balancers.map((one) => ({ ...one, url: URL })));
   expect(balancersFor(before, [...before.servers, serverAt('d', 4)]).at(-1)).toEqual({
     ...balancerAt('d', 4),

@@ -133,7 +133,7 @@ test.each([
   await expect(members('replace', ['3', newcomer], { config })).rejects.toThrow(nextStep);
 });
 
-test("a host that has only one server's folder notices as well", async () => {
+test("a hand-edited member list is also detected on a host with only one server's folder", async () => {
   await begun(3);
   for (const id of [1, 3]) rmSync(path.join(out, `server-${id}`), { recursive: true });
   change((servers) => [...servers, another(4), another(5)]);

@@ -138,7 +138,7 @@ const DAMAGE: readonly (readonly [string, (file: string) => void])[] = [
   ['changed near its end', flip(0.995)],
 ];
 
-test('a folder that is whole stays as it is', async () => {
+test('repair leaves an intact folder unchanged', async () => {
   damaged('', () => {});
   const before = readdirSync(folder, { recursive: true }).sort();
   expect((await run(true)).status).toBe(EXIT.ok);
@@ -146,8 +146,8 @@ test('a folder that is whole stays as it is', async () => {
   expect(texts(await messagesOf())).toEqual(ALL);
 });
 
-describe.each([0, 1, 2])('segment %d', (at) => {
-  test.each(DAMAGE)('%s', async (_, damage) => {
+describe.each([0, 1, 2])('repair of history segment %d', (at) => {
+  test.each(DAMAGE)('keeps all messages but those that it reports as lost, if the file is %s', async (_, damage) => {
     const name = fileIn('history', at);
     damaged(name, damage);
     const { status, lines } = await run(false);
@@ -155,7 +155,7 @@ describe.each([0, 1, 2])('segment %d', (at) => {
     const repaired = await run(true);
     expect(repaired.status).toBe(EXIT.ok);
     const lost = lostIn(repaired.lines);
-    // The log still has what is in the last one.
+    // The journal still has the messages of the last segment.
     if (at === 2) expect([...lost]).toEqual([]);
     expect([...lostIn(lines)]).toEqual(expect.arrayContaining([...lost]));
     expect(texts(await messagesOf())).toEqual(
@@ -165,7 +165,7 @@ describe.each([0, 1, 2])('segment %d', (at) => {
   });
 });
 
-test('two segments at once', async () => {
+test('repair handles two damaged segments at once, and reports the lost messages', async () => {
   damaged(fileIn('history', 0), (file) => {
     rmSync(file);
     flip(0.3)(path.join(folder, fileIn('history', 1)));
@@ -175,7 +175,7 @@ test('two segments at once', async () => {
   expect(texts(await messagesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
 });
 
-test.each(DAMAGE)('a snapshot that is %s costs nothing, as there is another one', async (_, damage) => {
+test.each(DAMAGE)('repair loses no message if one of two snapshots is %s', async (_, damage) => {
   for (const at of [0, 1]) {
     damaged(fileIn('snapshots', at), damage);
     expect((await run(true)).status).toBe(EXIT.ok);
@@ -183,7 +183,7 @@ test.each(DAMAGE)('a snapshot that is %s costs nothing, as there is another one'
   }
 });
 
-test('without a snapshot nothing can be done, and nothing is changed', async () => {
+test('without any snapshot, repair fails, advises a restore and changes nothing', async () => {
   damaged('snapshots', (file) => rmSync(file, { recursive: true }));
   const refusal = await run(true).catch((error) => error);
   expect(refusal).toBeInstanceOf(StorageError);
@@ -208,7 +208,7 @@ test('owner.json that is damaged or missing is written again, but not in the fol
   expect(existsSync(path.join(folder, 'owner.json'))).toBe(false);
 });
 
-test('of a damaged journal everything up to the damage is left, or from the last snapshot on', async () => {
+test('repair of a damaged journal keeps the messages before the damage, at least up to the last snapshot', async () => {
   const random = seededRandom(1);
   const names = ['last-write', ...readdirSync(path.join(good, 'journal')).map((name) => `journal/${name}`)];
   let refused = 0;

@@ -21,7 +21,7 @@ import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 const SERVERS = [1, 2, 3];
 const MESSAGES = 400;
 const SESSION = sessionId(1);
-/** After all that is said. */
+/** Later than all messages. */
 const TIME = 1_800_000_000_000;
 const FIRST = [
   encodeEntry({ type: 'log-id', id: '0123456789abcdef', version: PROTOCOL_VERSION }),
@@ -209,7 +209,7 @@ test.each([
   ['committed on one, and accepted by the other in the same ballot', lagging, BALLOT, false],
   ['committed on one, and accepted by the other in a higher ballot', lagging, higher, false],
   ['committed on one, and accepted by the other in a lower ballot', lagging, { counter: 0, server: 1 }, true],
-])('judges different values of a round %s', async (_, state, ballot, ok) => {
+])('reports different values for a round only if Paxos forbids them: %s', async (_, state, ballot, ok) => {
   const folder = configure();
   for (const id of SERVERS) {
     await fill(folder, id);
@@ -242,7 +242,7 @@ test.each(['history', 'snapshots'] as const)('finds a flipped bit in a file of t
   }
 });
 
-test('damaged data of a cluster with several servers are not repaired here, as they get them from each other', async () => {
+test('repair is refused in a cluster of several servers, which recover from each other', async () => {
   const folder = await filled();
   rmSync(fileOf(folder, 2, 'history', 0));
   const before = readdirSync(path.join(folder, '2'), { recursive: true }).sort();
@@ -265,7 +265,7 @@ test('finds a missing segment', async () => {
   expect(others).toEqual([]);
 });
 
-test('accepts a history from which a room has deleted more than the snapshot says', async () => {
+test('accepts a history from which retention has deleted messages since the last snapshot', async () => {
   const folder = configure();
   const retain = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true } as const;
   const group = { type: 'group', session: SESSION, firstSeq: MESSAGES + 2, settled: 0, commands: [retain] } as const;

@@ -40,7 +40,7 @@ async function following() {
   return { config, keyring, write, check, later, seen, warnings: () => log.warn.mock.calls.flat() };
 }
 
-test('a newcomer is let in once its key has arrived, and a removed server no more', async () => {
+test('a new server is admitted once its key has arrived, and a removed server no longer is', async () => {
   const { config, keyring, write, check, later, seen, warnings } = await following();
   const keyOf = (id: number) => readPublicKeys(config).get(`server-${id}`) ?? '';
   write([1, 2, 3, 4]);
@@ -62,14 +62,14 @@ test.each([
   ['older than the last membership change', [1, 2, 3], { generation: 0 }],
   ['now describes another cluster', [1, 2, 3], { cluster: 'other' }],
   ['changed without synod members', [1, 2, 4], { founders: undefined }],
-])('a file is not used: %s', async (expected, ids, more) => {
+])('a changed configuration is ignored with a warning: %s', async (expected, ids, more) => {
   const { write, check, seen, warnings } = await following();
   write(ids, more);
   await check();
   expect([seen, warnings()]).toEqual([[], [expect.stringContaining(expected)]]);
 });
 
-test('a newcomer whose address was corrected between two looks at the file is connected anew', async () => {
+test('a new server whose address is corrected between two reads of the file is reconnected', async () => {
   const { config, write, check, seen, warnings } = await following();
   write([1, 2, 3, 4]);
   await makeKeyFor(loadConfig(config.file), 'server-4');

@@ -36,7 +36,7 @@ async function failure(run: Promise<string>): Promise<{ status: number; message:
   return { status: error.status, message: error.message };
 }
 
-test('the founder uses the key of the first admin, although a link gave them another in an earlier chat on the same ports', async () => {
+test("the user who runs init gets the admin's key, despite a leftover key for a chat on the same ports", async () => {
   const flags = { servers: 1, basePort: 40_000, identity: path.join(root, 'founder.pem') };
   const found = async (out: string) => {
     await init({ ...flags, out });
@@ -84,7 +84,7 @@ test('the cluster gets the requested name and storage', async () => {
 test.each([
   [{}, 'closed', 'Only people who are invited get in'],
   [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
-])('with %j a cluster is %s, and says so', async (flags, mode, expected) => {
+])('with the flags %j, access to the cluster is %s, and init says so', async (flags, mode, expected) => {
   const [out, firstAdmin] = [next(), 'A'.repeat(43)];
   expect(await init({ servers: 1, basePort: 40_000, out, admin: firstAdmin, ...flags })).toContain(expected);
   expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstAdmin, anonymousUsers: false });
@@ -141,7 +141,7 @@ describe('with --url', () => {
   const URL = 'https://chat.example.org';
   const textOf = (out: string, name: string) => readFileSync(path.join(out, name), 'utf8');
 
-  test('one host gets all that it needs, and runs server, balancer and a gateway that believes Caddy', async () => {
+  test('one host gets all its files, and runs a server, a balancer and a gateway that trusts Caddy', async () => {
     const out = next();
     expect(await init({ url: URL, nick: 'ann', basePort: 7400, out })).toContain(`npx synod run --config ${out}`);
     expect(readdirSync(out).sort().join(' ')).toBe(
@@ -160,7 +160,7 @@ describe('with --url', () => {
     ]);
   });
 
-  test('links lead terminals to the name of the web app, and browsers into its path', async () => {
+  test('a URL with a path gives invitation links and a Caddyfile with that path', async () => {
     const out = next();
     await init({ url: `${URL}/team`, basePort: 7400, out });
     expect(targetOf({ config: out }).baseLink()).toContain(

@@ -40,7 +40,7 @@ test.each([
   expect([process.listenerCount('SIGTERM'), jest.getTimerCount()]).toEqual([listeners, 0]);
 });
 
-test('each connected client allows some more memory, and still does for a while after it left', async () => {
+test('each connected client raises the memory limit, until a while after it has left', async () => {
   jest.useFakeTimers();
   jest
     .spyOn(process, 'memoryUsage')

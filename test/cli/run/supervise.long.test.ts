@@ -149,7 +149,7 @@ describe('supervise', () => {
     }
   });
 
-  it.each(['SIGINT', 'SIGTERM'] as const)('passes %s on once, however often it comes at once', async (signal) => {
+  it.each(['SIGINT', 'SIGTERM'] as const)('forwards a burst of %s only once', async (signal) => {
     const one = supervised(['serve']);
     await one.saying('ready');
     // The terminal sends a signal to the whole process group, foreman sends one to its child, and more may follow.
@@ -177,7 +177,7 @@ describe('supervise', () => {
     await until('the child has ended', () => !isAlive(child));
   });
 
-  it('ends when the process that started it in the same way is killed', async () => {
+  it('exits with its child when a parent supervisor is killed', async () => {
     const outer = new Running(process.execPath, [...SUPERVISE.slice(1, 2), ...SUPERVISE, 'serve']);
     all.push(outer);
     const child = await outer.saying('ready');
@@ -211,7 +211,7 @@ describe('supervise', () => {
     expect(foreman.named('started')).toEqual([]);
   });
 
-  it('is not under foreman if it leads a process group, whatever variables it has', async () => {
+  it("ignores foreman's environment variables if it leads its own process group", async () => {
     const one = supervised(['serve'], { PS: 'server1.1', FOREMAN_WORKER_NAME: 'server1.1' });
     await one.saying('ready');
   });
@@ -225,7 +225,7 @@ describe('supervise', () => {
     expect(await one.saying('SIGTERM')).toBe(child);
   });
 
-  it('reloads in a terminal that is there, and ends with it', async () => {
+  it('treats SIGHUP as a reload while its terminal is open, and exits when the terminal closes', async () => {
     const log = path.join(mkdtempSync(path.join(tmpdir(), 'synod-')), 'log');
     const said = (event: string) => new RegExp(`"${event}","pid":(\\d+)`).exec(readFileSync(log, 'utf8'))?.[1];
     writeFileSync(log, '');

@@ -12,13 +12,13 @@ afterEach(() => rmSync(keys, { recursive: true }));
 test.each([
   ['irc.secret', 'gateway.secret', /irc\.secret: .*rename it to gateway\.secret$/],
   ['gateway.secret', 'irc.secret', /irc\.secret: was renamed; use --secret .*gateway\.secret$/],
-])('a folder with %s gets no new secret as %s', (present, wanted, error) => {
+])('if %s exists, creating %s is refused with a hint about the new name', (present, wanted, error) => {
   makeGatewaySecret(path.join(keys, present));
   expect(() => makeGatewaySecret(path.join(keys, wanted))).toThrow(error);
   expect(readdirSync(keys)).toEqual([present]);
 });
 
-test('a secret with the old name is reported to commands that could go on without one', () => {
+test('a leftover irc.secret is an error even for commands that work without a secret', () => {
   makeGatewaySecret(path.join(keys, 'irc.secret'));
   expect(() => gatewaySecretFile({ keys })).toThrow('rename it to gateway.secret');
 });

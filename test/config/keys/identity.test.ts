@@ -99,7 +99,7 @@ test('the key is where the XDG Base Directory Specification says, or where the u
   expect(identityFile('../é', { SYNOD_IDENTITY: 'mine.pem' })).toBe('mine-%2e%2e%2fé.pem');
 });
 
-test("a link's key serves only its chat, also after that has got a new name and address, and then a new balancer key", () => {
+test('a key made for an invitation is used only for that chat, even if its address or balancer key changes', () => {
   const file = path.join(root, 'linked.pem');
   const chat = (address: string, theirs: string) =>
     ({

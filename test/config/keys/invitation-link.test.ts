@@ -20,7 +20,7 @@ test.each([
   const key = keyFor(endpoints);
   const link = linkOf(baseLinkOf(WEB_APP, endpoints, key), OWN);
   expect(parseInvitation(` ${link}\n`)).toEqual({ ...PERSON, key });
-  // A browser leaves it as it is, and sends nothing of it but the address of the page.
+  // A browser does not rewrite the link, and sends only the part before `#` to the server.
   expect([new URL(link).href, link.split('#')[0]]).toEqual([link, WEB_APP]);
   expect(link).not.toMatch(/[[\]\s]/);
 });
@@ -30,11 +30,11 @@ test('a link without keys has only the code and the nick', () => {
   expect([link, parseInvitation(link)]).toEqual([`${DEFAULT_URL}/#join=ABCD/nick=bob`, { code: 'ABCD', nick: 'bob' }]);
 });
 
-describe('no key comes of a link', () => {
+describe('an invitation link is rejected', () => {
   const endpoints = ['tcp://[::1]:7400', 'tcp://node2:7408'];
   const link = linkOf(baseLinkOf(WEB_APP, endpoints, keyFor(endpoints)), OWN);
 
-  test('that is cut off anywhere', () => {
+  test('if it is truncated anywhere', () => {
     const cuts = Array.from(link, (_, length) => link.slice(0, length));
     expect(cuts.filter((cut) => parseInvitation(cut)?.key)).toEqual([]);
     expect(cuts.filter((cut) => cut.includes('/cluster') && parseInvitation(cut))).toEqual([]);
@@ -42,8 +42,8 @@ describe('no key comes of a link', () => {
 
   test.each([
     ['without a code', link.replace('join=ABCDEFGH/', '')],
-    ['to a page on another host without TLS', link.replace('https:', 'http:')],
-    ['with an address that is none', link.replace(':7408', '')],
+    ['if it leads to a remote host without TLS', link.replace('https:', 'http:')],
+    ['with an invalid address', link.replace(':7408', '')],
     ['with too long a key', `${link}AAAA`],
   ])('%s', (_, spoiled) => expect(parseInvitation(spoiled)).toBeUndefined());
 });

@@ -145,7 +145,7 @@ describe('synod keygen', () => {
     expect(readKeyFile(keyFileOf(config, CLIENT)).balancer?.publicKey).toBe(readPublicKeys(config).get(BALANCER));
   });
 
-  it('shuts out the old key of the clients with a new one', async () => {
+  it('revokes the old client key when it creates a new one', async () => {
     const { publicKey } = readKeyFile(keyFileOf(config, CLIENT));
     const own = pairOf(readKeyFile(keyFileOf(config, BALANCER)));
     expect(new Keyring(config, readPublicKeys(config), { clients: own }).admits('clients', publicKey)).toBe(true);
@@ -154,10 +154,10 @@ describe('synod keygen', () => {
   });
 
   it.each([
-    ['somebody of no role', 'friend'],
-    ['a server that there is not', 'server-4'],
-    ['a name with a way out of the folder', 'client-../../evil'],
-    ['one client alone', 'client-alice'],
+    ['an unknown role', 'friend'],
+    ['an unknown server', 'server-4'],
+    ['a name with path traversal', 'client-../../evil'],
+    ['an individual client', 'client-alice'],
   ])('creates no key for %s', async (_, holder) => {
     await expect(makeKeyFor(config, holder)).rejects.toThrow(/allowed: balancer, server-N or client/);
   });
@@ -229,7 +229,7 @@ describe('a key file is refused', () => {
 test.each([
   ['that root owns may be readable for the group of its reader', 0, 1000, 0o037],
   ['that root owns and reads may be readable for root only', 0, 0, 0o077],
-  ["of one's own is for oneself alone", 1000, 1000, 0o077],
+  ['may be readable only by the user who owns it', 1000, 1000, 0o077],
   ['of another user may be readable for that user only', 1001, 1000, 0o077],
 ])('a secret key %s', (_, owner, reader, bits) => {
   expect(forbiddenFor(owner, reader).bits).toBe(bits);
@@ -257,11 +257,7 @@ describe('a list of public keys is refused', () => {
       () => change(list(), /"server-3": .*\n/, ''),
       /server-3 has no key; create one with: npx synod keygen --config .* --for server-3/,
     ],
-    [
-      'with a role that there is not',
-      () => change(list(), '"client"', '"admin"'),
-      /found admin, allowed: balancer, server-N/,
-    ],
+    ['with an unknown role', () => change(list(), '"client"', '"admin"'), /found admin, allowed: balancer, server-N/],
     [
       'with no key',
       () => change(list(), /("client": ").*"/, '$1none"'),
@@ -336,7 +332,7 @@ describe('a keyring', () => {
     }
   });
 
-  it('reports the ports at which somebody lost access, and nothing if the list did not really change', async () => {
+  it('reports the ports at which a key lost access, and nothing if the list is effectively unchanged', async () => {
     const keyring = new Keyring(config, readPublicKeys(config), { clients: newKeyPair() });
     const revoked: (readonly string[])[] = [];
     keyring.onChange((domains) => void revoked.push(domains));
@@ -356,7 +352,7 @@ describe('a keyring', () => {
     expect(told).toHaveLength(3);
   });
 
-  it('follows the list, unless the new one is invalid', async () => {
+  it('reloads a changed list of keys, unless it is invalid', async () => {
     const keyring = new Keyring(config, readPublicKeys(config), { clients: newKeyPair() });
     const told: string[] = [];
     const onChange = jest.fn();
@@ -420,7 +416,7 @@ test('the balancer may connect to nobody', () => {
   expect(statSync(publicKeysFile(config))).toMatchObject({ uid: 0, gid: 4321 });
 });
 
-test("the hosts' folders get a changed configuration, and no further secret", async () => {
+test("updating the hosts' folders copies the changed configuration, but no additional key", async () => {
   const out = path.join(root, 'hosts');
   await init({ hosts: 'a,b,c', basePort: 40_000, out });
   const file = path.join(out, 'cluster.json');

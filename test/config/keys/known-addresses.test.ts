@@ -9,7 +9,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const GIVEN = { balancers: ['tcp://a:1', 'tcp://b:1'], gateways: [] };
 const REPORTED = { url: 'https://chat', balancers: ['tcp://b:1', 'tcp://c:1'], gateways: ['https://c/'] };
 
-test('the next process starts at a reported balancer, and still knows the given ones', () => {
+test('after a restart, learned balancer addresses are tried first, then the configured ones', () => {
   const file = path.join(folder, 'below/kept.json');
   new KnownAddresses(GIVEN, file).learn(REPORTED);
   const next = new KnownAddresses(GIVEN, file);
@@ -30,6 +30,6 @@ test('a damaged file, a folder that cannot be written and a report with an unusa
   expect(unsaved.url).toBe(REPORTED.url);
 });
 
-test('the default URL in the link of a chat that has none is never dialled', () => {
+test('the placeholder localhost URL of a chat without a public URL is never dialled', () => {
   expect(new KnownAddresses({ ...GIVEN, url: 'http://localhost:6680/' }).all()).toEqual(GIVEN.balancers);
 });
