@@ -29,18 +29,18 @@ interface Flags {
 }
 
 const CROWDS = ['crowd', 'team'];
-/** What a workload has other defaults for. */
+/** Defaults that differ by workload. */
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   crowd: { clients: 2000, rooms: 3 },
   team: { clients: 25, rooms: 3, members: 25 },
   balancers: { window: 1 },
   http: { clients: 64, peers: true },
 };
-/** Short turns, and many: what the machine does meanwhile hits both builds alike. */
+/** Many short turns, so that machine noise affects both builds equally. */
 const IN_TURNS: Partial<Flags> = { seconds: 1.5, runs: 20 };
-/** Whatever is said: nobody else is there. */
+/** Overrides the flags: one client, with one post in flight. */
 const ALONE = { clients: 1, window: 1 };
-/** Whatever is said: a connection has one request under way. */
+/** Overrides the flags: each connection has one request in flight. */
 const ONE_REQUEST = { window: 1, rooms: 1 };
 
 const command = new Command('bench')
@@ -84,7 +84,7 @@ async function run(flags: Flags): Promise<void> {
   print(await measure(load), showResult);
 }
 
-/** What was said; else what the workload has as its default, else what all have. */
+/** Explicit flags take precedence over the workload's defaults, and those over the general defaults. */
 function settingsOf(said: Command): Flags {
   const flags = said.opts<Flags>();
   const defaults = { ...DEFAULTS[flags.workload], ...(flags.against && !CROWDS.includes(flags.workload) && IN_TURNS) };

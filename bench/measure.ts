@@ -1,4 +1,4 @@
-/** One measurement: a workload on a cluster of its own, and beside it what bare sockets do. */
+/** One measurement: a workload on its own cluster, compared with bare sockets. */
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
 import { progress } from '../test/harness/command';
@@ -24,31 +24,31 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   http,
 };
 
-/** Those of them that post without pause: there is a ceiling to each. */
+/** The workloads that post continuously. Each is compared with bare sockets (the "ceiling"). */
 const SUSTAINED: readonly string[] = ['throughput', 'latency', 'delivery'];
 
-/** Those whose clients post at a pace of their own, whatever is outstanding. */
+/** The workloads that post at a fixed rate, however many posts are unacknowledged. */
 const PACED: readonly string[] = ['flood'];
 
 export interface Measurement extends Omit<WorkloadSettings, 'warmUpSeconds' | 'progress'> {
   readonly servers: number;
   readonly storage: 'disk' | 'memory';
   readonly workload: string;
-  /** Measure what others do, too. */
+  /** Also measures other systems, such as etcd. */
   readonly peers?: boolean;
 }
 
 const WARM_UP_SECONDS = 3;
-/** The compiler needs about 12,000 posts, and these come one at a time. */
+/** The JIT compiler needs about 12,000 posts, and this workload sends one at a time. */
 const LATENCY_WARM_UP_SECONDS = 25;
 
-/** Leaves nothing behind. */
+/** Removes its processes and folders afterwards. */
 export async function measure(measurement: Measurement): Promise<Result> {
   const { workload, servers, storage, clients, rooms, window, size, runs, kills } = measurement;
   const warmUpSeconds = workload === 'latency' ? LATENCY_WARM_UP_SECONDS : WARM_UP_SECONDS;
   const settings = { ...measurement, warmUpSeconds, progress };
   const figures = await ofProduct(measurement, settings);
-  // What it could be at most, on the same machine a moment later.
+  // The upper bound, measured on the same machine right afterwards.
   const max = SUSTAINED.includes(workload) ? await ceiling(settings) : {};
   const beside = measurement.peers ? compare(figures, await peers(settings)) : undefined;
   progress('');

@@ -2,15 +2,15 @@
 import type { Figure } from '../test/harness/figures';
 import { type ComparedPeer, showPeers } from './peers/table';
 
-/** What was measured. */
+/** The parameters of the measurement. */
 export interface MeasuredLoad {
   readonly workload: string;
   readonly servers: number;
   readonly storage: string;
   readonly clients: number;
-  /** Where the clients share out a number of them. */
+  /** Only for workloads that divide rooms among their clients. */
   readonly rooms?: number;
-  /** Where clients have a number of posts outstanding. */
+  /** Only for workloads that keep a fixed number of posts in flight. */
   readonly window?: number;
   readonly size: number;
 }
@@ -25,36 +25,36 @@ export interface Result extends MeasuredLoad {
   readonly serverCpuSecPer100k?: Figure;
   /** What a server writes to its disk for each byte that is posted. */
   readonly diskBytesPerByte?: Figure;
-  /** Of all runs together: while nobody fails there is no reason for one. */
+  /** The total of all runs. Without failures it should be 0. */
   readonly elections?: Figure;
-  /** With half of those posts, at a pace: from the post to each delivery of it. */
+  /** At half of the maximum throughput: the rate, and the latency from post to delivery. */
   readonly halfLoadPostsPerSec?: Figure;
   readonly halfLoadP50Ms?: Figure;
   readonly halfLoadP99Ms?: Figure;
-  /** What bare sockets do (posting/ceiling.ts). */
+  /** The results of bare sockets (posting/ceiling.ts). */
   readonly ceilingPostsPerSec?: Figure;
   readonly ceilingP50Ms?: Figure;
   readonly ceilingP99Ms?: Figure;
   readonly ceilingDeliveriesPerSec?: Figure;
   readonly ceilingServerCpuSecPer100k?: Figure;
-  /** Posts that were acknowledged, and found in the log once, where they were said to be. */
+  /** Acknowledged posts that were found in the log once, at their acknowledged positions. */
   readonly verified?: Figure;
   readonly longestGapMs?: Figure;
   /** The same gap for the client that waited longest. */
   readonly clientGapMs?: Figure;
-  /** The same where the leader is stopped, not killed: its connections stay open. */
+  /** The gaps when the leader is frozen instead of killed, so that its connections stay open. */
   readonly stoppedGapMs?: Figure;
   readonly stoppedClientGapMs?: Figure;
-  /** The same where a balancer ends on SIGTERM. */
+  /** The gap when a balancer exits on SIGTERM. */
   readonly endedClientGapMs?: Figure;
-  /** What others do (peers). */
+  /** The results of other systems (`--peers`). */
   readonly peers?: readonly ComparedPeer[];
   readonly runs: number;
   readonly commit: string;
   readonly machine: string;
 }
 
-/** A result as a line for a person. */
+/** Formats a result as text. */
 export function showResult(result: Result): string {
   const { workload, servers, storage, clients, rooms, window, size, runs, commit, machine, peers, ...figures } = result;
   const rows = Object.entries(figures).map(([name, { median, min, max }]) => {

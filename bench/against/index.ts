@@ -1,4 +1,4 @@
-/** `--against`: this build and that of another commit, loaded in turns, so that the moods of the machine hit both alike. */
+/** `--against`: runs this build and another commit's in alternating turns, so that machine noise affects both. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -12,17 +12,17 @@ import { built, commitOf, ROOT } from './build';
 import { type ComparedFigures, comparePairs, type Pair, showCompared, type TurnFigures } from './pairs';
 import type { SideReady, SideSettings, Turn, TurnReport } from './side';
 
-/** Those whose clients post without pause. */
+/** The workloads whose clients post continuously. */
 const WORKLOADS = ['throughput', 'latency', 'delivery'];
 const SIDE = path.join('bench', 'against', 'side.ts');
-/** At first, of each build. */
+/** The first turn of each build, which is not measured. */
 const WARM_UP: Turn = { warmUpMs: 2000, ms: 1000 };
-/** In each turn, until as much is outstanding as will be. */
+/** The unmeasured start of each turn, in which the windows fill. */
 const RAMP_MS = 250;
 
 export interface AgainstSettings extends SideSettings {
   readonly workload: string;
-  /** Turns of each build, and how long each of them counts. */
+  /** The number of turns of each build, and the measured length of each. */
   readonly runs: number;
   readonly seconds: number;
 }
@@ -34,7 +34,7 @@ export interface AgainstResult extends AgainstSettings {
   readonly figures: ComparedFigures;
   /** How much of the processors' time the host of a virtual machine took meanwhile. */
   readonly stolenPercent: number;
-  /** Of this build. */
+  /** This build's commit. */
   readonly commit: string;
   readonly machine: string;
 }
@@ -69,7 +69,7 @@ function otherBuild(revision: string): { readonly name: string; readonly folder:
   return { name: commit.slice(0, 7), folder };
 }
 
-/** For a person. */
+/** Formats the result as text. */
 export function showAgainst(result: AgainstResult): string {
   const { against, figures, stolenPercent, runs, seconds, commit, machine } = result;
   const how = `  medians of ${runs} turns of ${seconds} s each, commit ${commit}, ${machine}, steal ${stolenPercent} %`;
@@ -81,7 +81,7 @@ async function inTurns([here, there]: readonly [Side, Side], runs: number, turn:
   const pairs: Pair[] = [];
   for (let run = 1; run <= runs; run += 1) {
     progress(`turn ${run} of ${runs}`);
-    // Whoever is second in one pair is first in the next.
+    // Alternates which build goes first.
     const first = run % 2 === 0 ? await there.post(turn) : undefined;
     const own = await here.post(turn);
     pairs.push({ here: own, there: first ?? (await there.post(turn)) });
@@ -91,13 +91,13 @@ async function inTurns([here, there]: readonly [Side, Side], runs: number, turn:
 
 /** One of the two builds: its clients are in a process of their own, which has its cluster. */
 class Side {
-  /** Of its servers. */
+  /** The servers' process IDs. */
   private pids: readonly number[] = [];
-  /** In all turns so far. */
+  /** Posts in all turns so far. */
   private posted = 0;
-  /** By each server, in its turns. */
+  /** Disk writes per server, in all turns so far. */
   private writtenBytes = 0;
-  /** Rejects when the process ends, which said why. */
+  /** Rejects when the child process exits. The child prints the reason itself. */
   private readonly ended: Promise<never>;
 
   private constructor(
@@ -107,7 +107,7 @@ class Side {
     this.ended = once(child, 'exit').then(() => {
       throw new Error('the clients of one build ended');
     });
-    this.ended.catch(() => {}); // It may end while nobody waits for an answer.
+    this.ended.catch(() => {}); // Avoids an unhandled rejection between requests.
   }
 
   /** Waits until all clients are in their rooms. */
@@ -120,7 +120,7 @@ class Side {
 
   async post(turn: Turn): Promise<TurnFigures> {
     const cpuMsBefore = this.each(cpuMsOf);
-    // Clusters have their data there.
+    // The clusters' data folders are in the temporary folder.
     const writtenBefore = writtenBytesOn(tmpdir());
     const { posted, ...figures } = await this.sendRequest<TurnReport>(turn);
     const cpuMs = this.each(cpuMsOf) - cpuMsBefore;
@@ -128,14 +128,14 @@ class Side {
     this.writtenBytes += (writtenBytesOn(tmpdir()) - writtenBefore) / this.pids.length;
     return {
       ...figures,
-      // 100,000 posts, and a thousand milliseconds in a second.
+      // 100 = 100,000 posts / 1,000 ms per second.
       serverCpuSecPer100k: (100 * this.pids.length * cpuMs) / posted,
       serverMemoryMb: this.each(residentMbOf),
       diskBytesPerByte: this.writtenBytes / (this.posted * this.load.size),
     };
   }
 
-  /** Its cluster ends with it. */
+  /** Stops the child process, and with it its cluster. */
   async end(): Promise<void> {
     if (this.child.connected) this.child.disconnect();
     await this.ended.catch(() => {});

@@ -1,4 +1,4 @@
-/** What two builds did in turns, and how many times as much the one did as the other. */
+/** Compares two builds by the ratios of their results in pairs of turns. */
 import { quantile } from '../../test/harness/figures';
 
 /** What one build did in one turn. */
@@ -7,11 +7,11 @@ export interface TurnFigures {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly deliveriesPerSec: number;
-  /** Of all servers together. */
+  /** The sum over all servers. */
   readonly serverCpuSecPer100k: number;
-  /** Of one server, on average. */
+  /** The average per server. */
   readonly serverMemoryMb: number;
-  /** What a server wrote to its disk for each byte that was posted, in all turns so far: it writes much at once. */
+  /** Disk writes of a server per posted byte. Covers all turns so far, because servers write in bursts. */
   readonly diskBytesPerByte: number;
 }
 
@@ -25,9 +25,9 @@ export interface Pair {
 export interface Compared {
   readonly here: number;
   readonly there: number;
-  /** How many times as much `here` has. */
+  /** `here` divided by `there`. */
   readonly ratio: number;
-  /** The ratios of half of the pairs are between these. */
+  /** The interquartile range of the ratios. */
   readonly ratioFrom: number;
   readonly ratioTo: number;
 }
@@ -46,7 +46,7 @@ const DIGITS: Readonly<Record<keyof TurnFigures, number>> = {
 };
 const NAMES = Object.keys(DIGITS) as (keyof TurnFigures)[];
 
-/** Leaves out what has no ratio: bytes on disk where nothing is stored there. */
+/** Omits figures without a ratio, such as disk writes with storage in memory. */
 export function comparePairs(pairs: readonly Pair[]): ComparedFigures {
   const compared = NAMES.map((name) => {
     const ratios = pairs.map(({ here, there }) => here[name] / there[name]);
@@ -68,7 +68,7 @@ export function comparePairs(pairs: readonly Pair[]): ComparedFigures {
   return Object.assign({}, ...compared);
 }
 
-/** A table for a person. @param there what the other build is called */
+/** Formats the comparison as a table. @param there the name of the other build */
 export function showCompared(figures: ComparedFigures, there: string): string {
   const row = (name: string, cells: readonly (string | number)[]) => {
     return `  ${name.padEnd(20)}${cells.map((cell) => String(cell).padStart(12)).join('')}`;

@@ -18,7 +18,7 @@ export interface SideSettings {
   readonly size: number;
 }
 
-/** Posts for a while; what happens in the first part of it does not count. */
+/** A period of posting: a warm-up, and then the measured time. */
 export interface Turn {
   readonly warmUpMs: number;
   readonly ms: number;
@@ -33,15 +33,15 @@ export interface TurnReport {
   readonly p99Ms: number;
 }
 
-/** It has a cluster now, and clients in their rooms. */
+/** Sent once the cluster runs and the clients are in their rooms. */
 export interface SideReady {
-  /** Of the servers. */
+  /** The servers' process IDs. */
   readonly pids: readonly number[];
 }
 
 let cluster: BenchCluster | undefined;
 process.once('message', (settings: SideSettings) => void start(settings).then(answer, fail));
-// Ctrl-C reaches this process, too, but it has to clean up: it ends when the one that started it has ended.
+// Ignores Ctrl-C, so that this process can clean up. It exits when its parent does.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => {});
 process.once('disconnect', () => void Promise.resolve(cluster?.stop()).finally(() => process.exit()));
 

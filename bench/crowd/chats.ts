@@ -1,4 +1,4 @@
-/** The chats that a crowd can come to: a build of Synod with a gateway, and Ergo. */
+/** The systems that the crowd workload runs against: a build of Synod with a gateway, and Ergo. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
@@ -76,7 +76,7 @@ export class Synod extends RealCluster implements Chat {
     return synod;
   }
 
-  /** Makes members of those who will come in another way than as anonymous users. */
+  /** Creates accounts for the crowd, unless it connects anonymously. */
   async expect(count: number, way: Way): Promise<void> {
     this.way = way;
     if (way === 'irc') return;
@@ -155,7 +155,7 @@ export class Synod extends RealCluster implements Chat {
     return { supervised: this.isSupervised };
   }
 
-  /** @returns 0: there is none, or no client is served yet */
+  /** @returns the leader's ID, or 0 if there is none or clients are not served yet */
   private async leader(): Promise<number> {
     const { leader = 0, balancer } = JSON.parse(
       (await this.command('status', '--json', '--config', this.file)) || '{}',
@@ -164,7 +164,7 @@ export class Synod extends RealCluster implements Chat {
   }
 }
 
-/** Its default configuration, but without what slows down a client or keeps out a crowd. @throws Error if it is not installed */
+/** Starts Ergo with its defaults, but without rate and connection limits. @throws Error if it is not installed */
 export async function startErgo(): Promise<Chat> {
   const [folder, port] = [temporaryFolder('bench'), await freePorts(1)];
   const config = {

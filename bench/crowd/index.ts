@@ -12,9 +12,9 @@ import { type Chat, Synod, startErgo, type Way } from './chats';
 import { startHost } from './host';
 import { People, type Shape } from './people';
 
-/** Logins that are under way at once, when the crowd first comes. */
+/** Concurrent logins when the crowd first connects. */
 const AT_ONCE = 200;
-/** Seconds: until a chat has come to rest, of the rest that counts, and of talk that does not count. */
+/** Seconds: to let the chat settle, to measure it idle, and to warm up with traffic. */
 const SETTLE = 15;
 const REST = 5;
 const WARM_UP = 6;
@@ -29,7 +29,7 @@ export interface CrowdSettings extends Shape {
   readonly peers?: boolean;
 }
 
-/** By what they are. A phase that fails has the reason in `failed`, and is the last one. */
+/** Results by name. A phase that fails puts the reason in `failed`, and ends the run. */
 type Figures = Record<string, number | string>;
 
 export interface CrowdResult {
@@ -137,7 +137,7 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
   };
 }
 
-/** Two people stay, and talk while the others come back. @returns ends that */
+/** Two users keep talking while the others reconnect. @returns a function that stops them */
 async function chatter(chat: Chat, { size }: CrowdSettings): Promise<() => Figures> {
   const shape = { clients: 2, members: 2, rooms: 1, every: 0.1, size };
   const two = new People(shape, (visitor) => {

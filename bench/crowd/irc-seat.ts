@@ -1,9 +1,9 @@
-/** Somebody of a crowd with an IRC client. It does little, as thousands of them share a core with the chat. */
+/** A minimal IRC client for one user of the crowd. Thousands of them share a core with the chat. */
 import { connect, type Socket } from 'node:net';
 import type { Seat, Visitor } from './people';
 
 const CAPABILITIES = 'server-time message-tags away-notify';
-/** As a client would, it tries again after this time if it is not let in. */
+/** The delay before a failed login is retried. */
 const AGAIN_MS = 1000;
 const buffer = Buffer.allocUnsafe(256 * 1024);
 

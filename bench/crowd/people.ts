@@ -29,7 +29,7 @@ export interface Seat {
   /** Resolves when they are in all their rooms. */
   readonly isIn: Promise<void>;
   post(room: string, text: string): void;
-  /** Closes the connection without a word. */
+  /** Closes the connection without logging out. */
   drop(): void;
 }
 
@@ -43,7 +43,7 @@ interface Person extends Visitor {
 interface Post {
   readonly author: Person;
   readonly sentMs: number;
-  /** Those who have not got it yet. */
+  /** The recipients who have not received the post yet. */
   readonly owed: Set<Person>;
   readonly times: number[];
 }
@@ -81,7 +81,7 @@ export class People {
     }
   }
 
-  /** Resolves when all have come, so many at once, and a message in each room has reached its people. @throws Error if that stalls */
+  /** Connects all users, `atOnce` at a time, and waits for a delivery in each room. @throws Error if that stalls */
   async come(atOnce: number): Promise<void> {
     const waiting = [...this.all];
     let count = 0;
@@ -108,7 +108,7 @@ export class People {
     if (!(await until(() => this.faults.missing === 0))) throw new Error(`${this.faults.missing} messages are missing`);
   }
 
-  /** Posts at random times, whether the chat keeps up or not. @returns gets the milliseconds of each delivery */
+  /** Posts at random times, whether the chat keeps up or not. @returns a live list of delivery times, in ms */
   async talk(seconds: number): Promise<readonly number[]> {
     const { random, shape, all } = this;
     const pauseMs = () => (-Math.log(1 - random.next()) * 1000 * shape.every) / all.length;

@@ -34,7 +34,7 @@ export async function failover(cluster: BenchCluster, settings: WorkloadSettings
   };
 }
 
-/** The same with the balancer that has most clients, out of two. */
+/** Like `failover`, but takes away the busier of two balancers. */
 export async function balancers(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
   load.start(settings.window);
@@ -46,7 +46,7 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
       take: (id) => cluster.signal(cluster.nameOf('balancer', id), signal),
       giveBack: (id) =>
         signal === 'SIGSTOP' ? cluster.signal(cluster.nameOf('balancer', id), 'SIGCONT') : cluster.startBalancer(id),
-      // Clients are more patient for a minute after a silence.
+      // Only once, because clients use a longer timeout for a while after a silent balancer.
       ...(signal === 'SIGSTOP' && { times: 1 }),
     });
     return figure(ofClients);
@@ -61,7 +61,7 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
   return { verified: await verified(cluster, load.told, settings), ...gaps };
 }
 
-/** How a process goes, and comes back. */
+/** How a process is stopped and brought back. */
 interface Loss {
   readonly name: string;
   /** By default the leader, as often as the settings say. */
@@ -72,9 +72,9 @@ interface Loss {
 }
 
 interface Gaps {
-  /** How long nobody was acknowledged anything, each time. */
+  /** For each fault, the longest time in which no client got an acknowledgement. */
   readonly ofAll: readonly number[];
-  /** The same of the client that waited longest. */
+  /** For each fault, the longest wait of any single client. */
   readonly ofClients: readonly number[];
 }
 
@@ -107,7 +107,7 @@ function isWhole({ servers, balancers }: ClusterReport): boolean {
   return ballots[0] !== '' && new Set(ballots).size === 1;
 }
 
-/** Until every client has had acknowledgements for a second after the last of them had its first one. */
+/** Waits until all clients get acknowledgements again, and for one more second. */
 async function acknowledgedBy(load: Load, sinceMs: number): Promise<void> {
   const all = () => load.posters.every(({ ackTimesMs }) => (ackTimesMs[ackTimesMs.length - 1] ?? 0) > sinceMs + 100);
   const deadline = performance.now() + 60_000;

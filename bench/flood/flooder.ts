@@ -1,6 +1,6 @@
 /**
- * A client with a valid key that means no good, in a process of its own: `flooder.ts KIND CONFIG`. It comes in like any
- * other, says `ready` to whoever started it, and at any answer begins. It counts how many frames it tried to send.
+ * A malicious client with a valid key, in its own process: `flooder.ts KIND CONFIG`. It connects normally, sends
+ * `ready` to its parent, and starts flooding at any reply. It counts the frames that it tries to send.
  */
 import { randomBytes } from 'node:crypto';
 import { toGroupCommands } from '../../src/chat/commands';
@@ -17,14 +17,14 @@ import { decodeToClient, encodeClient, PROTOCOL_VERSION } from '../../src/protoc
 import { newSigner } from '../lib/signer';
 import { FLOODS, type FloodKind } from './floods';
 
-/** What it says before, so that there are pages to read: messages, and their bytes. */
+/** Messages posted beforehand, so that there are history pages to read. */
 const SAID = { messages: 150, bytes: 3500 };
-/** Queries that one who reads keeps under way. */
+/** Queries in flight during a flood of reads. */
 const PIPELINED = 32;
-/** Posts that it is ahead of the last acknowledgement, and in one frame. */
+/** The number of unacknowledged posts, and of posts per frame. */
 const AHEAD = 1500;
 const GROUP = 8;
-/** How long a socket that takes no more is left alone, milliseconds. */
+/** The pause after the socket's send queue was full. */
 const FULL_MS = 2;
 const NOTHING = new Uint8Array(0);
 const ROOM = 'flooded';
@@ -37,7 +37,7 @@ const codec = createClientCodec(config.cluster);
 const security = clientSecurity(config);
 const { transport: limits, client: clientLimits } = config.limits;
 const sockets = createZeroMqTransport({
-  // Who does not read does not read in the library either.
+  // A flooder that does not read must not let ZeroMQ buffer for it either.
   limits: {
     ...limits,
     receiveHighWaterMark: kind === 'unread' ? 1 : limits.receiveHighWaterMark,
@@ -51,7 +51,7 @@ const sockets = createZeroMqTransport({
   },
 });
 
-/** What the client's socket sends and hears passes here. */
+/** Intercepts the traffic of the client's socket. */
 let dealer: Dealer;
 let assignment = 0;
 let session = '';
@@ -74,7 +74,7 @@ const client = new Client({
   endpoints: config.balancers.map(({ clients }) => clients),
   cluster: config.cluster,
   nick: `flooder-${process.pid}`,
-  // Who is limited as anybody is.
+  // A new key, so that the usual rate limits apply.
   signer: newSigner(),
   device: 'test',
   history: 0,
@@ -92,7 +92,7 @@ for (let index = 0; index < SAID.messages; index += 1) {
   client.post({ type: 'say', room: ROOM, text, kind: 'message' }, String(index));
 }
 process.on('message', begin);
-// It has no other end than that of whoever started it.
+// Runs until its parent exits.
 process.on('disconnect', () => process.exit(0));
 
 /** @returns a promise while nothing more is to be read */
@@ -143,7 +143,7 @@ function sendQuery(): void {
   send(encodeClient({ type: 'data', assignment }), codec.encodeRequest({ type: 'read', after: 0 }));
 }
 
-/** Its posts are true, in their order; it waits for nothing but begins again where the cluster is. */
+/** Sends valid posts in order without waiting, and restarts from the last acknowledged one when too far ahead. */
 function posts(): () => void {
   let seq = acked + 1;
   return () => {

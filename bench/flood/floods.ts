@@ -1,4 +1,4 @@
-/** What one client may do to the others, by the name that it has in a result. */
+/** The kinds of floods, by their names in the result. */
 export const FLOODS = {
   nothing: 'a process that only computes: what it costs that it shares the processors',
   posts: 'valid posts, as fast as they can be sent',

@@ -8,11 +8,11 @@ import type { BenchCluster } from '../lib/cluster';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { FLOODS, type FloodKind } from './floods';
 
-/** What each of the others posts. */
+/** The rate of each well-behaved client. */
 const POSTS_A_SECOND = 20;
 const SETTLES_MS = 1500;
 const READY_MS = 60_000;
-/** What its first burst costs is over then. */
+/** Measuring starts after this delay, to exclude the flood's first burst. */
 const BEGINS_MS = 500;
 
 export async function flood(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
@@ -55,13 +55,13 @@ export async function flood(cluster: BenchCluster, settings: WorkloadSettings): 
   return Object.assign(of('quiet', quiet), ...all);
 }
 
-/** What was seen for a while. */
+/** The measurements of one period. */
 interface Seen {
   readonly p99Ms: number;
   /** Percent of one processor; of the servers together. */
   readonly balancerCpu: number;
   readonly serversCpu: number;
-  /** Of the balancer, at the end. */
+  /** The balancer's memory at the end of the period. */
   readonly balancerMb: number;
   /** Sent by the flooder. */
   readonly framesPerSec: number;
@@ -87,7 +87,7 @@ async function look(
   };
 }
 
-/** Posts at its own pace, whatever becomes of it. */
+/** A well-behaved client that posts at a fixed rate, without waiting for acknowledgements. */
 class Healthy {
   private readonly client: Client;
   private readonly waiting = new Map<string, number>();
@@ -113,7 +113,7 @@ class Healthy {
     this.latencies = [];
   }
 
-  /** Those that wait count as long as they have waited. */
+  /** Unacknowledged posts count with the time that they have waited so far. */
   latenciesMs(): readonly number[] {
     const now = performance.now();
     return [...this.latencies, ...[...this.waiting.values()].map((atMs) => now - atMs)];
@@ -132,7 +132,7 @@ class Healthy {
   }
 }
 
-/** Runs only where nobody else wants to: an attacker has a machine of its own, and here it would only take their processors. */
+/** Runs at idle priority: a real attacker has their own machine, and takes no CPU time from the cluster. */
 class Flooder {
   sent = 0;
 
@@ -150,7 +150,7 @@ class Flooder {
       kind,
       cluster.config.file,
     ];
-    // Linux: at once behind everybody else, which a mere nice value is not.
+    // SCHED_IDLE yields to other processes immediately, which a nice value does not.
     const child = spawn('chrt', ['--idle', '0', process.execPath, ...args], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });

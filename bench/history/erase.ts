@@ -13,7 +13,7 @@ import { fill, SECRET } from './fill';
 
 const ROOM = 'room-0';
 const PAGE_MESSAGES = 100;
-/** Of the messages of a changed page, every so many is edited, and as many others get a reaction. */
+/** On a changed page, one in this many messages is edited, and another gets a reaction. */
 const CHANGED_EVERY = 10;
 const TURNS = 600;
 const PAGE_PAUSE_MS = 3;

@@ -21,13 +21,13 @@ export const SECRET = 'the password is tulip-4711';
 
 export interface Fill {
   readonly messages: number;
-  /** Bytes of each. */
+  /** Bytes per message. */
   readonly size: number;
   readonly rooms: number;
   /** Where the files are made, on the same disk as the data folders. Files that are there from before are taken. */
   readonly folder: string;
   readonly progress: (text: string) => void;
-  /** The key of the first speaker, for a measurement that goes on as them. */
+  /** The key of the first speaker, if a measurement logs in as them. */
   readonly firstKey?: string;
 }
 
@@ -85,7 +85,7 @@ async function write(config: ClusterConfig, settings: Fill): Promise<number> {
   return filling.end();
 }
 
-/** Words of letters at random: nothing that could be packed well. */
+/** Random words, which compress badly. */
 function textOf(random: Random): string {
   let text = '';
   while (text.length < TEXT_BYTES) text += `${randomInt(random, 0, 2 ** 31).toString(36)} `;

@@ -31,7 +31,7 @@ const WINDOW = 128;
 const WARM_UP_MS = 1000;
 /** How long the usual latency is measured. */
 const USUAL_MS = 4000;
-/** Between two looks at the status while a server restores: each takes a process time that the others lack. */
+/** The status polling interval during a restore. Each poll takes CPU time from the servers. */
 const LOOK_MS = 250;
 
 const flags = new Command('bench:history')
@@ -65,7 +65,7 @@ async function measure(messages: number, folder: string): Promise<HistoryRow> {
     const restored = await restore(cluster);
     const posts = await onCluster((empty) => postsOn(empty, cluster));
     const residentMb = Math.round(await residentMbOn(cluster));
-    // A row that is printed says that every server has the same state after all this.
+    // No result is printed unless all servers end with the same state.
     await cluster.untilEqual();
     const [pageP50Ms, pageP99Ms] = [rounded(quantile(pages, 0.5)), rounded(quantile(pages, 0.99))];
     return { messages, diskMb, startMs, residentMb, pageP50Ms, pageP99Ms, ...posts, ...restored };
@@ -81,7 +81,7 @@ async function onCluster<Result>(use: (cluster: BenchCluster) => Promise<Result>
   }
 }
 
-/** Posts a second on both, in turns: the machine is not equally fast all the time. */
+/** Measures the throughput of both clusters in turns, because the machine's speed varies. */
 async function postsOn(
   empty: BenchCluster,
   filled: BenchCluster,
@@ -112,7 +112,7 @@ async function postingOn(cluster: BenchCluster, name: string): Promise<number> {
   return Math.round(acks / flags.seconds);
 }
 
-/** Until a server answers that was killed, without what node itself takes. */
+/** The time until a killed server answers again, minus Node's own startup time. */
 async function startOf(cluster: BenchCluster, id: number): Promise<number> {
   const times: number[] = [];
   for (let turn = 1; turn <= TURNS; turn += 1) {
@@ -129,7 +129,7 @@ async function startOf(cluster: BenchCluster, id: number): Promise<number> {
   return median(times);
 }
 
-/** How long pages from anywhere take, ascending. */
+/** The latencies of history pages at random positions, sorted. */
 async function readPages(cluster: BenchCluster, messages: number): Promise<readonly number[]> {
   let onHistory: (event: ClientEvent) => void = () => {};
   progress('reading pages');
@@ -146,7 +146,7 @@ async function readPages(cluster: BenchCluster, messages: number): Promise<reado
       client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES });
     });
     if (page >= FIRST_PAGES) times.push(performance.now() - startedAt);
-    // As one who turns pages: who asks for more than its share a second waits for it.
+    // Without a pause, the rate limit on reading would be measured.
     await sleep(PAGE_PAUSE_MS);
   }
   client.dispose();
@@ -214,7 +214,7 @@ function p99Of(load: Load): number {
   return rounded(quantile(times, 0.99));
 }
 
-/** Of the server that has most, megabytes. */
+/** The highest resident memory of any server. */
 async function residentMbOn(cluster: BenchCluster): Promise<number> {
   const { servers } = await cluster.status();
   return Math.max(...servers.map((server) => ('pid' in server ? residentMbOf(server.pid) : 0)));

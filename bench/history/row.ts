@@ -5,18 +5,18 @@ import { tableHead, tableLine } from '../lib/table';
 export interface HistoryRow {
   readonly messages: number;
   readonly diskMb: number;
-  /** Of a server that was killed, beyond node's own start. */
+  /** The restart time of a killed server, minus Node's own startup time. */
   readonly startMs: number;
-  /** Of the server that had most, after posting. */
+  /** The highest memory of any server, after posting. */
   readonly residentMb: number;
   readonly pageP50Ms: number;
   readonly pageP99Ms: number;
   readonly postsPerSec: number;
-  /** Of a cluster without any history, right before. */
+  /** The throughput of a cluster without history, for comparison. */
   readonly emptyPostsPerSec: number;
   /** From the start of a wiped server's process until it follows and votes, while nobody posts. */
   readonly restoreMbPerSec: number;
-  /** The same while one client posts message after message. */
+  /** The restore speed while one client posts continuously. */
   readonly loadedMbPerSec: number;
   /** How long that client's posts take usually, … */
   readonly usualP99Ms: number;
@@ -39,7 +39,6 @@ const COLUMNS = [
   'p99 restoring ms',
 ];
 
-/** The head of the table. */
 export const HEAD = tableHead(COLUMNS);
 
 export function showRow(row: HistoryRow): string {

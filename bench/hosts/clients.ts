@@ -18,7 +18,7 @@ export interface Client {
   readonly name: string;
   /** By number: when the client confirmed its own message, or showed that of the bystander. Times are those of `Date.now`. */
   readonly doneMs: Map<number, number>;
-  /** Absent if it only reads. */
+  /** Absent if the client only reads. */
   readonly send?: (number: number, text: string) => void;
   /** Absent if the client makes a new connection for each message. Else the folder that its command line names. */
   readonly home?: string;
@@ -60,7 +60,7 @@ export async function openTerminal(name: string, site: Site, link: string, room:
     if (event.type === 'ack') doneMs.set(Number(event.id), Date.now());
     else if (event.type !== 'message') events.push(event);
   });
-  child.stdin.on('error', () => {}); // If it has ended, its messages are reported as lost.
+  child.stdin.on('error', () => {}); // If the client has exited, its messages are reported as lost.
   const write = (input: object) => child.stdin.write(`${JSON.stringify(input)}\n`);
   const linkFor = async (input: { type: string; nick: string; room?: string }) => {
     write({ ...input, id: input.nick });
@@ -145,7 +145,7 @@ function tab(launch: Launch, role: Role): Create {
 
 async function collectNews(page: Tab, doneMs: Map<number, number>, screen: Screen): Promise<never> {
   for (; ; await sleep(TICK_MS)) {
-    const news = await page.evaluate(TAKE_NEWS).catch(() => '[]'); // It fails while the tab navigates.
+    const news = await page.evaluate(TAKE_NEWS).catch(() => '[]'); // Evaluating fails while the tab navigates.
     for (const [kind, value, timeMs] of JSON.parse(String(news))) {
       // A tab renders only the end of a room, so the latest message stands for all before it.
       if (kind === 'latest') while (doneMs.size <= value) doneMs.set(doneMs.size, timeMs);

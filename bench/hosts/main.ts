@@ -53,7 +53,7 @@ async function main(): Promise<void> {
   const node = [process.execPath, ...process.execArgv, path.join(__dirname, 'run.ts'), folder, JSON.stringify(chosen)];
   const env = { PATH: process.env.PATH, LANG: 'C.UTF-8', HOME: folder, TMPDIR: folder };
   const child = spawn('unshare', [...OWN_NAMESPACES, ...node], { stdio: 'inherit', env });
-  // Before the folder is removed.
+  // Prepended, so that the logs are copied before the folder is removed.
   process.prependOnceListener('exit', () => {
     child.kill('SIGKILL');
     if (logs) cpSync(path.join(folder, 'logs'), logs, { recursive: true });

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { run } from '../../test/chaos/tools';
 
 export const HOSTS = ['node1', 'node2', 'node3'];
-/** From the hotel only port 443 can be reached. Whoever is at home is kept away from the host that will fail. */
+/** From the hotel only port 443 can be reached. Clients at home are kept away from the host that will fail. */
 const SITES = ['office', 'hotel', 'home'] as const;
 export type Site = (typeof SITES)[number];
 const PLACES = [...HOSTS, ...SITES];
@@ -65,7 +65,7 @@ export async function createNetwork(): Promise<void> {
   await filter([]);
 }
 
-/** Delays each packet between the hosts and the office or the hotel. @returns what ends that */
+/** Delays each packet between the hosts and the office or the hotel. @returns a function that ends the delay */
 export async function delayPackets(delayMs: number): Promise<() => void> {
   const link = spawn('ip', ['netns', 'exec', 'router', './badlink', '-device=slow', `-delay=${delayMs}ms`]);
   await Promise.race([once(link.stdout, 'data'), once(link, 'exit')]);
@@ -106,7 +106,7 @@ function sessionLeaderOf(pid: number): string {
     const [, , , session] = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /, '').split(' ');
     return readFileSync(`/proc/${session}/cmdline`, 'utf8');
   } catch {
-    return ''; // It has just ended.
+    return ''; // The process has just exited.
   }
 }
 

@@ -1,4 +1,4 @@
-/** A bot that posts through a gateway, on many connections: how many posts, and how soon. */
+/** Throughput and latency of a bot that posts through a gateway on many connections. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { figure } from '../../test/harness/figures';
@@ -22,7 +22,7 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
     bodyOf: (post: number) => `{"room":"${ROOM}","text":"${String(post).padEnd(settings.size, 'x')}"}`,
     onConfirmed: (post: number, answer: string) => confirmed.add(post, JSON.parse(answer).position),
   };
-  // The peer has no gateway and no balancer, so all of them count.
+  // The compared system has no gateway or balancer, so ours count as server CPU time.
   const cpuMs = () => {
     const { balancer, servers } = cluster.cpuMs();
     return familyOf(cluster.pidOf('gateway')).reduce((sum, pid) => sum + cpuMsOf(pid), balancer + servers);
@@ -35,7 +35,7 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
   return { ...figures, elections, verified: figure([await verified(cluster, confirmed)]) };
 }
 
-/** @returns its address, once it answers there */
+/** @returns the gateway's address, once it answers */
 async function openGateway(cluster: BenchCluster): Promise<string> {
   const port = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
@@ -44,7 +44,7 @@ async function openGateway(cluster: BenchCluster): Promise<string> {
   return url;
 }
 
-/** @returns its token */
+/** @returns the bot's token */
 function addBot(cluster: BenchCluster): Promise<string> {
   return new Promise((resolve, reject) => {
     const owner = cluster.client('owner', (event) => {

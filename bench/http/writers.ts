@@ -45,7 +45,7 @@ class Writers {
   latenciesMs: number[] = [];
   private writes = 0;
   private isStopped = false;
-  /** All of a request before the length of its body. */
+  /** The start of each request, up to the value of Content-Length. */
   private readonly head: string;
   private readonly buffer = Buffer.alloc(READ_BYTES);
 
@@ -94,7 +94,7 @@ class Writers {
   }
 }
 
-/** @returns undefined: more has to come */
+/** @returns undefined if the response is incomplete */
 function bodyOf(response: string): string | Error | undefined {
   const headEnd = response.indexOf(END_OF_HEAD);
   if (headEnd < 0) return undefined;

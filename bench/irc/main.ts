@@ -33,7 +33,7 @@ async function run(): Promise<void> {
   }
 }
 
-/** Somebody who says a message and waits until somebody else has it. */
+/** Posts a message, and waits until another client has received it. */
 type Say = (text: string) => Promise<void>;
 
 async function compareLatency(cluster: BenchCluster, overIrc: Say): Promise<void> {

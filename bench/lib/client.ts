@@ -11,8 +11,8 @@ import type { Transport } from '../../src/protocol/transport/transport';
 export type NewClient = (nick: string, onEvent: (event: ClientEvent) => void) => Client;
 
 /**
- * @param whose the person that the next client is of
- * @param otherwise what is not as a bot has it
+ * @param whose returns the signer of the next client
+ * @param otherwise options that differ from the defaults
  */
 export function clientsOf(
   config: ClusterConfig,

@@ -18,18 +18,18 @@ import { newSigner } from './signer';
 import { cpuMsOf, residentMbOf, writtenBytesOn } from './usage';
 
 const START_MS = 300_000;
-/** How many clients are of somebody new, each in rooms of their own. */
+/** The number of distinct people that clients log in as. */
 const PEOPLE = 256;
-/** Between two looks at the status, unless the looking itself would disturb. */
+/** The default polling interval for the status. */
 const LOOK_MS = 50;
 
 export interface ClusterSettings {
   readonly servers: number;
   readonly balancers?: number;
   readonly storage: 'disk' | 'memory';
-  /** Of the longest post, when that is longer than usual. */
+  /** The maximum size of a post, if the default is too small. */
   readonly textBytes?: number;
-  /** Nobody is slowed down, not even a bot, whose key is not known beforehand. */
+  /** Turns off rate limits for everybody, including bots, whose keys are not known beforehand. */
   readonly isUnlimited?: boolean;
 }
 
@@ -37,21 +37,21 @@ export class BenchCluster extends RealCluster {
   // `create` sets these four.
   config!: ClusterConfig;
   private transport!: Transport;
-  /** A client in this process, of somebody who is not limited. The next one is of somebody else. */
+  /** Creates a client in this process, each time as the next person. They have no rate limit. */
   client!: NewClient;
   /** The key of the first client's person. */
   firstKey!: string;
-  /** Which of the processes ended by itself. */
+  /** The process that exited unexpectedly, if any. */
   private failure: string | undefined;
   private onBroken: (error: Error) => void = () => {};
-  /** Rejects when one does. */
+  /** Rejects when a process exits unexpectedly. */
   readonly broken = new Promise<never>((_, reject) => {
     this.onBroken = reject;
   });
 
   private constructor() {
     super(temporaryFolder('bench'));
-    this.broken.catch(() => {}); // Not everybody waits for it.
+    this.broken.catch(() => {}); // Avoids an unhandled rejection if nothing awaits it.
   }
 
   /** Starts all processes and waits until clients are served. */
@@ -103,7 +103,7 @@ export class BenchCluster extends RealCluster {
     );
   }
 
-  /** What the balancer and the servers have used of the processors so far, milliseconds. */
+  /** The CPU time of the balancer and of the servers so far. */
   cpuMs(): { readonly balancer: number; readonly servers: number } {
     const servers = this.config.servers.reduce((sum, { id }) => sum + cpuMsOf(this.pidOf(`server ${id}`)), 0);
     return { balancer: cpuMsOf(this.pidOf('balancer')), servers };
@@ -119,7 +119,7 @@ export class BenchCluster extends RealCluster {
     return residentMbOf(this.pidOf('balancer'));
   }
 
-  /** The same of the balancer and all servers. */
+  /** Resident memory of the balancer and all servers together. */
   totalMb(): number {
     return this.config.servers.reduce(
       (sum, { id }) => sum + residentMbOf(this.pidOf(`server ${id}`)),
@@ -127,7 +127,7 @@ export class BenchCluster extends RealCluster {
     );
   }
 
-  /** How many ballots there have been: as many more later are as many elections. */
+  /** The highest ballot number. Its increase over time counts the elections. */
   async ballots(): Promise<number> {
     const { servers } = await this.status();
     return Math.max(...servers.map((server) => ('ballot' in server ? Number.parseInt(server.ballot, 10) : 0)));
@@ -149,7 +149,7 @@ export class BenchCluster extends RealCluster {
     }
   }
 
-  /** Until every server has the same state. @returns which */
+  /** Waits until all servers have the same state. @returns its position and digest */
   async untilEqual(): Promise<string> {
     const { servers } = await this.until((report) => {
       return report.servers.every((server) => 'pid' in server) && new Set(report.servers.map(stateOf)).size === 1;

@@ -6,14 +6,14 @@ import path from 'node:path';
 const made: string[] = [];
 process.once('exit', () => made.forEach(removeFolder));
 
-/** It is gone at the latest when this process ends. */
+/** Creates a folder that is removed, at the latest, when this process exits. */
 export function temporaryFolder(name: string): string {
   const folder = mkdtempSync(path.join(tmpdir(), `synod-${name}-`));
   made.push(folder);
   return folder;
 }
 
-/** Processes that are about to end may still write to it. */
+/** Retries, because exiting processes may still write to the folder. */
 export function removeFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 }

@@ -1,4 +1,4 @@
-/** Clients in this process that post, and what came back. */
+/** A load generator: posting clients in this process, and their measurements. */
 import type { NewClient } from './client';
 import { Poster } from './poster';
 import type { Acknowledged } from './verify';
@@ -7,13 +7,13 @@ export interface LoadSettings {
   readonly clients: number;
   /** Bytes of a post. */
   readonly size: number;
-  /** Of all of them: each client has its share of them to itself, or where there are fewer rooms, shares one. */
+  /** The total number of rooms, divided among the clients. Clients share rooms if there are too few. */
   readonly rooms: number;
-  /** What its clients and rooms are called. */
+  /** The prefix for the names of clients and rooms. */
   readonly name: string;
 }
 
-/** Clients that come at once: it is not a stampede that is measured. */
+/** Clients connect in batches of this size, because a connection storm is not what is measured. */
 const WAVE = 100;
 const SETTLE_MS = 30_000;
 const LOOK_MS = 20;
@@ -51,7 +51,7 @@ export class Load {
     return own;
   }
 
-  /** Posts so far, those on their way among them. */
+  /** Posts so far, including unacknowledged ones. */
   get posted(): number {
     return this.posters.reduce((sum, { posted }) => sum + posted, 0);
   }
@@ -65,12 +65,12 @@ export class Load {
     return this.posters.reduce((sum, { deliveries }) => sum + deliveries, 0);
   }
 
-  /** How old the messages were that were delivered since then. */
+  /** The delivery latencies since the last `reset`. */
   delaysMs(): Float64Array {
     return Float64Array.from(this.posters.flatMap(({ delaysMs }) => delaysMs));
   }
 
-  /** What all of them were told since they came. */
+  /** All acknowledgements since the clients connected. */
   get told(): Acknowledged {
     const { name, rooms } = this.settings;
     return {

@@ -1,4 +1,4 @@
-/** Posts at a steady rate, whatever becomes of it: each poster in turn. */
+/** Posts at a fixed rate, round-robin over the posters, without waiting for acknowledgements. */
 
 const TICK_MS = 5;
 
@@ -6,7 +6,7 @@ export class Pacer {
   private posted = 0;
   private readonly timer: NodeJS.Timeout;
 
-  /** @param perSec posts, of all of them together */
+  /** @param perSec the total rate of all posters */
   constructor(posters: readonly { postStamped(): void }[], perSec: number) {
     const startedAt = performance.now();
     this.timer = setInterval(() => {

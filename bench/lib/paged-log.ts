@@ -1,11 +1,11 @@
-/** Every message of some rooms as a client reads them, page by page: of a cluster that has nothing on its disks. */
+/** Reads all messages of some rooms through a client, for clusters that store nothing on disk. */
 
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent, HistoryEvent, MessageEvent } from '../../src/client/session/events';
 import { MAX_PAGE_MESSAGES } from '../../src/config/client-limits';
 import type { NewClient } from './client';
 
-/** Some at a time, each once; those of a room from the last to the first page. */
+/** Yields each message once, in pages, starting with each room's newest page. */
 export async function* pagedMessages(
   newClient: NewClient,
   rooms: readonly string[],

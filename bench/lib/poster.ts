@@ -1,4 +1,4 @@
-/** One client that posts, and what came back to it. */
+/** One posting client, and its measurements. */
 
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
@@ -8,11 +8,11 @@ import { Tally, type TallySum } from './tally';
 
 export interface PosterSettings {
   readonly nick: string;
-  /** It posts to each in turn. */
+  /** The client posts to each room in turn. */
   readonly rooms: readonly string[];
   /** Bytes of a post. */
   readonly size: number;
-  /** Told when something was refused. */
+  /** Called when a command is refused. */
   readonly fail: (reason: string) => void;
 }
 
@@ -20,11 +20,11 @@ export interface PosterSettings {
 export class Poster {
   readonly latenciesMs: number[] = [];
   readonly ackTimesMs: number[] = [];
-  /** How old the messages were that it was delivered, where they said so. */
+  /** The delivery latencies of timestamped messages. */
   readonly delaysMs: number[] = [];
   deliveries = 0;
   posted = 0;
-  /** All that were acknowledged, from the beginning on. */
+  /** All acknowledged posts, regardless of `reset`. */
   private readonly tally = new Tally();
   private readonly sentAt = new Map<string, number>();
   /** Every post that was acknowledged and not seen in the room, or the other way round. */
@@ -53,7 +53,7 @@ export class Poster {
     for (let count = 0; count < window; count += 1) this.post(this.text);
   }
 
-  /** A single message, that says when it was posted. */
+  /** Posts one message that carries a timestamp. */
   postStamped(): void {
     this.post(stamped(this.settings.size));
   }

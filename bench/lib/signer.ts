@@ -1,4 +1,4 @@
-/** Somebody new. */
+/** Creates the signer of a new person. */
 import { generateKeyPairSync } from 'node:crypto';
 import { type Signer, signerOf } from '../../src/lib/signer';
 

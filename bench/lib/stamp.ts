@@ -1,4 +1,4 @@
-/** Texts that say when they were posted, so that whoever reads one in the same process knows how long it took. */
+/** Texts that carry a timestamp, so that a reader in the same process can measure the delivery latency. */
 
 /** No other text of a benchmark begins with it. */
 const MARK = '@';
@@ -10,7 +10,7 @@ export function stamped(size: number): string {
   return `${MARK}${microseconds.toString(RADIX)}`.padEnd(size, '.');
 }
 
-/** How long ago it was posted, milliseconds; undefined for a text that does not say. */
+/** The time since the text was posted; undefined if it has no timestamp. */
 export function ageMs(text: string): number | undefined {
   if (!text.startsWith(MARK)) return undefined;
   return performance.now() - Number.parseInt(text.slice(1), RADIX) / 1000;

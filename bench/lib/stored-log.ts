@@ -10,7 +10,7 @@ import { runsOf } from '../../src/store/history/block';
 import { readSegment } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/file-tasks';
 
-/** Some at a time, each once; those of the history room by room. @throws StorageError, HistoryError */
+/** Yields each event once, in batches; the history comes room by room. @throws StorageError, HistoryError */
 export async function* storedEvents(
   config: ClusterConfig,
   server: ServerConfig,
@@ -27,7 +27,7 @@ export async function* storedEvents(
   }
 }
 
-/** By letting its rounds happen again. */
+/** Gets the events of the log by replaying its rounds. */
 function inLog({ log, snapshot }: StoredServer): readonly ChatEvent[] {
   const events: ChatEvent[] = [];
   const chat = snapshot?.chat ?? new ChatMachine();

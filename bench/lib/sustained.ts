@@ -1,4 +1,4 @@
-/** Posting without pause, several times: the same for the product and for bare sockets. */
+/** Measures continuous posting over several runs, in the same way for Synod and for bare sockets. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Figure, figure, quantile } from '../../test/harness/figures';
 
@@ -11,15 +11,15 @@ export interface SustainedSettings {
   readonly progress: (text: string) => void;
 }
 
-/** What posts, since the last `reset`. */
+/** A running load, with its measurements since the last `reset`. */
 export interface Posting {
   reset(): void;
-  /** Of each post that was acknowledged. */
+  /** One value for each acknowledged post. */
   latenciesMs(): readonly number[];
   deliveries(): number;
-  /** What the servers have used of the processors so far. @throws when one of them ended */
+  /** The servers' CPU time so far. @throws if a server has exited */
   serverCpuMs(): number;
-  /** What each server has written to its disk so far, on average, bytes; NaN where nobody knows. */
+  /** The average disk writes per server so far; NaN if unknown. */
   writtenBytes?(): number;
 }
 
@@ -32,7 +32,7 @@ export interface Sustained {
   readonly diskBytesPerByte?: Figure;
 }
 
-/** It posts already. */
+/** `posting` must already be running. */
 export async function measureSustained(posting: Posting, settings: SustainedSettings): Promise<Sustained> {
   settings.progress('warming up');
   await sleep(settings.warmUpSeconds * 1000);
@@ -65,14 +65,14 @@ async function watch(posting: Posting, { seconds: forSeconds, size }: SustainedS
   const seconds = (performance.now() - startedAt) / 1000;
   const cpuMs = posting.serverCpuMs() - cpuBefore;
   const writtenBytes = written() - writtenBefore;
-  // Millions of them, while the clients wait.
+  // A typed array sorts millions of values quickly, and the clients are blocked meanwhile.
   const latencies = Float64Array.from(posting.latenciesMs()).sort();
   return {
     posts: latencies.length / seconds,
     deliveries: posting.deliveries() / seconds,
     p50: quantile(latencies, 0.5),
     p99: quantile(latencies, 0.99),
-    // 100,000 posts, and a thousand milliseconds in a second.
+    // 100 = 100,000 posts / 1,000 ms per second.
     cpu: (100 * cpuMs) / latencies.length,
     disk: writtenBytes / (latencies.length * size),
   };

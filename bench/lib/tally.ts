@@ -1,8 +1,8 @@
-/** Which posts there are, as so few bytes as two numbers have: equal when the same posts were counted, in any order. */
+/** An order-independent checksum of a set of posts. */
 
 export interface TallySum {
   readonly count: number;
-  /** Of where in the log each of them is. */
+  /** A hash of the posts' sequence numbers and log positions. */
   readonly digest: string;
 }
 

@@ -1,4 +1,4 @@
-/** What processes take of the machine, as Linux counts it. */
+/** The resource usage of processes, as Linux reports it. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { cpus } from 'node:os';
@@ -37,7 +37,7 @@ export function writtenBytesOn(folder: string): number {
   }
 }
 
-/** The same, with what several processes share divided between them (PSS). */
+/** Resident memory, with shared pages divided among the processes that share them (PSS). */
 export function proportionalMbOf(pid: number): number {
   return Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1] ?? 0) / 1024;
 }

@@ -1,4 +1,4 @@
-/** Whether every post that was acknowledged is in the log once, where it was said to be, and no other post of its client. */
+/** Checks that the log has each acknowledged post once, at its acknowledged position, and no other of its client. */
 
 import { type Figure, figure } from '../../test/harness/figures';
 import type { BenchCluster } from './cluster';
@@ -6,7 +6,7 @@ import { pagedMessages } from './paged-log';
 import { storedEvents } from './stored-log';
 import { Tally, type TallySum } from './tally';
 
-/** What some clients were told. */
+/** The acknowledgements that a group of clients received. */
 export interface Acknowledged {
   readonly rooms: readonly string[];
   readonly sessions: readonly { readonly session: string; readonly posts: TallySum }[];
@@ -16,14 +16,14 @@ export function together(all: readonly Acknowledged[]): Acknowledged {
   return { rooms: all.flatMap(({ rooms }) => rooms), sessions: all.flatMap(({ sessions }) => sessions) };
 }
 
-/** Ends the servers, where they have their log on disk. @returns how many posts @throws when it is not so */
+/** Stops the servers if their log is on disk. @returns the number of posts @throws if the check fails */
 export async function verified(
   cluster: BenchCluster,
   { rooms, sessions }: Acknowledged,
   { progress }: { readonly progress: (text: string) => void },
 ): Promise<Figure> {
   progress('verifying');
-  // A server that was killed may have caught up a moment ago: whichever is asked has everything.
+  // Waits until a restarted server has caught up, so that any server can be read.
   await cluster.untilEqual();
   const found = new Map(sessions.map(({ session }) => [session, new Tally()]));
   for await (const messages of messagesOf(cluster, rooms)) {
@@ -48,7 +48,7 @@ interface Message {
   readonly text: string;
 }
 
-/** Ends the servers, where they have their log on disk. */
+/** Stops the servers if their log is on disk. */
 export async function* messagesOf(
   cluster: BenchCluster,
   rooms: readonly string[],

@@ -12,9 +12,9 @@ const WATCH_CREATE = { key: 1, rangeEnd: 2 };
 const WATCH_RESPONSE = { created: 3, event: 11 };
 
 const PREFIX = 'bench/';
-/** What comes after all keys that begin with the prefix. */
+/** The end of the key range with the prefix. */
 const PREFIX_END = 'bench0';
-/** As grpc-go has it for busy streams: a watch is not held up by acknowledgements that are not asked for yet. */
+/** The HTTP/2 window that grpc-go uses for busy streams, so that flow control does not slow a watch. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
 
 /** One connection, for any number of calls at once. */
@@ -24,7 +24,7 @@ export class EtcdConnection {
   constructor(url: string) {
     this.session = connect(url, { settings: { initialWindowSize: WINDOW_BYTES } });
     this.session.once('connect', () => this.session.setLocalWindowSize(WINDOW_BYTES));
-    // Each call under way fails with it.
+    // Each pending call reports the error itself.
     this.session.on('error', () => {});
   }
 
@@ -32,7 +32,7 @@ export class EtcdConnection {
     return !this.session.closed && !this.session.destroyed;
   }
 
-  /** Calls once, and gives what was answered. */
+  /** A unary call. */
   call(method: string, request: Buffer, onDone: (error?: Error, response?: Buffer) => void): void {
     let response: Buffer | undefined;
     let onceDone: typeof onDone | undefined = onDone;
@@ -51,7 +51,7 @@ export class EtcdConnection {
     stream.end(frame(request));
   }
 
-  /** Begins a call that is answered again and again. */
+  /** A streaming call. */
   listen(
     method: string,
     request: Buffer,
@@ -91,7 +91,7 @@ export class EtcdConnection {
     });
     stream.once('error', onError);
     stream.once('close', () => onError(new Error('etcd: the connection was closed')));
-    // A call that is refused at once has its status there, and no trailers.
+    // A call that is refused at once has its status in the headers, and no trailers.
     stream.once('response', (headers) => {
       if (headers['grpc-status']) onError(new Error(`etcd: ${headers['grpc-message']}`));
     });
@@ -105,7 +105,7 @@ export class EtcdClient implements PeerClient {
 
   constructor(
     private readonly connection: EtcdConnection,
-    /** Nobody else's. */
+    /** Unique to this client. */
     private readonly name: string,
     size: number,
   ) {

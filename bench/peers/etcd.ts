@@ -1,4 +1,4 @@
-/** etcd: each post is a key of its own; whoever reads watches them all. */
+/** etcd: each post is a separate key, and readers watch all keys. */
 import { execFileSync } from 'node:child_process';
 import { freePorts } from '../../test/harness/ports';
 import { EtcdClient, EtcdConnection } from './etcd-client';
@@ -40,13 +40,13 @@ async function startEtcd(nodes: PeerNodes, program: string, { size }: PeerSettin
   const gateway = (node: number) => ({
     url: new URL('/v3/kv/put', clientUrl(node)),
     headers: {},
-    // Twelve digits are base64 as they are.
+    // Twelve digits are valid base64.
     bodyOf: (write: number) => `{"key":"${String(write).padStart(12, '0')}","value":"${value}"}`,
   });
   return { version, leader, connect, gateway };
 }
 
-/** Which one leads. @throws when one of them does not answer, or knows no leader */
+/** The index of the leader. @throws if a node does not answer, or knows no leader */
 async function leaderOf(urls: readonly string[]): Promise<number> {
   const leading = await Promise.all(
     urls.map(async (url) => {

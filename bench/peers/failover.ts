@@ -45,7 +45,7 @@ export async function failover(
   return { longestGapMs: figure(gaps), clientGapMs: figure(clientGaps) };
 }
 
-/** Until every client has had acknowledgements for a second after the last of them had its first one. */
+/** Waits until all clients get acknowledgements again, and for one more second. */
 async function acknowledgedBy(posters: readonly Poster[], sinceMs: number): Promise<void> {
   const all = () => posters.every(({ ackTimesMs }) => (ackTimesMs.at(-1) ?? 0) > sinceMs + 100);
   const deadline = performance.now() + GIVE_UP_MS;
@@ -93,12 +93,12 @@ class Poster {
     this.ackTimesMs.push(performance.now());
   }
 
-  /** The client; where it has lost its connection, one of the next node. */
+  /** Returns the client, after reconnecting to the next node if its connection was lost. */
   private async open(): Promise<PeerClient> {
     const before = this.connected;
     const client = await before?.catch(() => undefined);
     if (client?.isOpen) return client;
-    // Whoever sees it first connects; the others wait for the same.
+    // The first caller to notice reconnects, and the others share that connection.
     if (this.connected === before) {
       client?.close().catch(() => {});
       this.connected = this.cluster.connect(this.client, this.node % NODES);

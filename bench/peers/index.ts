@@ -1,4 +1,4 @@
-/** `--peers`: what others make of the same load, where they are installed. */
+/** `--peers`: runs the same load against other systems, if they are installed. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { WorkloadSettings } from '../lib/workload';
@@ -14,18 +14,18 @@ import type { PeerResult } from './table';
 
 const PEERS: readonly Peer[] = [etcd, nats, rabbitQuorum, rabbitStream];
 const WORKLOADS = ['throughput', 'latency', 'delivery', 'failover', 'http'];
-/** Where servers are that are not on everybody's PATH. */
+/** Folders with server programs that may not be on the PATH. */
 const SERVER_FOLDERS = ['/usr/local/sbin', '/usr/sbin'];
 
 type PeersSettings = WorkloadSettings & { readonly workload: string };
 
-/** @throws Error where there is nothing to compare with */
+/** @throws Error if the peers do not support this workload or cluster size */
 export function checkPeers({ workload, servers }: { readonly workload: string; readonly servers: number }): void {
   if (!WORKLOADS.includes(workload)) throw new Error(`--peers does ${WORKLOADS.join(', ')}, not ${workload}`);
   if (servers !== NODES) throw new Error(`--peers compares clusters of ${NODES}, not of ${servers}`);
 }
 
-/** Measures one after the other as the product is measured. */
+/** Measures each peer in turn, in the same way as Synod. */
 export async function peers(settings: PeersSettings): Promise<readonly PeerResult[]> {
   const results: PeerResult[] = [];
   for (const peer of settings.workload === 'http' ? [etcd] : PEERS) {

@@ -1,4 +1,4 @@
-/** The processes of a peer's cluster, and a folder of their own for what they keep. */
+/** The processes of a peer's cluster, and a temporary folder for their data. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,13 +12,13 @@ const LOOK_MS = 200;
 export class PeerNodes {
   readonly folder = temporaryFolder('peer');
   private readonly servers: ChildProcess[] = [];
-  /** How to start each of them again. */
+  /** For each server, a function that restarts it. */
   private readonly starting: (() => ChildProcess)[] = [];
   private readonly helpers: ChildProcess[] = [];
-  /** Which of the processes ended by itself, and its last word. */
+  /** The process that exited unexpectedly, with its last output. */
   private failure: Error | undefined;
 
-  /** A folder in that of the cluster. */
+  /** Creates a subfolder of the cluster's folder. */
   folderOf(name: string): string {
     const folder = path.join(this.folder, name);
     mkdirSync(folder, { recursive: true });
@@ -39,17 +39,17 @@ export class PeerNodes {
     server.kill('SIGKILL');
   }
 
-  /** Starts one again that was killed. */
+  /** Restarts a killed server. */
   restart(node: number): void {
     this.servers[node] = (this.starting[node] as () => ChildProcess)();
   }
 
-  /** Starts what servers need and what does not count as one. */
+  /** Starts an auxiliary process, which is not measured as a server. */
   startHelper(name: string, command: readonly string[], env: NodeJS.ProcessEnv = {}): void {
     this.helpers.push(this.spawn(name, command, env));
   }
 
-  /** What the servers have used of the processors so far, milliseconds. @throws when a process ended */
+  /** The servers' CPU time so far. @throws if a process has exited */
   cpuMs(): number {
     if (this.failure) throw this.failure;
     return this.servers.reduce((sum, { pid }) => sum + cpuMsOf(pid as number), 0);
@@ -80,7 +80,7 @@ export class PeerNodes {
   private spawn(name: string, command: readonly string[], env: NodeJS.ProcessEnv): ChildProcess {
     const file = path.join(this.folder, `${name}.log`);
     const output = openSync(file, 'a');
-    // However this process ends: the kernel ends them with it.
+    // The kernel kills the child when this process ends, however that happens.
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], {
       stdio: ['ignore', output, output],
       env: { ...process.env, ...env },

@@ -1,20 +1,20 @@
-/** What Synod is measured beside: other replicated logs, three nodes of each on this machine. */
+/** A peer is another replicated log that Synod is compared with. Each runs as three nodes on this machine. */
 import type { Endpoint } from '../http/writers';
 import type { PeerNodes } from './nodes';
 
-/** Of every peer: what most people run of them. */
+/** The most common cluster size for all peers. */
 export const NODES = 3;
 
 export interface Peer {
   readonly name: string;
-  /** What has to be on the PATH, and what Debian's package of it is called. */
+  /** The required executable, and its Debian package. */
   readonly program: string;
   readonly debianPackage: string;
-  /** The npm package that talks to it; none where what node has is enough. */
+  /** The npm client package, unless Node's own modules suffice. */
   readonly library?: string;
-  /** Each post is on the disks of a majority before it is acknowledged, with the settings that it comes with. */
+  /** Whether, by default, each post is on the disks of a majority before it is acknowledged. */
   readonly durable: boolean;
-  /** Starts its nodes, and waits until they serve. @param program where it is */
+  /** Starts the nodes, and waits until they serve. @param program the path of the executable */
   start(nodes: PeerNodes, program: string, settings: PeerSettings): Promise<PeerCluster>;
 }
 
@@ -22,7 +22,7 @@ export interface PeerSettings {
   /** Bytes of a post. */
   readonly size: number;
   readonly clients: number;
-  /** Everybody reads what all post. */
+  /** Whether every client receives all posts. */
   readonly deliver: boolean;
 }
 
@@ -37,11 +37,10 @@ export interface PeerCluster {
 }
 
 export interface PeerClient {
-  /** It has its connection still. */
   readonly isOpen: boolean;
-  /** Sends a post. @param onDone it was acknowledged, or failed */
+  /** Sends a post. @param onDone called when the post is acknowledged or has failed */
   post(onDone: (error?: Error) => void): void;
-  /** Tells what all clients post from now on, once each. @param onPosts how many came */
+  /** Subscribes to the future posts of all clients. @param onPosts gets the number of posts received */
   read(onPosts: (count: number) => void): Promise<void>;
   close(): Promise<void>;
 }

@@ -11,7 +11,7 @@ export async function posting(
   settings: WorkloadSettings & PeerSettings,
 ): Promise<Readonly<Record<string, Figure>>> {
   const leader = await nodes.until(() => cluster.leader());
-  // The first one has the leader, each further one the next node.
+  // Clients connect round-robin, starting at the leader.
   const connecting = Array.from({ length: settings.clients }, (_, id) => cluster.connect(id, (leader + id) % NODES));
   const posters = (await Promise.all(connecting)).map((client) => new Poster(client));
   if (settings.deliver) await Promise.all(posters.map((poster) => poster.read()));

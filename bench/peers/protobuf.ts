@@ -1,6 +1,6 @@
 /** As much of Protocol Buffers, and of gRPC's frames around them, as etcd's puts and watches need. */
 
-/** Of a message: bytes, or the number of a varint. */
+/** A field of a message: its number, and its bytes or varint value. */
 export type Field = readonly [number: number, value: Buffer | bigint];
 
 const VARINT = 0;
@@ -12,7 +12,7 @@ export function encode(fields: readonly (readonly [number: number, bytes: Buffer
   return Buffer.concat(fields.flatMap(([number, bytes]) => [varint(8 * number + BYTES), varint(bytes.length), bytes]));
 }
 
-/** A message's fields, as they come. @throws RangeError when it is cut short, Error when it has what etcd's have not */
+/** Yields the fields in order. @throws RangeError if truncated, Error for a wire type that etcd does not use */
 export function* decode(message: Buffer): Generator<Field> {
   let at = 0;
   const next = (): bigint => {
@@ -47,7 +47,7 @@ export function frame(message: Buffer): Buffer {
 export class Unframer {
   private rest: Buffer = Buffer.alloc(0);
 
-  /** What is complete with these bytes. */
+  /** Returns the messages that these bytes complete. */
   push(bytes: Buffer): readonly Buffer[] {
     this.rest = this.rest.length === 0 ? bytes : Buffer.concat([this.rest, bytes]);
     const messages: Buffer[] = [];

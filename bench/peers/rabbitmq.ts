@@ -1,6 +1,6 @@
 /**
- * RabbitMQ with publisher confirms: a quorum queue, and where all is read, a fanout exchange with one such queue for each
- * reader, since what is taken from a queue is gone. Or a stream, which all read.
+ * RabbitMQ with publisher confirms, on a quorum queue or a stream. Reading removes a message from a queue, so if all
+ * clients read, a fanout exchange feeds one queue for each. A stream is shared by all readers.
  */
 import { execFile } from 'node:child_process';
 import { realpathSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ export const rabbitQuorum: Peer = {
   start: (nodes, program, settings) => startRabbit(nodes, program, settings, 'quorum'),
 };
 
-/** It leaves it to the system when what it wrote reaches the disk. */
+/** A stream does not sync, and leaves flushing to the operating system. */
 export const rabbitStream: Peer = {
   ...COMMON,
   name: 'RabbitMQ stream',
@@ -32,23 +32,23 @@ export const rabbitStream: Peer = {
 
 const EXCHANGE = 'bench';
 const NODE_NAMES: readonly string[] = Array.from({ length: NODES }, (_, id) => `bench-${id}@localhost`);
-/** To the first node. */
+/** Queries the first node. */
 const LIST_QUEUES = `--node ${NODE_NAMES[0]} --silent --formatter json list_queues leader online`.split(' ');
-/** Of a stream's reader, messages that are sent and not yet confirmed. */
+/** The limit of unacknowledged messages for a stream's reader. */
 const PREFETCH = 1000;
 
 async function startRabbit(nodes: PeerNodes, program: string, settings: PeerSettings, type: QueueType) {
   const { connect } = await import('amqplib');
-  // What the PATH has goes on as another user, and with the data of the machine's own; beside it are the scripts themselves.
+  // The wrapper on the PATH switches user and uses the system's data, so this runs the real scripts beside it.
   const scripts = path.dirname(realpathSync(program));
   const basePort = await freePorts(1 + 2 * NODES);
   const connectTo = async (node: number) => {
     const connection = await connect(`amqp://guest:guest@127.0.0.1:${clientPort(basePort, node % NODES)}`);
-    connection.on('error', () => {}); // Whatever was under way fails, too.
+    connection.on('error', () => {}); // Each pending operation reports the error itself.
     return connection;
   };
   const shared = { HOME: nodes.folder, ERL_EPMD_PORT: String(basePort) };
-  // Otherwise the first node starts one that outlives it.
+  // Otherwise the first node starts an epmd that outlives it.
   nodes.startHelper('epmd', ['epmd', '-port', String(basePort), '-address', '127.0.0.1'], shared);
   for (const [id, name] of NODE_NAMES.entries()) {
     const env = { ...shared, ...environmentOf(name, clientPort(basePort, id), nodes.folderOf(name)) };
@@ -83,7 +83,7 @@ function queueName(queue: number): string {
   return `${EXCHANGE}-${queue}`;
 }
 
-/** Nothing of what the machine has configured for its own. */
+/** An environment that ignores the machine's own RabbitMQ configuration. */
 function environmentOf(name: string, port: number, folder: string): NodeJS.ProcessEnv {
   const file = (base: string, text: string) => {
     writeFileSync(path.join(folder, base), text);
@@ -105,7 +105,7 @@ function environmentOf(name: string, port: number, folder: string): NodeJS.Proce
   };
 }
 
-/** Its leader is on the node of this connection. */
+/** The queue's leader will be on the node of this connection. */
 async function declare(connection: ChannelModel, queue: string, type: QueueType): Promise<void> {
   const channel = await connection.createChannel();
   await channel.assertExchange(EXCHANGE, 'fanout');
@@ -114,13 +114,13 @@ async function declare(connection: ChannelModel, queue: string, type: QueueType)
   await connection.close();
 }
 
-/** Asks the cluster with its own command. */
+/** Returns a function that runs RabbitMQ's control tool. */
 function controlOf(program: string, shared: NodeJS.ProcessEnv): (command: readonly string[]) => Promise<string> {
   const env = { ...process.env, ...shared };
   return async (command) => (await promisify(execFile)(program, command, { env })).stdout;
 }
 
-/** Of the first queue. @throws while a queue is not on all nodes */
+/** The leader of the first queue. @throws while a queue is not on all nodes */
 function leaderOf(listed: string): number {
   const queues: readonly { readonly leader: string; readonly online: readonly string[] }[] = JSON.parse(listed);
   const leader = NODE_NAMES.indexOf(queues[0]?.leader ?? '');
@@ -130,13 +130,13 @@ function leaderOf(listed: string): number {
 }
 
 class RabbitClient implements PeerClient {
-  /** Why posts under way fail: they themselves are told only that the channel is closed. */
+  /** The real cause of a failure. Pending posts are told only that the channel is closed. */
   private failure: Error | undefined;
 
   constructor(
     private readonly connection: ChannelModel,
     private readonly channel: ConfirmChannel,
-    /** What it reads. */
+    /** The queue that this client reads. */
     private readonly queue: { readonly name: string; readonly type: QueueType },
     private readonly text: Buffer,
   ) {
@@ -153,7 +153,7 @@ class RabbitClient implements PeerClient {
 
   post(onDone: (error?: Error) => void): void {
     this.channel.publish(EXCHANGE, '', this.text, { persistent: true }, (error) => {
-      // A channel that was opened while nobody led refuses all posts, then and later: it is of no more use.
+      // A channel that was opened while there was no leader refuses all posts for good.
       if (error) this.failure ??= error;
       onDone(error ? this.failure : undefined);
     });

@@ -1,4 +1,4 @@
-/** What the peers did beside what the product did. */
+/** Compares the peers' results with Synod's. */
 import type { Figure } from '../../test/harness/figures';
 
 type Figures = Readonly<Record<string, Figure>>;
@@ -13,7 +13,7 @@ export interface PeerResult {
   readonly missing?: string;
 }
 
-/** A result with how many times of each figure the product has. */
+/** A peer's result, with the ratio of Synod's figure to each of its own. */
 export interface ComparedPeer extends PeerResult {
   readonly ratios: Readonly<Record<string, number>>;
 }
@@ -31,7 +31,7 @@ export function compare(product: Figures, peers: readonly PeerResult[]): readonl
   });
 }
 
-/** A table for a person. @param durable whether the product synced */
+/** Formats the comparison as a table. @param durable whether Synod synced to disk */
 export function showPeers(product: Figures, durable: boolean, peers: readonly ComparedPeer[]): string {
   const columns = [...new Set(peers.flatMap(({ figures }) => Object.keys(figures ?? {})))];
   const row = (name: string, cells: readonly string[]) => {

@@ -1,7 +1,7 @@
 /**
  * The balancer and a server of the ceiling, each in a process of its own: `ceiling-parts.ts`, and then its `CeilingPart`
- * comes as a message. What the sockets and the disk cost is all there; rules there are none: nothing is checked, decoded
- * or kept, posts are copied as they came, and whoever falls silent is waited for.
+ * comes as a message. They do all socket and disk work, but have no protocol logic: nothing is checked, decoded
+ * or kept, posts are copied unchanged, and no failure is handled.
  *
  *   client ─ posts ─▶ balancer ─▶ server ─ REQ ─▶ leader ─ PUB Accept ─▶ all write ─ PUB Accepted ─▶ all
  *   client ◀─ acknowledged ─ balancer ◀─ its server, once a majority has written
@@ -13,14 +13,14 @@ import { receiveAll, type Source } from '../../src/protocol/transport/sockets';
 
 export interface CeilingPart {
   readonly role: 'balancer' | 'server';
-  /** Of a server, from 1 on; the first one leads. */
+  /** The server ID, from 1. Server 1 leads. */
   readonly id: number;
   readonly servers: number;
-  /** Of the first of 2 + 2 * servers ports. */
+  /** The first of 2 + 2 * servers ports. */
   readonly basePort: number;
-  /** One pair for everybody: what encryption costs is the same. */
+  /** All processes share one key pair, which does not change the cost of encryption. */
   readonly keys: KeyPair;
-  /** What is appended to; none for a memory. */
+  /** The log file; undefined for storage in memory. */
   readonly file: string | undefined;
   /** Rounds in flight at once, and the bytes of one at most. */
   readonly pipelineRounds: number;
@@ -29,17 +29,17 @@ export interface CeilingPart {
   readonly deliver: boolean;
 }
 
-/** What the product's frames have of bytes beside the posts, so that these are as large. */
+/** The overhead of Synod's frames, added here so that frames have the same size. */
 const ROUTE_BYTES = 5;
 const NUMBERED_BYTES = 9;
 const ADDRESSEE_BYTES = 8;
 const ENVELOPE_BYTES = 40;
 const ACK_BYTES = 24;
-/** Before each chunk of a batch: who has to acknowledge it to whom, and how many bytes of posts follow. */
+/** The header of each chunk of a batch: its server, its client, and the length of its posts. */
 const CHUNK_HEAD_BYTES = 12;
 const LEADER = 1;
 const GREETING_MS = 20;
-/** A log that is longer begins again. */
+/** The log file wraps around at this size. */
 const LOG_BYTES = 256 * 1024 * 1024;
 
 const REGISTER = 0;
@@ -63,7 +63,7 @@ export function connectingOptions(keys: KeyPair) {
   return { curveServerKey: publicKey, curvePublicKey: publicKey, curveSecretKey: secretKey, linger: 0 };
 }
 
-/** Sent at once: two sends never overlap. */
+/** Sends never block, so two of them cannot overlap. */
 const SENDING = { sendHighWaterMark: 0, sendTimeout: 0 };
 const RECEIVING = { receiveHighWaterMark: 0 };
 export const BOTH = { ...SENDING, ...RECEIVING };
@@ -101,7 +101,7 @@ async function runBalancer({ basePort, keys, servers }: CeilingPart): Promise<vo
     const key = peer.toString('latin1');
     let known = assignments.get(key);
     if (!known) {
-      // One after the other, from the first server on.
+      // Assigns servers round-robin.
       known = { server: 1 + (clients.length % servers), assignment: clients.length };
       clients.push(peer);
       assignments.set(key, known);
@@ -113,7 +113,7 @@ async function runBalancer({ basePort, keys, servers }: CeilingPart): Promise<vo
   });
 }
 
-/** A server: the first one leads, and always does. */
+/** A minimal server. Server 1 is the permanent leader. */
 class CeilingServer {
   private readonly toBalancer;
   private readonly publisher;
@@ -161,7 +161,7 @@ class CeilingServer {
         if (unheard.delete(peer) && unheard.size === 0) this.register();
       });
     }
-    // What is published before somebody subscribes is lost, and here nobody would say it again.
+    // ZeroMQ drops messages until a subscriber is connected, and nothing is resent here, so servers greet first.
     this.greeting = setInterval(() => void this.publisher.send(Buffer.from([HELLO])), GREETING_MS);
     if (id !== LEADER) this.requester.connect(address(basePort, 2 * LEADER + 1));
     void listen(this.replier, ([chunks]) => {
@@ -195,7 +195,7 @@ class CeilingServer {
     this.take(chunk);
   }
 
-  /** What comes in one turn of the event loop goes on together. */
+  /** Batches the chunks that arrive in one turn of the event loop. */
   private take(chunks: Buffer): void {
     this.waiting.push(chunks);
     if (this.flushing) return;
@@ -256,7 +256,7 @@ class CeilingServer {
     if (!this.writing) this.writeAll();
   }
 
-  /** One write for all that came during the last one. */
+  /** Group commit: one write for all that arrived during the previous write. */
   private writeAll(): void {
     const bytes = Buffer.concat(this.unwritten);
     const from = this.acceptedThrough;
@@ -345,6 +345,6 @@ if (require.main === module) {
   process.once('message', (part: CeilingPart) => {
     void (part.role === 'balancer' ? runBalancer(part) : new CeilingServer(part).run());
   });
-  // It has no other end than that of whoever started it.
+  // Runs until its parent exits.
   process.once('disconnect', () => process.exit(0));
 }

@@ -1,7 +1,7 @@
 /**
- * What it costs at least: the bare sockets of this topology, with posts of the same size, the same encryption and syncs, and
- * nothing else. Measured beside the product, in the same run on the same machine. (docs/explanation/performance.md says what the product
- * does beyond it.)
+ * The ceiling is the best possible result: bare sockets in Synod's topology, with the same post size, encryption and
+ * syncs, and nothing else. It is measured in the same run as Synod, on the same machine.
+ * docs/explanation/performance.md says what Synod does beyond that.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import path from 'node:path';
@@ -31,7 +31,7 @@ export interface CeilingSettings extends WorkloadSettings {
   readonly storage: 'disk' | 'memory';
 }
 
-/** Measures as the product is measured. */
+/** Measures the ceiling in the same way as Synod. */
 export async function ceiling(settings: CeilingSettings): Promise<Figures> {
   const parts = await CeilingCluster.start(settings);
   try {
@@ -62,14 +62,14 @@ export async function ceiling(settings: CeilingSettings): Promise<Figures> {
   }
 }
 
-/** They share a room: committed posts are sent to all of them, not only acknowledged to whoever posted them. */
+/** Whether clients share rooms, so that posts are delivered to all of them, and not only acknowledged. */
 function isShared({ rooms, clients }: CeilingSettings): boolean {
   return rooms < clients;
 }
 
 class CeilingCluster {
   private readonly children: ChildProcess[] = [];
-  /** One of its parts ended by itself. */
+  /** Set if a process has exited unexpectedly. */
   private failure: Error | undefined;
   private readonly folder = temporaryFolder('ceiling');
 
@@ -99,7 +99,7 @@ class CeilingCluster {
     return cluster;
   }
 
-  /** What the servers have used of the processors so far, milliseconds. @throws when a part ended */
+  /** The servers' CPU time so far. @throws if a process has exited */
   serverCpuMs(): number {
     if (this.failure) throw this.failure;
     return this.children.slice(1).reduce((sum, { pid }) => sum + cpuMsOf(pid as number), 0);
@@ -168,7 +168,7 @@ class CeilingClient {
   }
 
   private onAcknowledged(payload: Buffer): void {
-    if (this.dealer.closed) return; // What was read before is handed over still.
+    if (this.dealer.closed) return; // Frames that were already read still arrive after closing.
     const count = payload.readUInt32BE(0) / this.settings.size;
     const now = performance.now();
     for (let post = 0; post < count; post += 1)
@@ -178,7 +178,7 @@ class CeilingClient {
       this.sentAt = this.sentAt.slice(this.oldest);
       this.oldest = 0;
     }
-    // A burst is taken to its end, also where the last measurement ended in the middle of it.
+    // The socket may have been closed in the middle of a burst of frames.
     if (!this.dealer.closed) this.post(count);
   }
 }

@@ -1,4 +1,4 @@
-/** How soon what is posted is read at half of what could be posted at most: nothing queues up there. */
+/** Delivery latency at half of the maximum throughput, where no queues build up. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { figure, quantile } from '../../test/harness/figures';
 import type { Load } from '../lib/load';
@@ -6,7 +6,7 @@ import { Pacer } from '../lib/pacer';
 import type { SustainedSettings } from '../lib/sustained';
 import type { Figures } from '../lib/workload';
 
-/** @param maxPerSec posts that were acknowledged without any pause */
+/** @param maxPerSec the measured maximum throughput */
 export async function halfLoad(
   load: Load,
   maxPerSec: number,
@@ -15,8 +15,8 @@ export async function halfLoad(
   const seen: (readonly [posts: number, p50: number, p99: number])[] = [];
   for (let run = 1; run <= runs; run += 1) {
     progress(`half of the load, run ${run} of ${runs}`);
-    // Anew for each run: while a million delays are sorted nothing is posted, and what was due then would be
-    // posted at once afterwards, into the next run.
+    // A new pacer for each run: sorting a million delays blocks posting, and the old pacer would send the overdue posts
+    // in a burst at the start of the next run.
     const pacer = new Pacer(load.posters, maxPerSec / 2);
     await sleep(warmUpSeconds * 1000);
     load.reset();

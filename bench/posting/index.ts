@@ -1,4 +1,4 @@
-/** Clients that post without pause: how many posts and deliveries, and how soon. */
+/** Throughput and latency of clients that post continuously. */
 
 import { figure } from '../../test/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
@@ -13,7 +13,7 @@ export function posting(cluster: BenchCluster, settings: WorkloadSettings): Prom
   return onLoad(cluster, settings, (load) => full(cluster, load, settings));
 }
 
-/** The same, and then half as much of it. */
+/** Like `posting`, followed by a measurement at half the load. */
 export function delivery(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   return onLoad(cluster, settings, async (load) => {
     const max = await full(cluster, load, settings);
@@ -21,7 +21,7 @@ export function delivery(cluster: BenchCluster, settings: WorkloadSettings): Pro
   });
 }
 
-/** Has clients for it, and counts the elections meanwhile. */
+/** Connects the clients, runs `use`, and counts the elections meanwhile. */
 async function onLoad(
   cluster: BenchCluster,
   settings: WorkloadSettings,

@@ -29,7 +29,7 @@ const WATCH = `window.seen = { waits: [] };
   }).observe(document, { childList: true, subtree: true });
   addEventListener('keydown', ({ timeStamp }) => seen.waits.push(performance.now() - timeStamp));`;
 
-/** Milliseconds since the page was asked for. */
+/** Milliseconds since navigation began. */
 type Start = Readonly<Record<'input' | 'messages', number>>;
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
@@ -101,7 +101,7 @@ async function open(browser: Browser, link: () => string, slower: number, viewpo
   return { page, devTools };
 }
 
-/** It seldom looks, as that takes the page's time. */
+/** Polls rarely, because each poll takes CPU time from the page. */
 async function untilMessages(page: Page): Promise<void> {
   do await sleep(2000);
   while (!(await page.evaluate('seen.messages')));

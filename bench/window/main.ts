@@ -15,21 +15,21 @@ import { type PhaseReport, SignalReader } from './signals';
 import { FIRST_SIZE, Typist } from './typist';
 
 const PROGRAM = path.join(__dirname, 'program.ts');
-/** A key press that waits longer is felt. */
+/** Users notice a longer delay after a key press. */
 const TARGET_MS = 50;
-/** What a draw ends with. */
+/** The escape sequence that ends each redraw. */
 const DRAWN = '\u001b[?25h';
-/** As much of the past as a window keeps, and as much again, is said before. */
+/** Messages posted beforehand: twice as many as a window keeps. */
 const EARLIER = 2 * MAX_ENTRIES_SCROLLED;
 const FILL_WINDOW = 256;
 const LOOK_MS = 20;
-/** Both hear all that is said in the room, as the window does. */
+/** Each poster also receives all messages of the room, as the window does. */
 const POSTERS = 2;
 const SIZE = 70;
 
 interface Row extends PhaseReport {
   readonly drawsPerSec: number;
-  /** Between two key presses as they were typed, milliseconds: no less can be seen between the handled ones. */
+  /** The longest gap between two sent key presses, which is the baseline for the gaps between handled ones. */
   readonly longestTypedMs: number;
 }
 
@@ -68,7 +68,7 @@ async function run(): Promise<void> {
   }
 }
 
-/** Says what is paged back to later. */
+/** Posts the history that the window pages through later. */
 async function fill(load: Load): Promise<void> {
   progress('what is paged back to');
   load.start(FILL_WINDOW);

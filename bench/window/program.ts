@@ -1,6 +1,6 @@
 /**
- * The window that is measured: the real one, on a real client of a real cluster. It runs on a terminal, and tells in
- * signals what is to be typed and said, and what it saw.
+ * The measured window, with a real client and cluster. It runs on a terminal, and uses signals.ts to tell the benchmark
+ * what to type and post, and to report its results.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { statusKeys } from '../../src/cli/security';
@@ -19,12 +19,12 @@ import { encodeSignal, type Signal, type Typing } from './signals';
 
 const [file = '', room = '', seconds = '10'] = process.argv.slice(2);
 const LOOK_MS = 5;
-/** After each phase: what is on its way arrives. */
+/** The pause after each phase, in which pending messages arrive. */
 const SETTLE_MS = 500;
 /** Earlier messages that are asked for on joining, as `synod chat` does. */
 const HISTORY = 100;
 
-/** What came to the window so far. */
+/** Counts what the window has received. */
 const seen = { messages: 0, earlierMessages: 0, isOnline: false };
 const handled: number[] = [];
 
@@ -103,7 +103,7 @@ function forSeconds(): Promise<unknown> {
   return sleep(Number(seconds) * 1000);
 }
 
-/** As many messages are there as a window keeps. */
+/** Waits until the window has loaded as many earlier messages as it keeps. */
 async function untilBack(): Promise<void> {
   while (seen.earlierMessages < MAX_ENTRIES_SCROLLED) await sleep(LOOK_MS);
 }

@@ -1,31 +1,31 @@
-/** What the measured window tells of itself: escape sequences between those that it paints with. */
+/** Reports from the measured window to the benchmark, sent as escape sequences within its screen output. */
 
 /** What is typed during a phase. */
 export type Typing = 'messages' | 'back' | 'pages' | 'resizes';
 
 export interface PhaseReport {
   readonly phase: string;
-  /** Messages that came, a second. */
+  /** Messages received per second. */
   readonly messagesPerSec: number;
   readonly keys: number;
   /** Between two handled key presses, milliseconds. */
   readonly longestGapMs: number;
   readonly p99GapMs: number;
-  /** Messages of the past that the cluster gave so far. */
+  /** History messages fetched so far. */
   readonly earlierMessages: number;
-  /** Once the garbage is collected, megabytes. */
+  /** Measured after a garbage collection. */
   readonly heapMb: number;
   readonly residentMb: number;
 }
 
 export type Signal =
   | { readonly type: 'phase'; readonly phase: string; readonly typing: Typing }
-  /** The phase is over: nothing more is to be typed or said. */
+  /** The phase is over, so typing and posting stop. */
   | { readonly type: 'rest' }
   | { readonly type: 'report'; readonly report: PhaseReport }
   | { readonly type: 'end' };
 
-/** An operating system command of a number that no terminal knows: it is passed over. */
+/** An OSC sequence with an unassigned number, which terminals ignore. */
 const START = '\u001b]5379;';
 const END = '\u0007';
 
