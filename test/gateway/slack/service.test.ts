@@ -341,25 +341,22 @@ story('the token may be in a small form, and an upload may be chunked, as with s
   expect(await (await fetch(upload_url, { method: 'POST', body, headers, duplex: 'half' })).text()).toBe('OK - 5');
 });
 
-story(
-  "a bot's concurrent calls are limited, and its events are slowed while calls wait",
-  async ({ call, connect, say, gateway, token }) => {
-    const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
-    const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
-    const pause = jest.spyOn(Lookup.prototype, 'pause');
-    const calls = Array.from({ length: MAX_RUNNING_CALLS + 2 }, () => call('api.test'));
-    await until(
-      'all have arrived',
-      () => caller.requestCount === calls.length && method.mock.calls.length >= MAX_RUNNING_CALLS,
-    );
-    await say('paced');
-    await bot.gets('paced');
-    expect(pause).toHaveBeenCalledWith(BUSY_PAUSE_MS);
-    expect(method).toHaveBeenCalledTimes(MAX_RUNNING_CALLS);
-    release.resolve();
-    expect((await Promise.all(calls)).filter(({ ok }) => !ok)).toEqual([]);
-  },
-);
+story("excess calls are queued, and slow down the bot's events", async ({ call, connect, say, gateway, token }) => {
+  const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
+  const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
+  const pause = jest.spyOn(Lookup.prototype, 'pause');
+  const calls = Array.from({ length: MAX_RUNNING_CALLS + 2 }, () => call('api.test'));
+  await until(
+    'all have arrived',
+    () => caller.requestCount === calls.length && method.mock.calls.length >= MAX_RUNNING_CALLS,
+  );
+  await say('paced');
+  await bot.gets('paced');
+  expect(pause).toHaveBeenCalledWith(BUSY_PAUSE_MS);
+  expect(method).toHaveBeenCalledTimes(MAX_RUNNING_CALLS);
+  release.resolve();
+  expect((await Promise.all(calls)).filter(({ ok }) => !ok)).toEqual([]);
+});
 
 story('a malformed acknowledgement is ignored, and pongs do not pile up', async ({ connect, say }) => {
   const { socket, gets } = await connect();
@@ -371,23 +368,20 @@ story('a malformed acknowledgement is ignored, and pongs do not pile up', async 
   await gets('still there');
 });
 
-story(
-  'a socket URL hides the token and works once, upload URLs expire, and a new token closes the socket',
-  async (scene) => {
-    const { call, connect, token, atOther, addBot, nick } = scene;
-    const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);
-    const { socket } = await connect();
-    expect(socket.url).not.toContain(token.slice(5));
-    expect(await refusal(atOther(socket.url))).toBe('key-reused');
-    const { upload_url } = await call('files.getUploadURLExternal', { length: 1 });
-    expect(await refusal(upload_url.replace('upload', 'socket'))).toBe('bad-token');
-    const proxied = await call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
-    expect(proxied.url).toMatch(/^ws:\/\/gateway\/slack\/socket\?/);
-    await Promise.all([once(socket, 'close'), addBot(nick, true)]);
-    jest.spyOn(Date, 'now').mockReturnValue(Date.now() + TICKET_MS + 1);
-    expect(await (await fetch(upload_url, { method: 'POST', body: 'x' })).text()).toContain('expired');
-  },
-);
+story('socket URLs hide the token and work once, upload URLs expire, and a new token disconnects', async (scene) => {
+  const { call, connect, token, atOther, addBot, nick } = scene;
+  const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);
+  const { socket } = await connect();
+  expect(socket.url).not.toContain(token.slice(5));
+  expect(await refusal(atOther(socket.url))).toBe('key-reused');
+  const { upload_url } = await call('files.getUploadURLExternal', { length: 1 });
+  expect(await refusal(upload_url.replace('upload', 'socket'))).toBe('bad-token');
+  const proxied = await call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
+  expect(proxied.url).toMatch(/^ws:\/\/gateway\/slack\/socket\?/);
+  await Promise.all([once(socket, 'close'), addBot(nick, true)]);
+  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + TICKET_MS + 1);
+  expect(await (await fetch(upload_url, { method: 'POST', body: 'x' })).text()).toContain('expired');
+});
 
 story(
   'a bot gets the events of people, but no notices or bot messages that could start a loop',
@@ -462,20 +456,17 @@ story(
   },
 );
 
-story(
-  'a bot gets further events only after a pong shows that it has read the earlier ones',
-  async ({ connect, say, call }) => {
-    const bot = await connect(undefined, false);
-    const pinged = once(bot.socket, 'ping');
-    for (let count = 0; count < 10; count += 1) await say('x'.repeat(8000));
-    await say('last');
-    const [data] = await pinged;
-    await call('conversations.info');
-    expect(bot.events()).toHaveLength(8);
-    bot.socket.pong(data);
-    await bot.gets('last');
-  },
-);
+story('events pause until a pong shows that the bot has read the earlier ones', async ({ connect, say, call }) => {
+  const bot = await connect(undefined, false);
+  const pinged = once(bot.socket, 'ping');
+  for (let count = 0; count < 10; count += 1) await say('x'.repeat(8000));
+  await say('last');
+  const [data] = await pinged;
+  await call('conversations.info');
+  expect(bot.events()).toHaveLength(8);
+  bot.socket.pong(data);
+  await bot.gets('last');
+});
 
 story('a bot gets the messages of webhooks', async ({ connect, admin, room, url }) => {
   const { link } = (await admin.invite({ type: 'add-webhook', nick: 'alerts', room, renew: false })) as InvitedEvent;
