@@ -41,7 +41,7 @@ async function approvedBy({ room, target = 0, author: approver }: ChatEvent): Pr
   const marks = (message.reactions ?? []).flatMap(({ emoji, by }) => by.map((who) => ({ emoji, ...who })));
   if (marks.some(({ emoji, nick }) => nick === chat.nick && (emoji === DONE || emoji === FAILED))) return undefined;
   if (!marks.some(({ emoji, author }) => author === approver && emoji.startsWith('👍'))) return undefined;
-  const members = (await chat.query('names', room)).filter(({ bot, anonymous }) => !bot && !anonymous);
+  const members = (await chat.query('names', { room })).filter(({ bot, anonymous }) => !bot && !anonymous);
   return [message.author, approver].every((one) => members.some(({ person }) => person === one)) ? message : undefined;
 }
 

@@ -59,7 +59,7 @@ const withoutRules = {
     }),
 };
 
-/** The `apply` of each command, the `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
+/** The `apply` of each command, the `summary`, `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
 function rulesIn(node) {
   // Servers put refusals into words, so the web app needs only their names.
   if (ts.isVariableDeclaration(node) && node.name.text === 'REFUSAL_TEXTS') return functionsIn(node);
@@ -69,7 +69,7 @@ function rulesIn(node) {
     return [node.arguments[2]];
   if (name === 'query')
     return node.arguments[1].properties.flatMap(({ name, initializer }) =>
-      initializer && ['answer', 'scans'].includes(name.text) ? [initializer] : [],
+      initializer && ['summary', 'answer', 'scans'].includes(name.text) ? [initializer] : [],
     );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import { ChatRecord, readRecords } from '../src/backup/export/records';
 import { Entry, GroupCommand } from '../src/chat/commands';
-import { QueryResult } from '../src/chat/queries';
+import { QueryCall, QueryResult } from '../src/chat/queries';
 import { parseJsonInput } from '../src/client/commands/input';
 import { clusterSchema } from '../src/config/schema';
 import { EXIT } from '../src/lib/exit';
@@ -43,6 +43,7 @@ const GENERATED: readonly (readonly [string, string, (present: string) => string
   ['reference/protocol', 'routing frames to a server', () => tableOf(ToServer)],
   ['reference/protocol', 'requests', () => tableOf(ClientRequest)],
   ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage)],
+  ['reference/protocol', 'queries', () => tableOf(QueryCall)],
   ['reference/protocol', 'answers to queries', () => tableOf(QueryResult)],
   ['reference/protocol', 'kinds of events', () => tableOfKinds()],
   ['reference/protocol', 'messages between servers', () => tableOf(PeerMessage)],

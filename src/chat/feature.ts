@@ -73,7 +73,7 @@ export function gatewayCommand<const Type extends string, const Described extend
 }
 
 /** Whether a query or a session is a gateway's own. */
-export function isFromGateway({ state, person, device }: Omit<QueryContext, 'name'>): boolean {
+export function isFromGateway({ state, person, device }: QueryContext): boolean {
   return device === state.access.gatewayKey && !state.people.has(person);
 }
 
@@ -175,15 +175,16 @@ export interface QueryContext {
   readonly person: PersonKey;
   /** The key of the device that sent the query. */
   readonly device: PersonKey;
-  /** The name of the room or person to query; '' for all. */
-  readonly name: string;
 }
 
 /** Formats milliseconds since the epoch as a date in the reader's time zone, optionally with the time of day. */
 export type DateOf = (time: number, withClock?: boolean) => string;
 
-export interface QueryDescription<What extends string, Row extends Fields> {
+export interface QueryDescription<What extends string, Args extends Fields, Row extends Fields> {
   readonly what: What;
+  /** What the query returns, for the API reference. */
+  readonly summary: string;
+  readonly args: Args;
   readonly row: Row;
   /** Set for a search or a page, which returns at most this many rows. Any other query returns all of its rows. */
   readonly maxRows?: number;
@@ -194,19 +195,21 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   /** Set if only gateways may send the query. It is then no part of the HTTP API. */
   readonly isForGateways?: true;
   /** @returns the result rows, or an error message */
-  answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
+  answer(context: QueryContext, args: ValuesOf<Args>): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
-  scans?(context: QueryContext): number;
+  scans?(context: QueryContext, args: ValuesOf<Args>): number;
   /** Formats the result as human-readable lines of text. */
-  format(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
+  format(rows: readonly ValuesOf<Row>[], args: ValuesOf<Args>, dateOf: DateOf): readonly string[];
 }
 
-/** Declares a read-only query. `row` has the fields of one row of its result. */
-export function query<const What extends string, const Row extends Fields>(
+/** Declares a read-only query. `args` has the fields of its arguments, and `row` those of one row of its result. */
+export function query<const What extends string, const Row extends Fields, const Args extends Fields = None>(
   what: What,
-  description: { readonly row: Row } & NoInfer<Omit<QueryDescription<What, Row>, 'what' | 'row'>>,
-): QueryDescription<What, Row> {
-  return { what, ...description };
+  description: { readonly args?: Args; readonly row: Row } & NoInfer<
+    Omit<QueryDescription<What, Args, Row>, 'what' | 'args' | 'row'>
+  >,
+): NoInfer<QueryDescription<What, Args, Row>> {
+  return { what, args: {} as Args, ...description };
 }
 
 /** Formats a title, followed by the indented lines of each row. */

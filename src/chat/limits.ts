@@ -28,6 +28,10 @@ export const MAX_WELCOME_CONVERSATIONS = 256;
 export const PEOPLE_ROWS = 1000;
 /** How many people one session may watch for presence changes. */
 export const MAX_WATCHED = 100;
+/** Further mentions in one text are plain words. */
+export const MAX_MENTIONS = 100;
+/** How many people one query for profiles may name. */
+export const MAX_PROFILE_NICKS = 100;
 /** How many messages deleted by one person and their bots may be waiting to be erased from disk. */
 export const MAX_UNERASED_OF_ONE = 2048;
 /** How many deleted messages in the whole cluster may be waiting to be erased from disk. */

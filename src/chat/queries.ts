@@ -3,11 +3,11 @@
 import {
   converted,
   type Fields,
+  fromExactJson,
   listOf,
   numberedUnion,
   record,
-  type Schema,
-  textLike,
+  SchemaError,
   typed,
   type ValuesOf,
 } from '../lib/schema';
@@ -24,30 +24,45 @@ export type RowOf<What extends QueryKind> = ValuesOf<Extract<Described, { readon
 export type QueryResult = {
   [What in QueryKind]: { readonly what: What; readonly rows: readonly RowOf<What>[] };
 }[QueryKind];
+export type ArgsOf<What extends QueryKind> = object & ValuesOf<Extract<Described, { readonly what: What }>['args']>;
+/** The arguments as a function's last parameter, which may be left out if the query requires none. */
+export type ArgsParameter<What extends QueryKind> = object extends ArgsOf<What> ? [ArgsOf<What>?] : [ArgsOf<What>];
+/** A query with its arguments. */
+export type QueryCall = { [What in QueryKind]: { readonly what: What; readonly args: ArgsOf<What> } }[QueryKind];
 
-const BY_NUMBER = numbered(
-  FEATURES.map(({ queries }) => queries as readonly unknown[] as QueryDescription<QueryKind, Fields>[]),
-);
+type AnyQuery = QueryDescription<QueryKind, Fields, Fields>;
+const BY_NUMBER = numbered(FEATURES.map(({ queries }) => queries as readonly unknown[] as AnyQuery[]));
 export const QUERIES = new Map([...BY_NUMBER.values()].map((one) => [one.what, one]));
+export const PUBLIC_QUERIES = [...QUERIES.values()].filter(({ isForGateways }) => !isForGateways);
 
-export const QueryKind = textLike(
-  new RegExp(`^(${[...QUERIES.keys()].join('|')})$`),
-  'a known query',
-) as Schema<QueryKind>;
-
-export function isQueryKind(what: unknown): what is QueryKind {
-  return QUERIES.has(what as QueryKind);
+/** Builds the request for a query. */
+export function queryOf<What extends QueryKind>(what: What, args?: ArgsOf<What>) {
+  return { type: 'query', what, args: args ?? {} } as { readonly type: 'query' } & QueryCall;
 }
 
-const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {
-  return [number, typed(what, { rows: listOf(record(row)) })] as const;
-});
+/** Why a query does not match its declaration; undefined if it does. */
+export function problemIn({ what, args }: QueryCall): string | undefined {
+  const fields = QUERIES.get(what)?.args;
+  if (!fields) return 'what has to be the name of a query';
+  try {
+    fromExactJson(fields, args);
+  } catch (error) {
+    if (error instanceof SchemaError) return error.message;
+    throw error;
+  }
+}
 
-export const QueryResult = converted(
-  numberedUnion(new Map(tables)),
-  ({ type, rows }) => ({ what: type, rows }) as QueryResult,
-  ({ what, rows }) => ({ type: what, rows }),
-);
+/** A union with one member for each query, discriminated by `what`. */
+function unionOf<Value extends { readonly what: QueryKind }>(fieldsOf: (query: AnyQuery) => Fields) {
+  return converted(
+    numberedUnion(new Map(Array.from(BY_NUMBER, ([number, one]) => [number, typed(one.what, fieldsOf(one))]))),
+    ({ type, ...fields }) => ({ what: type, ...fields }) as Value,
+    (value) => ({ ...value, type: value.what }),
+  );
+}
+
+export const QueryCall = unionOf<QueryCall>(({ args }) => ({ args: record(args) }));
+export const QueryResult = unionOf<QueryResult>(({ row }) => ({ rows: listOf(record(row)) }));
 
 /** Why a query has no result. */
 export interface QueryRefusal {
@@ -60,14 +75,14 @@ export interface QueryRefusal {
  * @returns the result or refusal, and how many items the query scanned in addition to the rows that it returns
  */
 export function answerQuery(
-  what: QueryKind,
+  { what, args }: QueryCall,
   context: QueryContext,
 ): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
   if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
     return { answer: { code: 'not-found', message: explain(refuse('not-for-guests')).message }, scanned: 0 };
-  const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
-  const all = answer(context);
-  const scanned = scans?.(context) ?? 0;
+  const { answer, scans, abridged, advice } = QUERIES.get(what) as AnyQuery;
+  const all = answer(context, args);
+  const scanned = scans?.(context, args) ?? 0;
   if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
   if (fitsInResponse(all)) return { answer: { what, rows: all } as QueryResult, scanned };
   const rows: typeof all | undefined = abridged
@@ -100,7 +115,7 @@ export function mayHaveMore({ what, rows }: QueryResult): boolean {
   return rows.length === QUERIES.get(what)?.maxRows;
 }
 
-/** Formats a query result as human-readable lines. @param name the room or person that was queried */
-export function formatQueryResult({ what, rows }: QueryResult, name: string, dateOf: DateOf): readonly string[] {
-  return QUERIES.get(what)?.format(rows, name, dateOf) ?? [];
+/** Formats a query result as human-readable lines. */
+export function formatQueryResult({ what, args, rows }: QueryCall & QueryResult, dateOf: DateOf): readonly string[] {
+  return QUERIES.get(what)?.format(rows, args, dateOf) ?? [];
 }

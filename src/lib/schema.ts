@@ -106,6 +106,16 @@ export function fromJson<Described extends Fields>(fields: Described, object: ob
   return Object.fromEntries(values.filter(([, value]) => value !== undefined)) as ValuesOf<Described>;
 }
 
+/** Like `fromJson`, but refuses other keys, except those of `more`, whose values are kept unchecked. @throws SchemaError */
+export function fromExactJson(fields: Fields, given: unknown, more: object = {}): Readonly<Record<string, unknown>> {
+  if (typeof given !== 'object' || given === null || Array.isArray(given))
+    throw new SchemaError('the request needs a JSON object, not an array or a single value');
+  const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
+  if (other === undefined) return { ...given, ...fromJson(fields, given) };
+  const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
+  throw new SchemaError(`unknown field ${other.slice(0, 32).toWellFormed()}; allowed: ${allowed}`);
+}
+
 function jsonValue<Value>(schema: Schema<Value>, value: unknown, name: string): Value {
   if (schema.readJson) return schema.readJson(value, name);
   const { holds } = schema;

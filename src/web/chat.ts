@@ -439,7 +439,7 @@ export class Chat {
   }
 
   async checkSignInMethods(): Promise<void> {
-    const answer = await this.requests.sendQuery({ type: 'query', what: 'sign-in-methods', name: '' });
+    const answer = await this.requests.sendQuery({ type: 'query', what: 'sign-in-methods', args: {} });
     this.mayBeLockedOut = answer.type === 'answer' && answer.rows.some((row) => !Object.values(row).includes(true));
     this.redraw();
   }

@@ -1,6 +1,7 @@
 /** The state of the panel that lists the pinned messages of the current room. */
 
 import { fold } from '../chat/names';
+import { queryOf } from '../chat/queries';
 import { changeList, isExpired } from '../client/model/message-changes';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { changesText } from '../client/session/rooms';
@@ -32,7 +33,7 @@ export class Pins {
   onEvent(event: ClientEvent): void {
     const { shown, chat } = this;
     // The response to /pins opens the panel.
-    if (event.type === 'answer' && event.messages && fold(event.name) === chat.model.current.key)
+    if (event.type === 'answer' && event.what === 'pins' && fold(event.args.room) === chat.model.current.key)
       return this.open(event.messages);
     if (event.type === 'sidebar' && shown) shown.messages &&= shown.messages.filter((one) => !isExpired(one, event));
     if (event.type !== 'room-event' || !shown) return;
@@ -46,7 +47,7 @@ export class Pins {
   private async load(list: ShownList): Promise<void> {
     const { chat } = this;
     Object.assign(list, { isLoading: true, isStale: false });
-    const answer = await chat.requests.sendQuery({ type: 'query', what: 'pins', name: chat.model.current.name });
+    const answer = await chat.requests.sendQuery(queryOf('pins', { room: chat.model.current.name }));
     if (list !== this.shown) return;
     if (list.isStale) return this.load(list);
     list.isLoading = false;

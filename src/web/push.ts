@@ -81,7 +81,7 @@ function show(chat: Chat, next: PushState): void {
 async function subscribe(chat: Chat): Promise<string> {
   if (!('PushManager' in window)) return 'this browser does not support push notifications';
   if (Notification.permission !== 'granted') return 'your browser’s settings block notifications from this site';
-  const answer = await chat.requests.sendQuery({ type: 'query', what: 'push', name: '' });
+  const answer = await chat.requests.sendQuery({ type: 'query', what: 'push', args: {} });
   const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
   if (!known) return 'push notifications are not set up for this chat';
   const { vapid, subscribed } = known;

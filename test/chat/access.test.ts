@@ -21,7 +21,7 @@ import { Files } from '../../src/chat/features/uploads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { idOfSecret } from '../../src/chat/messages/attachments';
 import { eventsOf } from '../../src/chat/messages/events';
-import type { QueryKind } from '../../src/chat/queries';
+import { type QueryKind, queryOf } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
@@ -29,6 +29,7 @@ import { addPasskey } from '../passkey';
 import { keyFor, person, personKey } from '../people';
 import { ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
+import { queriesWith } from './queries';
 import { subscribing, VAPID } from './subscribing';
 import { checking, issuer, vouching } from './vouching';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
@@ -564,8 +565,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     server.request(numberOf(who), request);
     return server.told.slice(before).flatMap(({ message }) => (message.type === 'error' ? [] : [message]));
   };
-  const query = (name: string) => runQuery({ type: 'query', id: 1, what: kind.split(':')[0] as QueryKind, name });
-  const lists = (name: string, wanted: string) => new RegExp(`"${wanted}"(?!:)`).test(JSON.stringify(query(name)));
+  const what = kind.split(':')[0] as QueryKind;
+  const query = (args: object = {}) => runQuery({ ...queryOf(what, args), id: 1 });
+  const lists = (args: object, wanted: string) => new RegExp(`"${wanted}"(?!:)`).test(JSON.stringify(query(args)));
   const page = { id: 1, room, before: 0, limit: 100 };
   switch (kind) {
     case 'thread':
@@ -587,7 +589,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       );
     }
     case 'branding':
-      return runQuery({ type: 'query', id: 1, what: kind, name: '' }).length > 0;
+      return query().length > 0;
     case 'chunk':
     case 'chunk:other': {
       const file = idOfSecret(secretOf(kind === 'chunk' ? who : 'dora'));
@@ -613,7 +615,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return server.toldTo(numberOf(reader), 'typing').length > before;
     }
     case 'push':
-      return /endpoint|auth/.test(JSON.stringify(query('')));
+      return /endpoint|auth/.test(JSON.stringify(query()));
     case 'pushes':
     case 'active':
       return runQuery({ type: kind, id: 1, after: 0, busy: new Uint8Array(), on: true }).length > 0;
@@ -625,7 +627,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
           .toldTo(1, 'answer')
           .flatMap((one) => (one.what === 'whois' ? one.rows : []))
           .find((row) => row.name === name)?.key as string;
-      for (const name of ['dora', 'owner']) server.request(1, { type: 'query', id: 1, what: 'whois', name });
+      for (const name of ['dora', 'owner'])
+        server.request(1, { type: 'query', id: 1, what: 'whois', args: { nick: name } });
       return runQuery({ type: 'history', ...page, room: conversationKey(keyOf('dora'), keyOf('owner')) }).length > 0;
     }
     case 'place':
@@ -639,11 +642,11 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'terminal':
     case 'terminal-stage':
     case 'settings':
-      return query(room).length > 0;
+      return queriesWith(what, room).flatMap(runQuery).length > 0;
     case 'profiles':
-      return lists(`#${room}`, 'dora');
+      return lists({ room }, 'dora');
     case 'pins':
-      return runQuery({ type: 'query', id: 1, what: 'pins', name: room }).some(
+      return runQuery({ type: 'query', id: 1, what: 'pins', args: { room } }).some(
         (one) => one.type === 'answer' && one.rows.length > 0,
       );
     case 'rooms':
@@ -654,52 +657,50 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'levels':
     case 'own-settings':
     case 'conversations':
-      return lists('', room);
+      return lists({}, room);
     case 'own-rooms':
-      return /"messages":[1-9]/.test(JSON.stringify(query(room)));
+      return /"messages":[1-9]/.test(JSON.stringify(query({ room })));
     case 'rooms:one':
     case 'similar':
-      return lists(room, room);
+      return lists({ room }, room);
     case 'archived':
-      return lists('', `old-${room}`);
+      return lists({}, `old-${room}`);
     case 'whois':
-      return lists('dora', room);
+      return lists({ nick: 'dora' }, room);
     case 'people':
     case 'accounts':
     case 'directory':
     case 'users':
     case 'find-profiles':
-      return lists('', 'dora');
+      return lists({}, 'dora');
     case 'directory:offline':
-      return lists('', 'lost');
+      return lists({}, 'lost');
     case 'directory:removed':
-      return lists('', 'removed');
+      return lists({}, 'removed');
     case 'invitations':
-      return lists('', 'invited');
+      return lists({}, 'invited');
     case 'account':
-      return lists('dora', 'dora');
+      return lists({ nick: 'dora' }, 'dora');
     case 'sign-in-methods':
-      return JSON.stringify(query('')).includes('"passkey":');
+      return JSON.stringify(query()).includes('"passkey":');
     case 'devices':
-      return lists('', who === 'bot' ? 'token' : 'laptop');
+      return lists({}, who === 'bot' ? 'token' : 'laptop');
     case 'bots':
     case 'webhooks':
-      return lists('', kind.slice(0, -1));
+      return lists({}, kind.slice(0, -1));
     case 'sign-on':
-      return lists('', 'not linked');
+      return lists({}, 'not linked');
     case 'sign-on:other':
-      return lists('dora', 'dora') || lists('*', 'dora');
+      return lists({ nick: 'dora' }, 'dora') || lists({ nick: '*' }, 'dora');
     case 'may-vouch':
     case 'claimed-checks':
-      return runQuery({ type: 'query', id: 1, what: kind, name: `key attempt ${issuer}` }).some(
-        ({ type }) => type === 'answer',
-      );
+      return query({ key: 'key', attempt: 'attempt', issuer, batch: '' }).some(({ type }) => type === 'answer');
     case 'owned-bots':
-      return lists('owner', 'bot');
+      return lists({ owner: 'owner' }, 'bot');
     case 'consumers':
-      return lists('', 'main');
+      return lists({}, 'main');
     case 'locks':
-      return ['', `of-${room}`].some((name) => lists(name, `wanted in ${room}`));
+      return ['', `of-${room}`].some((name) => lists({ name }, `wanted in ${room}`));
     default:
       throw new Error(`say here how to ask ${kind}`);
   }

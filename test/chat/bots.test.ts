@@ -116,12 +116,12 @@ describe('a bot', () => {
     expect(readable()).toEqual(['lobby', '@bob']);
     expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
     for (const what of ['names', 'settings', 'invited', 'absent'] as const)
-      expect(runQuery(world.state, key, what, 'garden')).toBeUndefined();
-    expect([runQuery(world.state, key, 'rooms', 'garden'), runQuery(world.state, key, 'similar', 'gardn')]).toEqual([
-      [],
-      [],
-    ]);
-    expect(runQuery(world.state, key, 'whois', 'bob')).toMatchObject([{ rooms: ['lobby'] }]);
+      expect(runQuery(world.state, key, what, { room: 'garden' })).toBeUndefined();
+    expect([
+      runQuery(world.state, key, 'rooms', { room: 'garden' }),
+      runQuery(world.state, key, 'similar', { room: 'gardn' }),
+    ]).toEqual([[], []]);
+    expect(runQuery(world.state, key, 'whois', { nick: 'bob' })).toMatchObject([{ rooms: ['lobby'] }]);
     expect(
       verdicts(world.does(BOT, { type: 'join', room: 'garden' }, { type: 'join', room: 'new' }, say('garden', 'x'))),
     ).toEqual(['not-allowed', 'not-allowed', 'not-in-room']);
@@ -163,7 +163,7 @@ describe('a bot', () => {
   });
 
   const namesIn = ({ state }: World, room: string) =>
-    runQuery(state, keyFor(CAROL), 'names', room)?.map(({ name }) => name);
+    runQuery(state, keyFor(CAROL), 'names', { room })?.map(({ name }) => name);
 
   test('leaves a private room with its owner, and a webhook stays', () => {
     const world = withStaff();

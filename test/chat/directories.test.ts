@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { DIRECTORY_ROWS, MAX_RESULT_BYTES } from '../../src/chat/limits';
-import { answerQuery } from '../../src/chat/queries';
+import { answerQuery, queryOf } from '../../src/chat/queries';
 import type { Room } from '../../src/chat/rooms/rooms';
 import { createClientCodec } from '../../src/protocol/wire/client';
 import { keyFor } from '../people';
@@ -50,7 +50,7 @@ test('an oversized room list drops its topics, and if still too large is refused
       const name = String(at).padStart(128, 'r');
       state.addRoom({ ...lobby, key: name, name, topic: 't'.repeat(400) });
     }
-    const { answer } = answerQuery('rooms', { state, person: keyFor(BOB), device: '', name: '' });
+    const { answer } = answerQuery(queryOf('rooms'), { state, person: keyFor(BOB), device: '' });
     if ('code' in answer) return answer;
     expect(createClientCodec('').encodeMessage({ type: 'answer', id: 1, ...answer }).length).toBeLessThan(
       MAX_RESULT_BYTES,
@@ -69,7 +69,7 @@ test('a list near the size limit has all its rows and fits in one message, whate
       const [lobby, topic] = [state.roomsByKey.get('lobby') as Room, letter.repeat(1000)];
       const length = Math.floor((MAX_RESULT_BYTES * percent) / 100 / Buffer.byteLength(topic));
       for (let at = 1; at < length; at += 1) state.addRoom({ ...lobby, key: `r${at}`, name: `r${at}`, topic });
-      const { answer } = answerQuery('rooms', { state, person: keyFor(BOB), device: '', name: '' });
+      const { answer } = answerQuery(queryOf('rooms'), { state, person: keyFor(BOB), device: '' });
       if ('code' in answer) throw new Error(answer.message);
       expect(answer.rows.length).toBe(length);
       const encoded = createClientCodec('').encodeMessage({ type: 'answer', id: 1, ...answer });
@@ -88,9 +88,10 @@ test.each(['directory', 'room-directory'] as const)(
       world.join(id(at + 1), name);
     }
     world.join(BOB, 'hanna');
-    const names = (name: string) => runQuery(world.state, personOf(world, ALICE), what, name)?.map((row) => row.name);
+    const names = (name: string) =>
+      runQuery(world.state, personOf(world, ALICE), what, { text: name })?.map((row) => row.name);
     expect(names('ann')).toEqual(what === 'directory' ? ['anna', 'hanna'] : ['hanna', 'anna']);
-    expect(runQuery(crowd.state, keyFor(ALICE), what, 'NNA')).toMatchObject({
+    expect(runQuery(crowd.state, keyFor(ALICE), what, { text: 'NNA' })).toMatchObject({
       0: { name: 'nna' },
       length: DIRECTORY_ROWS,
     });
@@ -100,7 +101,7 @@ test.each(['directory', 'room-directory'] as const)(
 test('a renamed room is found once by its current or former name, and not after it is deleted', () => {
   const world = World.withTwo();
   const found = (name: string) =>
-    runQuery(world.state, personOf(world, BOB), 'room-directory', name)?.map((row) => row.name);
+    runQuery(world.state, personOf(world, BOB), 'room-directory', { text: name })?.map((row) => row.name);
   world.join(ALICE, 'old-plan');
   world.does(ALICE, { type: 'rename-room', room: 'old-plan', name: 'new-plan' });
   expect(['old', 'plan'].map(found)).toEqual([['new-plan'], ['new-plan']]);
@@ -128,7 +129,8 @@ test("the invitations query lists a member's own unused links, and all of them f
 test("a room's settings include the requester's permissions there", () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
-  const settings = (session: string) => runQuery(world.state, personOf(world, session), 'settings', 'lobby')?.[0];
+  const settings = (session: string) =>
+    runQuery(world.state, personOf(world, session), 'settings', { room: 'lobby' })?.[0];
   const rights = (session: string) => {
     const { mayModerate, maySetModerator, mayDelete } = settings(session) ?? {};
     return [mayModerate, maySetModerator, mayDelete].map(Number).join('');

@@ -101,7 +101,7 @@ describe('an event consumer', () => {
     world.does(ALICE, say('one'), say('two'));
     return world;
   }
-  const positionIn = ({ state }: World) => runQuery(state, keyFor(BOB), 'consumers', 'main')?.[0]?.position;
+  const positionIn = ({ state }: World) => runQuery(state, keyFor(BOB), 'consumers', { name: 'main' })?.[0]?.position;
 
   test('advances atomically with its replies, so only one of two instances replies', () => {
     const world = consuming();

@@ -3,12 +3,12 @@ import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/access/guest-right
 import { mayRead, maySee } from '../../src/chat/access/visibility';
 import { type Command, GroupCommand } from '../../src/chat/commands';
 import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
-import { answerQuery, isQueryKind, QUERIES } from '../../src/chat/queries';
+import { answerQuery, QUERIES, type QueryKind } from '../../src/chat/queries';
 import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { resolveText } from '../../src/server/clients/resolve';
 import { valuesOf } from '../lib/values';
 import { keyFor } from '../people';
-import { runQuery } from './queries';
+import { queriesWith, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
 const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
@@ -90,7 +90,7 @@ describe('a guest', () => {
 
   test('has an allowlist that names only existing commands and queries', () => {
     expect(GroupCommand.members.map(({ type }) => type)).toEqual(expect.arrayContaining([...GUEST_COMMANDS]));
-    expect([...GUEST_QUERIES].filter((what) => !isQueryKind(what))).toEqual([]);
+    expect([...GUEST_QUERIES].filter((what) => !QUERIES.has(what as QueryKind))).toEqual([]);
   });
 
   test('gets identical responses from two chats that differ only in rooms and people hidden from them', () => {
@@ -137,9 +137,9 @@ describe('a guest', () => {
         return [command.type, done.outcomes[0]?.refusal, told(done)];
       }),
       ...[...QUERIES.keys()].flatMap((what) =>
-        [...names, '1 2 3 4'].map(
-          (name) => answerQuery(what, { state, person: gus, device: keyFor(GUS), name }).answer,
-        ),
+        [...names, ...'1234']
+          .flatMap((name) => queriesWith(what, name))
+          .map((query) => answerQuery(query, { state, person: gus, device: keyFor(GUS) }).answer),
       ),
       resolveText(state, gus, 'project', '@carol @bob'),
       roomsOf(world, 'gus'),
@@ -204,7 +204,9 @@ describe('a guest', () => {
       inviteGuest('carol'),
     );
     expect(verdicts(done)).toEqual(['not-allowed', 'ok', 'ok', 'ok', 'nick-in-use']);
-    expect(runQuery(state, keyFor(ALICE), 'guests', 'ivy')).toEqual([{ name: 'ivy', until: 500, rooms: ['project'] }]);
+    expect(runQuery(state, keyFor(ALICE), 'guests', { nick: 'ivy' })).toEqual([
+      { name: 'ivy', until: 500, rooms: ['project'] },
+    ]);
     world.does(BOB, { type: 'uninvite', nick: 'ivy' });
     expect(restored(state).roomNamed('project')?.members).toHaveLength(2);
   });

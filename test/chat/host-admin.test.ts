@@ -1,4 +1,5 @@
 /** The host admin: an operator who uses a server's key instead of an account. */
+
 import type { Command, Entry } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { HOST_ADMIN } from '../../src/chat/ids';
@@ -7,6 +8,7 @@ import { HOST_TOKEN_MS } from '../../src/chat/people/host-admin';
 import { MAX_DEVICES } from '../../src/chat/people/people';
 import { answerQuery, QUERIES } from '../../src/chat/queries';
 import { keyFor } from '../people';
+import { queriesWith } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, verdicts, World } from './world';
 
 const [HOST, OTHER, NEW] = [id(1), id(2), id(3)];
@@ -41,8 +43,8 @@ test('the host admin appears in no query result, even after a snapshot', () => {
   const { state: first } = withHostAdmin();
   for (const state of [first, restored(first)])
     for (const what of QUERIES.keys())
-      for (const name of ['', 'server-key', HOST_ADMIN_NICK, HOST_ADMIN]) {
-        const { answer } = answerQuery(what, { state, person: keyFor(ALICE), device: keyFor(ALICE), name });
+      for (const query of ['', 'server-key', HOST_ADMIN_NICK, HOST_ADMIN].flatMap((name) => queriesWith(what, name))) {
+        const { answer } = answerQuery(query, { state, person: keyFor(ALICE), device: keyFor(ALICE) });
         if ('rows' in answer) expect(JSON.stringify(answer)).not.toContain('server-key');
       }
 });

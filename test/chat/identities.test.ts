@@ -60,7 +60,10 @@ test("the first single sign-on creates a person, who is then identified by the p
   expect(chat.state.personNamed('bob-2')?.rooms.has('lobby')).toBe(true);
   expect(chat.signIn('Bob', PHONE, { username: 'robert', mayJoin: false })).toBe('bob-2');
   expect(chat.knock(PHONE, '')).toBe('in');
-  expect(formattedQuery(chat.state, keyFor(ALICE), 'sign-on', '*')).toEqual(['alice: not linked', 'bob: not linked']);
+  expect(formattedQuery(chat.state, keyFor(ALICE), 'sign-on', { nick: '*' })).toEqual([
+    'alice: not linked',
+    'bob: not linked',
+  ]);
 });
 
 test('a refused sign-in creates nothing', () => {

@@ -1,7 +1,7 @@
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { DAY_MS, JOIN_LINKS } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people/people';
-import { answerQuery } from '../../src/chat/queries';
+import { answerQuery, queryOf } from '../../src/chat/queries';
 import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { PEOPLE } from '../../src/client/commands/people';
 import { keyFor } from '../people';
@@ -19,7 +19,7 @@ const add = (terms: Terms = {}): Command => ({
 const LINK = { code: code('team') };
 const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 'closed' });
 const listed = ({ state }: World) =>
-  answerQuery('join-links', { state: restored(state), person: keyFor(ALICE), device: '', name: '' }).answer;
+  answerQuery(queryOf('join-links'), { state: restored(state), person: keyFor(ALICE), device: '' }).answer;
 
 test('a link admits only its number of people, even in one round; retries and refusals do not count', () => {
   const world = closed();

@@ -33,7 +33,8 @@ function withBot(limits = {}): World {
 }
 
 /** The holder, then those who wait. */
-const queue = ({ state }: World) => runQuery(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
+const queue = ({ state }: World) =>
+  runQuery(state, keyFor(ALICE), 'locks', { name: 'staging' })?.map(({ nick }) => nick);
 const fence = ({ state }: World) => state.table(Locks).byName.get('staging')?.claims[0]?.fence ?? 0;
 const seen = ({ events }: Done) =>
   events.map(({ room, kind, nick, details = '{}', text }) =>
@@ -277,7 +278,7 @@ describe('lock visibility', () => {
     const world = hidden();
     expect(runQuery(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     for (const rows of [
-      runQuery(world.state, keyFor(CAROL), 'locks', 'staging'),
+      runQuery(world.state, keyFor(CAROL), 'locks', { name: 'staging' }),
       runQuery(world.state, keyFor(ALICE), 'locks'),
     ])
       expect(rows).toMatchObject([{ nick: 'bob', claim: '', room: '', text: '' }]);

@@ -76,10 +76,10 @@ test("a room's notification level is per person, is sent to their devices, and s
 test('the `absent` query tells a writer which mentioned people are away or not in the room', () => {
   const world = withThree();
   world.does(BOB, { type: 'away', text: 'lunch' });
+  const args = { room: 'lobby', nicks: ['alice', 'bob', 'carol', 'nobody'] };
   expect(
     formatQueryResult(
-      { what: 'absent', rows: runQuery(world.state, keyFor(ALICE), 'absent', 'lobby alice bob carol nobody') ?? [] },
-      '',
+      { what: 'absent', args, rows: runQuery(world.state, keyFor(ALICE), 'absent', args) ?? [] },
       String,
     ),
   ).toEqual(['bob is away: lunch', 'carol is not in #lobby, and is not notified; /invite carol adds them']);

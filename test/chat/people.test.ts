@@ -316,7 +316,7 @@ test("`whois`, `accounts` and `account` report a person's key, status, invitees 
   world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'invite-person', nick: 'eve', code: code('x') });
   world.does(ALICE, mute('robert'));
   const { state } = world;
-  expect(formattedQuery(state, keyFor(ALICE), 'whois', 'ROBERT').slice(0, 2)).toEqual([
+  expect(formattedQuery(state, keyFor(ALICE), 'whois', { nick: 'ROBERT' }).slice(0, 2)).toEqual([
     'nick: robert',
     `key: ${keyFor(BOB)}`,
   ]);
@@ -325,8 +325,8 @@ test("`whois`, `accounts` and `account` report a person's key, status, invitees 
     `eve: member, has not joined, link open until ${5 + LINK_MS}, invited by robert`,
     'robert: member, muted, here',
   ]);
-  expect(runQuery(state, keyFor(ALICE), 'accounts', 'Eve')).toMatchObject([{ name: 'robert' }]);
-  expect(runQuery(state, keyFor(ALICE), 'account', 'robert')).toMatchObject([
+  expect(runQuery(state, keyFor(ALICE), 'accounts', { after: 'Eve' })).toMatchObject([{ name: 'robert' }]);
+  expect(runQuery(state, keyFor(ALICE), 'account', { nick: 'robert' })).toMatchObject([
     { formerNicks: ['bob'], invited: ['eve'], devices: [{ name: 'laptop', online: true }] },
   ]);
 });

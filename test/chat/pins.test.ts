@@ -10,7 +10,7 @@ import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './wo
 const pin = (index: number, room = 'lobby'): Command => ({ type: 'pin', room, index });
 const unpin = (index: number, room = 'lobby'): Command => ({ type: 'unpin', room, index });
 const listed = ({ state }: World, room = 'lobby') =>
-  runQuery(state, keyFor(ALICE), 'pins', room)?.map(({ index }) => index);
+  runQuery(state, keyFor(ALICE), 'pins', { room })?.map(({ index }) => index);
 
 /** The entry for commands whose messages the server has looked up. */
 function checked(world: World, session: SessionId, ...commands: readonly Command[]) {

@@ -102,12 +102,12 @@ test('a display name is sent with messages, is searchable, and its changes reach
   const server = new ServerHarness();
   for (const [at, nick] of ['ann', 'bob'].entries()) server.enter(at + 1, at + 1, nick);
   server.pass(1000);
-  server.request(1, { type: 'query', id: 1, what: 'profiles', name: 'nobody' });
+  server.request(1, { type: 'query', id: 1, what: 'profiles', args: { nicks: ['nobody'] } });
   server.submit(1, 1, 2, [say('other')]);
   server.submit(2, 2, 2, [set({ name: 'Bob Okáfor' }), say('hi')]);
   server.pass(1000);
   for (const what of ['find-profiles', 'directory'] as const)
-    server.request(1, { type: 'query', id: 2, what, name: 'OKAF bob' });
+    server.request(1, { type: 'query', id: 2, what, args: { text: 'OKAF bob' } });
   const bob = { nick: 'bob', displayName: 'Bob Okáfor' };
   expect(server.toldTo(1, 'answer').map(({ rows }) => rows)).toMatchObject([[], [bob], [bob], [{ name: 'bob' }]]);
   expect(server.toldTo(2, 'answer')).toEqual([]);
@@ -128,7 +128,7 @@ test('a display name padded with blanks to hide its end is shown with the userna
 test('an invitee who is in no room is not announced to those who watch profiles', () => {
   const server = new ServerHarness();
   for (const [at, nick] of ['ann', 'bob'].entries()) server.enter(at + 1, at + 1, nick);
-  server.request(2, { type: 'query', id: 1, what: 'profiles', name: '' });
+  server.request(2, { type: 'query', id: 1, what: 'profiles', args: {} });
   const invite = { type: 'invite-person', nick: 'maria', code: code('x') } as const;
   server.submit(1, 1, 2, [invite, set({ who: 'maria', name: 'Maria Lopez' }), set({ name: 'Ann Lee' })]);
   server.pass(1000);

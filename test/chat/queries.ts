@@ -4,31 +4,63 @@ import { invitedTo } from '../../src/chat/access/preconditions';
 import type { PersonKey } from '../../src/chat/ids';
 import { isConversation } from '../../src/chat/names';
 import { wasMember } from '../../src/chat/people/people';
-import { answerQuery, formatQueryResult, type QueryKind, type RowOf } from '../../src/chat/queries';
+import {
+  type ArgsOf,
+  answerQuery,
+  formatQueryResult,
+  QUERIES,
+  type QueryCall,
+  type QueryKind,
+  type QueryResult,
+  queryOf,
+  type RowOf,
+} from '../../src/chat/queries';
 import { conversationOf, type Room } from '../../src/chat/rooms/rooms';
 import type { ChatState } from '../../src/chat/state/state';
+import { isRequired, type JsonSchema, jsonSchemaOf } from '../../src/gateway/http/api/json-schema';
 
 /** @returns undefined: the query was refused */
-export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {
-  const { answer } = answerQuery(what, { state, person, device: person, name });
+export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, args?: ArgsOf<What>) {
+  const { answer } = answerQuery(queryOf(what, args), { state, person, device: person });
   return 'code' in answer ? undefined : (answer.rows as readonly RowOf<What>[]);
 }
 
 /** The lines of the answer, without its title. */
-export function formattedQuery(state: ChatState, person: PersonKey, what: QueryKind, name = ''): readonly string[] {
-  const { answer } = answerQuery(what, { state, person, device: person, name });
-  const lines = 'code' in answer ? [] : formatQueryResult(answer, name, String);
+export function formattedQuery<What extends QueryKind>(
+  state: ChatState,
+  person: PersonKey,
+  what: What,
+  args?: ArgsOf<What>,
+): readonly string[] {
+  const { answer } = answerQuery(queryOf(what, args), { state, person, device: person });
+  const lines =
+    'code' in answer ? [] : formatQueryResult({ ...queryOf(what, args), ...answer } as QueryCall & QueryResult, String);
   return lines.slice(1).map((line) => line.trim());
+}
+
+/** The requests that put `name` into each subset of a query's optional fields, and into all of its required ones. */
+export function queriesWith(what: QueryKind, name: string) {
+  let all: readonly object[] = [{}];
+  for (const [field, schema] of Object.entries(QUERIES.get(what)?.args ?? {})) {
+    const filled = all.map((args) => ({ ...args, [field]: sampleOf(jsonSchemaOf(schema), name) }));
+    all = isRequired(schema) ? filled : [...all, ...filled];
+  }
+  return all.map((args) => ({ ...queryOf(what, args), id: 1 }));
+}
+
+function sampleOf({ type, items }: JsonSchema, name: string): unknown {
+  if (type === 'array') return [sampleOf(items as JsonSchema, name)];
+  return type === 'integer' ? Number(name) || 1 : name;
 }
 
 const memberOf = (state: ChatState, room: string) => state.roomsByKey.get(room)?.members[0] ?? '';
 
 export const listMembers = (state: ChatState, room: string) =>
-  runQuery(state, memberOf(state, room), 'names', room) ?? [];
+  runQuery(state, memberOf(state, room), 'names', { room }) ?? [];
 export const listInvited = (state: ChatState, room: string) =>
   invitedTo(state, state.roomsByKey.get(room) as Room).map((key) => ({ name: state.nickOf(key) }));
 export const listRooms = (state: ChatState, person: PersonKey, name = '') =>
-  runQuery(state, person, 'rooms', name) ?? [];
+  runQuery(state, person, 'rooms', { room: name }) ?? [];
 export const listDevices = (state: ChatState, person: PersonKey) => runQuery(state, person, 'devices') ?? [];
 
 /** Whether the person was in the room at this position, and the room still keeps the event there. */

@@ -2,7 +2,7 @@
 
 import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
-import { answerQuery } from '../../src/chat/queries';
+import { answerQuery, queryOf } from '../../src/chat/queries';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms/rooms';
 import { keyFor } from '../people';
 import { listRooms, runQuery } from './queries';
@@ -42,7 +42,7 @@ test.each([
 ])('the suggestions for the unknown room %s are %j', (name, meant) => {
   const world = World.withTwo();
   world.does(ALICE, join('staff'), option('staff', 'invite-only'));
-  expect(namesOf(runQuery(world.state, keyFor(BOB), 'similar', name))).toEqual(meant);
+  expect(namesOf(runQuery(world.state, keyFor(BOB), 'similar', { room: name }))).toEqual(meant);
 });
 
 describe('a renamed room', () => {
@@ -66,7 +66,11 @@ describe('a renamed room', () => {
     const world = World.withTwo();
     const { position } = world.state;
     const linked = (at: number) =>
-      answerQuery('rooms', { state: world.state, person: keyFor(BOB), device: '', name: `lobby ${at}` }).answer;
+      answerQuery(queryOf('rooms', { room: 'lobby', position: at }), {
+        state: world.state,
+        person: keyFor(BOB),
+        device: '',
+      }).answer;
     world.does(ALICE, rename('lobby', 'hall'));
     expect(world.join(BOB, 'lobby')).toMatchObject({ events: [], outcomes: [{ refusal: undefined }] });
     world.does(ALICE, { type: 'join', room: 'lobby', create: true });

@@ -106,7 +106,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
   world.open(CAROL, 'carol');
   const seenBy = (session: string) => {
     const key = keyFor(session);
-    const rooms = runQuery(world.state, key, 'whois', 'alice')?.[0]?.rooms.join();
+    const rooms = runQuery(world.state, key, 'whois', { nick: 'alice' })?.[0]?.rooms.join();
     return [listRooms(world.state, key).length, rooms, mayRead(world.state, key, 'lobby')];
   };
   expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['missing-role']);
@@ -138,7 +138,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
 
 describe('a private room', () => {
   const leave: Command = { type: 'leave', room: 'lobby', text: '' };
-  const invitedOf = ({ state }: World) => formattedQuery(state, keyFor(ALICE), 'invited', 'lobby');
+  const invitedOf = ({ state }: World) => formattedQuery(state, keyFor(ALICE), 'invited', { room: 'lobby' });
 
   test('lists who may join, and a moderator can withdraw that', () => {
     const world = three();
@@ -237,7 +237,7 @@ test('a wildcard mask finds online people by nick', () => {
   const world = World.withTwo();
   world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
   world.open(CAROL, 'carol', { anonymous: true });
-  const found = (mask: string) => formattedQuery(world.state, keyFor(BOB), 'people', mask);
+  const found = (mask: string) => formattedQuery(world.state, keyFor(BOB), 'people', { mask });
   expect(found('')).toEqual(['alice', 'bob', 'carol (anonymous)']);
   expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice', 'carol (anonymous)'], ['bob'], []]);
   world.unassign(ALICE);

@@ -230,19 +230,22 @@ describe('people can look up', () => {
     world.unassign(ALICE);
     world.does(BOB, { type: 'away', text: 'offline' });
     expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([false, true]);
-    expect(formattedQuery(world.state, keyFor(BOB), 'names', 'lobby')).toEqual(['@alice (offline)', 'bob: offline']);
+    expect(formattedQuery(world.state, keyFor(BOB), 'names', { room: 'lobby' })).toEqual([
+      '@alice (offline)',
+      'bob: offline',
+    ]);
   });
 
   test('a nick', () => {
     const world = World.withTwo();
-    expect(formattedQuery(world.state, keyFor(ALICE), 'whois', 'BOB')).toEqual([
+    expect(formattedQuery(world.state, keyFor(ALICE), 'whois', { nick: 'BOB' })).toEqual([
       'nick: bob',
       `key: ${keyFor(BOB)}`,
       'admin: no',
       'state: here',
       'rooms: lobby',
     ]);
-    expect(runQuery(world.state, keyFor(ALICE), 'whois', 'carol')).toBeUndefined();
+    expect(runQuery(world.state, keyFor(ALICE), 'whois', { nick: 'carol' })).toBeUndefined();
   });
 
   test('a room by its name', () => {
@@ -257,7 +260,7 @@ test('a member list is returned in full or refused, never truncated', () => {
   const world = World.withTwo({ topicBytes: 512 });
   const listOf = (count: number) => {
     Object.assign(world.state.editRoom('lobby'), { members: new Array(count).fill(keyFor(BOB)) });
-    const rows = runQuery(world.state, keyFor(BOB), 'names', 'lobby');
+    const rows = runQuery(world.state, keyFor(BOB), 'names', { room: 'lobby' });
     return rows && [rows.length, rows[0]?.away];
   };
   world.does(BOB, { type: 'away', text: 'lunch' });

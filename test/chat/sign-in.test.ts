@@ -5,7 +5,7 @@ import { MAX_NAMESAKES } from '../../src/chat/access/sign-in';
 import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
 import { passkeyKey } from '../../src/chat/ids';
 import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people/people';
-import { answerQuery } from '../../src/chat/queries';
+import { answerQuery, queryOf } from '../../src/chat/queries';
 import { isMadePassword, newCode } from '../../src/client/session/invitations';
 import { parseToken } from '../../src/config/keys/token';
 import { addPasskey } from '../passkey';
@@ -27,7 +27,7 @@ function prepared(): World {
 const names = ({ state }: World) => listDevices(state, keyFor(BOB)).map(({ name }) => name);
 const tryBoth = (world: World) => [world.knock(id(1), '', BY_PASSKEY), world.knock(id(2), '', BY_CODE)];
 const methods = ({ state }: World) =>
-  answerQuery('sign-in-methods', { state, person: keyFor(BOB), device: '', name: '' }).answer;
+  answerQuery(queryOf('sign-in-methods'), { state, person: keyFor(BOB), device: '' }).answer;
 
 test('a recovery code adds one device, which may retry', () => {
   const world = prepared();

@@ -263,7 +263,7 @@ test('a post is in the log once, and a command keeps its lock, even if the leade
   cluster.startServer(leader);
   holder.child.stdin.end('\n');
   expect(await holder.ended).toBe(0);
-  expect(await watcher.query('locks', 'steady')).toEqual([]);
+  expect(await watcher.query('locks', { name: 'steady' })).toEqual([]);
 });
 
 test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a file in %s', async (room) => {
@@ -312,7 +312,7 @@ test("a lock is granted in turn with increasing fencing numbers, and an owner ca
   const second = await patient;
   expect(second.fence).toBeGreaterThan(first.fence);
   await second.release();
-  expect(await owner.query('locks', 'shared')).toEqual([]);
+  expect(await owner.query('locks', { name: 'shared' })).toEqual([]);
 });
 
 describe('synod lock', () => {
@@ -333,10 +333,10 @@ describe('synod lock', () => {
     await held.release();
     await until(() => /\n.*\n/.test(run.stdout), 'the command');
     const [fence, child = ''] = run.stdout.split('\n');
-    expect(await chat.query('locks', 'turn')).toMatchObject([{ nick: 'newcomer', fence: Number(fence) }]);
+    expect(await chat.query('locks', { name: 'turn' })).toMatchObject([{ nick: 'newcomer', fence: Number(fence) }]);
     run.child.kill('SIGTERM');
     expect(await run.ended).toBe(7);
-    expect([running(child), await chat.query('locks', 'turn')]).toEqual([[], []]);
+    expect([running(child), await chat.query('locks', { name: 'turn' })]).toEqual([[], []]);
   });
 
   test('after SIGKILL or SIGSTOP, its command has ended before the next holder gets the lock', async () => {

@@ -129,7 +129,7 @@ describe('a server with the default rates', () => {
     const { server } = setUp();
     const typing = jest.spyOn(TypingUpdates.prototype, 'onClient');
     for (let id = 1; id <= 12; id += 1) {
-      server.request(MAL, { type: 'query', id, what: 'whois', name: text });
+      server.request(MAL, { type: 'query', id, what: 'whois', args: { nick: text } });
       server.request(MAL, { type: 'typing', room: 'lobby', on: true });
     }
     expect(server.toldTo(MAL, 'error').length).toBeLessThanOrEqual(AFFORDED);

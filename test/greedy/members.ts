@@ -96,10 +96,10 @@ export class GreedyMember {
       const holdings = { rooms: [...this.rooms], nicks: this.nicks, consumers: this.consumers };
       if (client.state.unanswered === 0) {
         client.sendQuery({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
-        client.sendQuery({ type: 'query', what: 'rooms', name: '' });
-        client.sendQuery({ type: 'query', what: 'consumers', name: '' });
+        client.sendQuery({ type: 'query', what: 'rooms', args: {} });
+        client.sendQuery({ type: 'query', what: 'consumers', args: {} });
         const worst = runOf(WORST_PIECES[randomInt(random, 0, WORST_PIECES.length)] as string, 256);
-        client.sendQuery({ type: 'query', what: 'people', name: worst });
+        client.sendQuery({ type: 'query', what: 'people', args: { mask: worst } });
         client.sendQuery({ type: 'search', room: '', text: worst.slice(0, 32), before: 0, limit: 500 });
         client.sendQuery({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
       }

@@ -60,7 +60,7 @@ class Crowd {
     const { server } = this;
     const done = new Map(racers.map((who) => [who, { posts: 0, queries: 0 }]));
     const post = (who: number) => this.does(who, say('x'));
-    const sendQuery = (who: number) => server.request(who, { type: 'query', id: 1, what: 'consumers', name: '' });
+    const sendQuery = (who: number) => server.request(who, { type: 'query', id: 1, what: 'consumers', args: {} });
     server.told.length = 0;
     for (const who of racers) for (const send of [post, sendQuery]) send(who);
     for (let ms = 0; ms < 1000 * SECONDS; ms += 20) {

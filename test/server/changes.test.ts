@@ -4,6 +4,7 @@ import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
 import { EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
 import { eventsOf } from '../../src/chat/messages/events';
+import { queryOf } from '../../src/chat/queries';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
 import { executeTask } from '../../src/store/journal/file-tasks';
@@ -356,13 +357,13 @@ test('a profile is erased with its person', async () => {
 
 test('a guest is sent changes only of the profiles of people in their rooms', () => {
   const scene = new Scene().does(ANN, { type: 'make-guest', who: 'bob', until: 0 });
-  scene.request(BOB, { type: 'query', id: 1, what: 'profiles', name: '' });
+  scene.request(BOB, { type: 'query', id: 1, what: 'profiles', args: {} });
   scene.does(ANN, { type: 'set-profile', who: '', name: 'Ann Lee' }).pass(1000);
   scene
     .does(ANN, { type: 'leave', room: 'lobby', text: '' }, { type: 'set-profile', who: '', name: SECRET })
     .pass(1000);
-  for (const what of ['profiles', 'find-profiles'] as const)
-    scene.request(BOB, { type: 'query', id: 2, what, name: 'ann' });
+  for (const query of [queryOf('profiles', { nicks: ['ann'] }), queryOf('find-profiles', { text: 'ann' })])
+    scene.request(BOB, { ...query, id: 2 });
   expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).toContain('Ann Lee');
   expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).not.toContain(SECRET);
 });

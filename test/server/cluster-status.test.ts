@@ -14,7 +14,7 @@ describe('a single server', () => {
   test('tells clients without a session about the servers, a limited number of times, and nothing else', () => {
     const server = saidToOne();
     server.assign(8);
-    server.request(8, { type: 'query', id: 5, what: 'rooms', name: '' });
+    server.request(8, { type: 'query', id: 5, what: 'rooms', args: {} });
     expect(server.toldTo(8, 'error').map(({ id, code }) => [id, code])).toEqual([[5, 'not-open']]);
     for (let id = 1; id <= 1000; id += 1) server.request(8, { type: 'cluster', id });
     const answered = server.toldTo(8, 'cluster');

@@ -34,7 +34,7 @@ class Story {
   }
 
   rows(who: number, what: 'notifications' | 'threads') {
-    this.server.request(who, { type: 'query', id: 1, what, name: '' });
+    this.server.request(who, { type: 'query', id: 1, what, args: {} });
     return this.server.toldTo(who, 'answer').at(-1)?.rows as unknown as readonly { index: number; unread: unknown }[];
   }
 

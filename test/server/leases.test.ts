@@ -14,7 +14,7 @@ const LOCK = {
   wait: true,
 } as const;
 const RENEW: Command = { type: 'renew', name: 'staging', claim: 'job' };
-const LOCKS = { type: 'query', id: 1, what: 'locks', name: '' } as const;
+const LOCKS = { type: 'query', id: 1, what: 'locks', args: {} } as const;
 
 describe('on one server', () => {
   function holding() {

@@ -33,7 +33,7 @@ describe.each([
     server.submit(1, 1, 2, [say('a secret'), command]);
     expect(server.toldTo(2, 'refused')).toMatchObject([{ code }]);
     server.request(2, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 10 });
-    server.request(2, { type: 'query', id: 2, what: 'names', name: 'lobby' });
+    server.request(2, { type: 'query', id: 2, what: 'names', args: { room: 'lobby' } });
     server.request(2, { type: 'read', after: 0 });
     server.submit(2, 2, 2, [say('more')]);
     const told = [server.toldTo(2, 'history'), server.toldTo(2, 'answer'), server.toldTo(2, 'page').slice(1)];

@@ -199,7 +199,7 @@ describe('access control for push notifications', () => {
 
   test("the gateway's key may not query the room list", () => {
     const { server } = new Story().does(ANN, say('hello'));
-    server.request(GATEWAY, { type: 'query', id: 7, what: 'rooms', name: '' });
+    server.request(GATEWAY, { type: 'query', id: 7, what: 'rooms', args: {} });
     expect(server.toldTo(GATEWAY, 'error')).toMatchObject([{ id: 7, code: 'not-allowed' }]);
   });
 });

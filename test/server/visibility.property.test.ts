@@ -6,6 +6,7 @@
  * Requests, queries and commands are taken from their descriptions, so a new one is covered by itself. Gateways build event streams,
  * consumers, IRC and Slack's API from these requests, in the session of each reader.
  */
+
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, GroupCommand } from '../../src/chat/commands';
@@ -14,6 +15,7 @@ import { QUERIES } from '../../src/chat/queries';
 import { MAX_FORMER_NAMES } from '../../src/chat/rooms/rooms';
 import type { Schema } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
+import { queriesWith } from '../chat/queries';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { code } from '../chat/world';
 import { valuesOf } from '../lib/values';
@@ -384,7 +386,7 @@ class Scene {
     const { rooms } = this.model;
     const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk)$/.test(type));
     const { leaver } = this.nicks;
-    const given = { text: 'needle', index: 1, limit: 20, length: 100, watch: true, watched: `neighbour,${leaver}` };
+    const given = { text: 'needle', index: 1, limit: 20, length: 100, watch: true, watched: ['neighbour', leaver] };
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
       described.map((one) => ({
         ...plainValueOf(one, { ...given, room, file }),
@@ -392,9 +394,9 @@ class Scene {
       })),
     );
     const names = ['', ...rooms.flatMap(({ name }) => [name, `#${name}`]), 'secret', 'neighbour', leaver];
-    const queries = [...QUERIES.keys()].flatMap((what) => names.map((name) => ({ type: 'query', id: 1, what, name })));
-    const distinct = new Map(others.map((one) => [JSON.stringify(one), one]));
-    return [...distinct.values(), ...queries] as ClientRequest[];
+    const queries = [...QUERIES.keys()].flatMap((what) => names.flatMap((name) => queriesWith(what, name)));
+    const distinct = new Map([...others, ...queries].map((one) => [JSON.stringify(one), one]));
+    return [...distinct.values()] as ClientRequest[];
   }
 
   private check(told: ServerHarness['told'], request?: ClientRequest): void {
@@ -451,7 +453,7 @@ class Scene {
     server.pass(20);
     if (WRITERS.includes(nick)) return;
     server.request(device.number, { type: 'read', after: server.core.status().position });
-    server.request(device.number, { type: 'query', id: 1, what: 'profiles', name: '' });
+    server.request(device.number, { type: 'query', id: 1, what: 'profiles', args: {} });
     this.sends(device, subscribing(nick));
     // A consumer keeps an account's past memberships, so that it can replay them.
     this.sends(device, { type: 'add-consumer', name: 'main' });

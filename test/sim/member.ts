@@ -178,7 +178,7 @@ export class Member {
     else if (dice < 0.945) this.rename();
     else if (dice < 0.95) this.wander();
     else if (dice < 0.955) this.rule();
-    else if (dice < 0.965) this.client.sendQuery({ type: 'query', what: 'names', name: room });
+    else if (dice < 0.965) this.client.sendQuery({ type: 'query', what: 'names', args: { room } });
     else if (dice < 0.975) this.client.sendQuery({ type: 'history', room: VAULT, before: 0, limit: 5 });
     else this.client.sendQuery({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
   }

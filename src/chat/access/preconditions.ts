@@ -52,7 +52,7 @@ export function checkedMessage(
 }
 
 /** The room that a query names, if the sender may read it. */
-export function readableRoom({ state, person, name }: QueryContext): Room | undefined {
+export function readableRoom({ state, person }: QueryContext, name: string): Room | undefined {
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }

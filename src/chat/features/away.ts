@@ -2,7 +2,7 @@
 
 import { firstOf } from '../../lib/first-of';
 import { excerpt } from '../../lib/format';
-import { count, listOf, record, text } from '../../lib/schema';
+import { count, listOf, optional, record, text } from '../../lib/schema';
 import { refuseMuted } from '../access/preconditions';
 import { mayList, mayRead, maySee, visiblePerson } from '../access/visibility';
 import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
@@ -22,16 +22,17 @@ const setAway = command('away', { text }, ({ application, state, person }, { tex
   person.away = text;
 });
 
-/** Lists who is online, in the order of account creation. `name` is an optional glob pattern for nicks, with `*` and `?`. */
 const people = query('people', {
+  summary: 'who is online, the oldest account first; `mask` is a pattern for usernames, with `*` and `?`',
+  args: { mask: optional(text) },
   row: PERSON_ROW,
   abridged: 'away',
   advice: 'give a pattern, such as a*',
-  answer: ({ state, person: viewer, name }) => {
-    const mask = maskOf(name);
+  answer: ({ state, person: viewer }, { mask = '' }) => {
+    const pattern = maskOf(mask);
     return [...state.people.values()]
       .filter(
-        ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),
+        ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (mask === '' || matches(pattern, fold(nick))),
       )
       .filter(({ key }) => maySee(state, viewer, key))
       .map(({ key }) => personRow(state, key));
@@ -40,8 +41,9 @@ const people = query('people', {
   format: (rows) => listed('who is here', rows, formatPerson),
 });
 
-/** Returns one row about the person with this nick. `sessions`: how many are online. Rooms that the sender may not read are omitted. */
 const whois = query('whois', {
+  summary: "somebody's profile, number of online sessions, and those of their rooms that you may read",
+  args: { nick: text },
   row: {
     ...PERSON_ROW,
     key: PersonKey,
@@ -50,9 +52,9 @@ const whois = query('whois', {
     moderatorOf: listOf(text),
     profile: record(PROFILE_ROW),
   },
-  answer: ({ state, person: viewer, name }) => {
-    const person = visiblePerson(state, viewer, name);
-    if (!person) return `nobody has the username ${excerpt(name)}`;
+  answer: ({ state, person: viewer }, { nick }) => {
+    const person = visiblePerson(state, viewer, nick);
+    if (!person) return `nobody has the username ${excerpt(nick)}`;
     if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
     const { key } = person;
     const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));
@@ -68,8 +70,8 @@ const whois = query('whois', {
       },
     ];
   },
-  format: (rows, name) =>
-    listed(`whois ${name}`, rows, (row) => [
+  format: (rows, { nick }) =>
+    listed(`whois ${nick}`, rows, (row) => [
       `nick: ${row.name}`,
       `key: ${row.key}`,
       `admin: ${row.admin ? 'yes' : 'no'}`,
@@ -83,25 +85,28 @@ const whois = query('whois', {
     ]),
 });
 
-/** Lists the people whose nick or display name contains `name`, sorted by nick, with an exact match first. */
 const directory = query('directory', {
+  summary: 'the people whose username or display name contains a text, by username, an exact match first',
+  args: { text: optional(text) },
   row: { ...PERSON_ROW, state: PersonState },
   maxRows: DIRECTORY_ROWS,
-  answer: (context) => findPeople(context).map(({ key, state }) => ({ ...personRow(context.state, key), state })),
+  answer: (context, { text }) =>
+    findPeople(context, text).map(({ key, state }) => ({ ...personRow(context.state, key), state })),
   scans: ({ state }) => state.people.size,
   format: (rows) => listed('people', rows, formatPerson),
 });
 
-/** Like `directory`, but returns profiles. */
 const findProfiles = query('find-profiles', {
+  summary: 'the profiles of the people whom `directory` finds',
+  args: { text: optional(text) },
   row: PROFILE_ROW,
   maxRows: DIRECTORY_ROWS,
-  answer: (context) => findPeople(context).map((person) => profileRow(context.state, person)),
+  answer: (context, { text }) => findPeople(context, text).map((person) => profileRow(context.state, person)),
   scans: ({ state }) => state.people.size,
   format: formatProfiles,
 });
 
-function findPeople({ state, person: viewer, name }: QueryContext): readonly Person[] {
+function findPeople({ state, person: viewer }: QueryContext, name = ''): readonly Person[] {
   const part = fold(name.slice(0, MAX_NAME_UNITS));
   const found = state.nicks
     .holdersWith(part, state.table(Profiles).namedLike(name))

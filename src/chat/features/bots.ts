@@ -3,7 +3,7 @@
  * reads only the rooms that it was added to. A webhook only posts into its one room, and reads nothing.
  */
 
-import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { count, flag, listOf, oneOf, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
 import {
   mayManageBot,
   notInRoom,
@@ -183,9 +183,9 @@ function formatUse({ hasToken, online, lastUse }: BotRow, dateOf: DateOf): strin
 
 const byAge = (a: Person, b: Person) => a.number - b.number;
 
-/** Declares a query that lists the sender's own bots or webhooks. Admins get everybody's. */
 function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
   return query(what, {
+    summary: `your ${what}, the oldest first; admins get everybody's`,
     row: BOT_ROW,
     advice: 'list those of one owner with synod people show',
     answer: (context) => {
@@ -206,11 +206,12 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
   });
 }
 
-/** The bots and webhooks of the person with this nick, the oldest first. Only admins may name somebody else. */
 const owned = query('owned-bots', {
+  summary: 'your bots and webhooks, the oldest first; admins may name another owner',
+  args: { owner: optional(text) },
   row: { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
-  answer: (context) => {
-    const { state, person, name } = context;
+  answer: (context, { owner: name = '' }) => {
+    const { state, person } = context;
     const owner = name === '' ? state.people.get(person) : findPerson(state, name);
     if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
     if (!owner) return explain(refuse('no-such-person', name)).message;
@@ -222,9 +223,9 @@ const owned = query('owned-bots', {
         ownBudget: state.table(OwnBudgets).has(bot.key),
       }));
   },
-  format: (rows, name, dateOf) =>
+  format: (rows, { owner }, dateOf) =>
     listed(
-      name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
+      owner ? `webhooks and bots of ${owner}` : 'your webhooks and bots',
       rows,
       (row) =>
         `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,

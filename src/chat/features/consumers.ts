@@ -1,5 +1,5 @@
 /** Consumers: named cursors that record how far a program has processed events. `advance` moves one (exactly-once.ts). */
-import { count, text } from '../../lib/schema';
+import { count, optional, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { ConsumerName, MAX_CONSUMERS } from '../people/people';
 import { refuse } from '../refusals';
@@ -19,11 +19,12 @@ const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ sta
   return undefined;
 });
 
-/** Lists the sender's consumers, or only the one named. `position`: that of the last event that the consumer has handled. */
 const list = query('consumers', {
+  summary: 'your consumers, or one of them, each with the position of the last event that it has handled',
+  args: { name: optional(text) },
   row: { name: text, position: count },
-  answer: ({ state, person, name }) =>
-    (state.people.get(person)?.consumers ?? []).filter((one) => name === '' || one.name === name),
+  answer: ({ state, person }, { name }) =>
+    (state.people.get(person)?.consumers ?? []).filter((one) => !name || one.name === name),
   format: (rows) => listed('your consumers', rows, ({ name, position }) => `${name}: at position ${position}`),
 });
 

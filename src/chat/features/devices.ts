@@ -66,8 +66,8 @@ export function formatDeviceUse({ since, lastUse, online }: DeviceRow, dateOf: (
   return `${online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`}, added ${dateOf(since)}`;
 }
 
-/** Lists the sender's devices. `current` marks the device that sent the query. */
 const ownDevices = query('devices', {
+  summary: 'your devices, passwords and tokens; `current` marks the one that asks',
   row: { ...DEVICE_ROW, current: flag },
   answer: ({ state, person: key, device }) => {
     const person = state.people.get(key);

@@ -4,7 +4,7 @@
  */
 
 import { toDate } from '../../lib/format';
-import { count, listOf, text, withDefault } from '../../lib/schema';
+import { count, listOf, optional, text, withDefault } from '../../lib/schema';
 import { signInRules } from '../access/identity-state';
 import { notInRoom, requireAdmin, roomOf } from '../access/preconditions';
 import type { Application } from '../application';
@@ -102,13 +102,14 @@ export function removeEndedGuests(application: Application): void {
   }
 }
 
-/** Lists the guests with their end dates and rooms, or the one with this nick. For admins. */
 const list = query('guests', {
+  summary: 'all guests, or one of them, with their end dates and rooms; for admins',
+  args: { nick: optional(text) },
   row: { name: text, until: count, rooms: listOf(text) },
   advice: 'give a username',
-  answer: ({ state, person, name }) => {
+  answer: ({ state, person }, { nick }) => {
     if (!state.isAdmin(person)) return 'only admins may list the guests';
-    return (name === '' ? [...state.people.values()] : [state.personNamed(name)])
+    return (nick ? [state.personNamed(nick)] : [...state.people.values()])
       .filter((one): one is Person => one?.role === 'guest' && one.state !== 'removed')
       .map(({ key, nick, rooms }) => ({
         name: nick,
@@ -116,7 +117,7 @@ const list = query('guests', {
         rooms: Array.from(rooms.keys(), (room) => state.nameOf(room)),
       }));
   },
-  scans: ({ state, name }) => (name === '' ? state.people.size : 0),
+  scans: ({ state }, { nick }) => (nick ? 0 : state.people.size),
   format: (rows, _, dateOf) =>
     listed('guests', rows, ({ name, until, rooms }) => {
       return `${name}: ${until ? `until ${dateOf(until)}` : 'no end date'}, in ${rooms.join(' ') || 'no room'}`;

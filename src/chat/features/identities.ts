@@ -148,15 +148,13 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
   return isUsed ? refuse('sign-in-replayed') : undefined;
 }
 
-/**
- * Asked before a code is redeemed, because a provider that gets a code twice may revoke the person's refresh token.
- * `name`: the device's key, the attempt and the issuer, separated by spaces.
- */
+/** Asked before a code is redeemed, because a provider that gets a code twice may revoke the person's refresh token. */
 const mayVouch = query('may-vouch', {
+  summary: 'fails if the servers would refuse this attempt of a device to sign in',
+  args: { key: text, attempt: text, issuer: text },
   row: { name: text },
   isForGateways: true,
-  answer: ({ state, name }) => {
-    const [key = '', attempt = '', issuer = ''] = name.split(' ');
+  answer: ({ state }, { key, attempt, issuer }) => {
     const refusal = refuseAttempt(state, key, attempt, issuer);
     return refusal ? explain(refusal).message : [];
   },
@@ -200,12 +198,13 @@ const claimChecks = gatewayCommand(
   },
 );
 
-/** The checks of the batch `name`. */
 const claimedChecks = query('claimed-checks', {
+  summary: 'the identities that a gateway has claimed for checking',
+  args: { batch: text },
   row: { id: IdentityId, token: SealedToken },
   isForGateways: true,
-  answer: ({ state, name }) =>
-    checkedIdentities(state).flatMap(({ id, token, batch }) => (batch === name ? [{ id, token }] : [])),
+  answer: ({ state }, args) =>
+    checkedIdentities(state).flatMap(({ id, token, batch }) => (batch === args.batch ? [{ id, token }] : [])),
   format: () => [],
 });
 
@@ -297,24 +296,23 @@ const unlink = adminCommand('unlink-identity', { who: text }, (request, { who })
 
 const SignOnStatus = oneOf(['not linked', 'linked', 'must sign in again', 'suspended']);
 
-/**
- * The sender's own row. Admins may name another person, or `*` for all who need attention: members who are not simply linked.
- * `issuer`: the one that the servers accept, or ''. `until`: the end of the grace period, or 0.
- */
+/** `issuer`: the one that the servers accept, or ''. `until`: the end of the grace period, or 0. */
 const signOn = query('sign-on', {
+  summary: 'your single sign-on status; admins may name somebody else, or `*` for all who need attention',
+  args: { nick: optional(text) },
   row: { name: text, issuer: text, status: SignOnStatus, until: count, email: text },
-  answer: ({ state, person: sender, name }) => {
-    if (name !== '' && !state.isAdmin(sender)) return 'only admins may see account details';
-    if (name === '*') {
+  answer: ({ state, person: sender }, { nick = '' }) => {
+    if (nick !== '' && !state.isAdmin(sender)) return 'only admins may see account details';
+    if (nick === '*') {
       const members = [...state.people.values()].filter(
         (one) => one.state === 'active' && (one.role === 'member' || state.admins.has(one.key)),
       );
       return members.map((one) => signOnRow(state, one)).filter(({ status }) => status !== 'linked');
     }
-    const person = name === '' ? state.people.get(sender) : findPerson(state, name);
-    return person ? [signOnRow(state, person)] : explain(refuse('no-such-person', name)).message;
+    const person = nick === '' ? state.people.get(sender) : findPerson(state, nick);
+    return person ? [signOnRow(state, person)] : explain(refuse('no-such-person', nick)).message;
   },
-  scans: ({ state, person, name }) => (name === '*' && state.isAdmin(person) ? state.people.size : 0),
+  scans: ({ state, person }, { nick }) => (nick === '*' && state.isAdmin(person) ? state.people.size : 0),
   format: (rows, _, dateOf) =>
     listed(
       'single sign-on',

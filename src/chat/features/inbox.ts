@@ -244,8 +244,8 @@ export function attentionIn(
   };
 }
 
-/** Lists the messages that notified the sender, oldest first: the unread ones and the latest read ones, except in muted rooms. */
 const notifications = query('notifications', {
+  summary: 'the unread and the latest read messages that notified you, oldest first, except in muted rooms',
   row: { room: text, index: count, unread: flag },
   answer: ({ state, person: key }) => {
     const person = state.people.get(key);

@@ -85,8 +85,8 @@ const setInvitations = adminCommand(
   },
 );
 
-/** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
 const openLinks = query('invitations', {
+  summary: "your open invitation links for other people, newest first; admins get everybody's",
   row: { name: text, by: text, until: count },
   advice: '/people list shows who is invited',
   answer: ({ state, person }) => {

@@ -42,8 +42,8 @@ const revoke = adminCommand('revoke-join-link', { number: count }, ({ state }, {
   return `revoked join link ${number}`;
 });
 
-/** Lists the join links, newest first. `joined`: the usernames of those who came by a link. */
 const list = query('join-links', {
+  summary: 'the join links, newest first, each with the people who came by it; for admins',
   row: {
     number: count,
     status: oneOf(['open', 'revoked', 'used up', 'expired']),

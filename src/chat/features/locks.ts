@@ -11,6 +11,7 @@ import {
   listOf,
   type Of,
   oneOf,
+  optional,
   record,
   SchemaError,
   text,
@@ -411,12 +412,13 @@ const CLAIM_ROW = {
   text,
 };
 
-/** Lists the queue of the named lock. Without a name, lists all locks with a claim in a room that the sender may read; admins get all. */
 const list = query('locks', {
+  summary: 'who holds a lock and who waits; without a name, all locks that you may see',
+  args: { name: optional(text) },
   row: CLAIM_ROW,
   abridged: 'text',
   advice: 'name a lock',
-  answer: ({ state, person, name }) => {
+  answer: ({ state, person }, { name = '' }) => {
     const isSeen = (claim: Claim) => mayRead(state, person, claim.room);
     const isListed = ({ claims }: Lock) =>
       state.isAdmin(person) || claims.some((claim) => claim.person === person || isSeen(claim));
@@ -435,7 +437,7 @@ const list = query('locks', {
         text: isSeen(claim) ? claim.why : '',
       }));
   },
-  scans: ({ state, name }) => {
+  scans: ({ state }, { name = '' }) => {
     const scanned = name === '' ? state.table(Locks).rows() : [];
     return scanned.reduce((sum, { claims }) => sum + claims.length, 0);
   },

@@ -1,6 +1,6 @@
 /** Queries that find rooms and people by IDs which survive a rename. Programs written for Slack address both that way (ADR 59). */
 
-import { count, flag, listOf, text } from '../../lib/schema';
+import { count, flag, listOf, optional, text, type ValuesOf } from '../../lib/schema';
 import { noSuchRoom } from '../access/preconditions';
 import { areTogether, mayList, mayRead } from '../access/visibility';
 import { feature, listed, type QueryContext, query } from '../feature';
@@ -12,12 +12,18 @@ import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn }
 import type { ChatState } from '../state/state';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
-/**
- * The sender's rooms and conversations, or one of them. `name` is a name, `id:ID`, `people:NUMBER,NUMBER`, or `NAME POSITION` for
- * the room of an event. The last form fails only on a server that has not reached that position; the others, if nothing matches.
- * A room that the sender has left has no row. In a row, `people` are the others in a conversation, and commands accept `name`.
- */
+const WHICH_ROOM = {
+  room: optional(text),
+  /** Finds the room that was called `room` at this position. The query then fails only on a server that has not reached it. */
+  position: optional(count),
+  id: optional(count),
+  people: optional(listOf(count, MAX_IN_CONVERSATION)),
+};
+
+/** A room that the sender has left has no row. In a row, `people` are the others in a conversation, and commands accept `name`. */
 const ownRooms = query('own-rooms', {
+  summary: 'your rooms and conversations with IDs that survive a rename, or the one with a name, an ID or these people',
+  args: WHICH_ROOM,
   row: {
     id: count,
     name: text,
@@ -29,11 +35,11 @@ const ownRooms = query('own-rooms', {
     archived: flag,
   },
   abridged: 'topic',
-  answer: (context) => {
-    const { state, person, name } = context;
+  answer: (context, which) => {
+    const { state, person } = context;
     const sender = state.people.get(person);
-    const keys = sender && roomKeysOf(context, sender);
-    if (!keys) return noSuchRoom(name);
+    const keys = sender && roomKeysOf(context, sender, which);
+    if (!keys) return noSuchRoom(which.room ?? 'of yours that matches');
     return keys
       .filter((key) => mayRead(state, person, key))
       .map((key) => {
@@ -56,39 +62,44 @@ const ownRooms = query('own-rooms', {
 });
 
 /** @returns undefined if the query fails */
-function roomKeysOf(context: QueryContext, sender: Person): readonly string[] | undefined {
-  const { state, name } = context;
-  if (name === '') return [...sender.rooms.keys(), ...state.conversations(sender.key)];
-  if (name.startsWith('people:')) return conversationWith(context, name.slice('people:'.length));
-  const [, room, position] = /^(\S+) (\d+)$/.exec(name) ?? [];
-  return room ? roomAtPosition(state, sender, room, Number(position)) : roomByNameOrId(state, sender, name);
+function roomKeysOf(
+  context: QueryContext,
+  sender: Person,
+  { room, position, id, people }: ValuesOf<typeof WHICH_ROOM>,
+) {
+  const { state } = context;
+  if (people) return conversationWith(context, people);
+  if (id !== undefined) return everJoined(sender, (key) => conversationNumber(key) === id);
+  if (room === undefined) return [...sender.rooms.keys(), ...state.conversations(sender.key)];
+  return position === undefined ? roomByName(state, sender, room) : roomAtPosition(state, sender, room, position);
 }
 
-function conversationWith(context: QueryContext, list: string) {
-  const numbers = list.split(',', MAX_IN_CONVERSATION + 1);
-  const others = numbers.flatMap((number) => context.state.personNumbered(Number(number)) ?? []);
+function conversationWith(context: QueryContext, numbers: readonly number[]) {
+  const others = numbers.flatMap((number) => context.state.personNumbered(number) ?? []);
   const key = conversationKey(context.person, ...others.map((one) => one.key));
   const isKnown = context.state.roomsByKey.has(key) || others.every((one) => mayLookUp(context, one));
-  return isKnown && others.length === numbers.length ? [key] : undefined;
+  return isKnown && others.length > 0 && others.length === numbers.length ? [key] : undefined;
 }
 
 function roomAtPosition(state: ChatState, sender: Person, name: string, position: number) {
   if (position > state.position) return undefined;
-  if (isConversation(name)) return roomByNameOrId(state, sender, name) ?? [];
+  if (isConversation(name)) return roomByName(state, sender, name) ?? [];
   return [...sender.rooms.keys()].filter(
     (key) => state.nameOf(key, position) === name && wasMember(sender, key, position),
   );
 }
 
-function roomByNameOrId(state: ChatState, sender: Person, name: string) {
+function roomByName(state: ChatState, sender: Person, name: string) {
   // `resolveRoom` knows a conversation only after its first message.
   const resolved = isConversation(name)
     ? state.conversationWith(sender.key, name.slice(1))
     : state.resolveRoom(sender.key, name);
-  const isMeant = (key: string) => key === resolved || name === `id:${conversationNumber(key)}`;
-  const key = isConversation(name)
-    ? resolved
-    : [...sender.rooms.keys(), ...sender.past.map(({ room }) => room)].find(isMeant);
+  if (!isConversation(name)) return everJoined(sender, (key) => key === resolved);
+  return resolved === undefined ? undefined : [resolved];
+}
+
+function everJoined({ rooms, past }: Person, isMeant: (key: string) => boolean) {
+  const key = [...rooms.keys(), ...past.map(({ room }) => room)].find(isMeant);
   return key === undefined ? undefined : [key];
 }
 
@@ -115,16 +126,17 @@ function mayLookUp(context: QueryContext, other: Person): boolean {
   );
 }
 
-/** The person whose number is `name`, if any; or everybody who is online or in a room of the sender. */
 const users = query('users', {
+  summary: 'the profiles of those who are online or in your rooms, or of the person with a number',
+  args: { person: optional(count) },
   row: { ...PROFILE_ROW, admin: flag, bot: flag, webhook: flag },
   abridged: 'title',
-  answer: (context) => {
-    const { state, name } = context;
+  answer: (context, { person }) => {
+    const { state } = context;
     const found =
-      name === ''
+      person === undefined
         ? [...state.people.values()].filter((one) => isNearby(context, one))
-        : [state.personNumbered(Number(name)) ?? []].flat().filter((one) => mayLookUp(context, one));
+        : [state.personNumbered(person) ?? []].flat().filter((one) => mayLookUp(context, one));
     return found.map((one) => ({
       ...profileRow(state, one),
       admin: state.isAdmin(one.key),
@@ -132,8 +144,8 @@ const users = query('users', {
       webhook: one.role === 'webhook',
     }));
   },
-  scans: ({ state, name }) =>
-    name === '' ? [...state.people.values()].reduce((sum, one) => sum + 1 + one.rooms.size, 0) : 0,
+  scans: ({ state }, { person }) =>
+    person === undefined ? [...state.people.values()].reduce((sum, one) => sum + 1 + one.rooms.size, 0) : 0,
   format: formatProfiles,
 });
 

@@ -146,20 +146,21 @@ export function formatPerson(row: PersonRow | MemberRow): string {
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
-/** The members of a room, in the order of joining; or the people of a conversation. */
 const names = query('names', {
+  summary: 'the members of a room in the order of joining, or the people of a conversation',
+  args: { room: text },
   row: MEMBER_ROW,
   abridged: 'away',
   advice: "/whois shows a person's rooms",
-  answer: (context) => {
-    const room = readableRoom(context);
-    if (!room) return noSuchRoom(context.name);
+  answer: (context, { room: name }) => {
+    const room = readableRoom(context, name);
+    if (!room) return noSuchRoom(name);
     return listenersOf(room)
       .filter((key) => context.state.people.has(key))
       .map((key) => memberRow(context.state, key, room.moderators.includes(key)));
   },
-  scans: (context) => readableRoom(context)?.members.length ?? 0,
-  format: (rows, name) => listed(`in ${roomLabel(name)}`, rows, formatPerson),
+  scans: (context, { room }) => readableRoom(context, room)?.members.length ?? 0,
+  format: (rows, { room }) => listed(`in ${roomLabel(room)}`, rows, formatPerson),
 });
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
@@ -181,6 +182,7 @@ const formatRoom = (row: ValuesOf<typeof ROOM_ROW>) =>
 const isArchived = ({ options }: Room) => options.includes('archived');
 
 const archived = query('archived', {
+  summary: 'the archived rooms that you may read',
   ...ROOM_LIST,
   answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
   scans: ({ state }) => state.roomsByKey.size,
@@ -199,31 +201,32 @@ function roomNamedAt(state: ChatState, name: string, position: number): Room | u
   return holder;
 }
 
-/** The rooms that are not archived, in the order of creation; or the one with that name; or, for `NAME POSITION`, that of a link. */
 const rooms = query('rooms', {
+  summary: 'the rooms that are not archived, oldest first; or the one that has a name, or had it at a position',
+  args: { room: optional(text), position: optional(count) },
   ...ROOM_LIST,
-  answer: (context) => {
-    const { state, name } = context;
-    const [, linked, position] = /^(\S+) (\d+)$/.exec(name) ?? [];
-    const named = linked ? roomNamedAt(state, linked, Number(position)) : state.roomNamed(name);
+  answer: (context, { room: name = '', position }) => {
+    const { state } = context;
+    const named = position === undefined ? state.roomNamed(name) : roomNamedAt(state, name, position);
     if (name !== '') return roomRows(context, named ? [named] : []);
     const active = [...state.roomsByKey.values()].filter((room) => !isArchived(room));
     return roomRows(context, active);
   },
-  scans: ({ state, name }) => (name === '' || name.includes(' ') ? state.roomsByKey.size : 0),
-  format: (rows, name) => {
+  scans: ({ state }, { room, position }) => (room && position === undefined ? 0 : state.roomsByKey.size),
+  format: (rows, { room: name = '' }) => {
     const [label, topic] = [roomLabel(name), rows[0]?.topic];
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
     return listed('rooms', rows, formatRoom);
   },
 });
 
-/** Lists rooms whose current or former name contains `name`: an exact match first, then by member count, and archived rooms last. */
 const roomDirectory = query('room-directory', {
+  summary: 'the rooms whose present or former name contains a text: an exact match, then by size, archived ones last',
+  args: { text: optional(text) },
   row: { ...ROOM_ROW, archived: flag },
   maxRows: DIRECTORY_ROWS,
-  answer: ({ state, person, name }) => {
-    const part = fold(name.slice(0, MAX_NAME_UNITS));
+  answer: ({ state, person }, { text = '' }) => {
+    const part = fold(text.slice(0, MAX_NAME_UNITS));
     const named = state.roomNamed(part);
     const rank = (room: Room) => (room === named ? 0 : isArchived(room) ? 2 : 1);
     const found = firstOf(

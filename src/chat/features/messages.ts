@@ -79,8 +79,8 @@ const sendTags = command('tags', { room: text, text }, (request, { room: name, t
   return refuseInRoom(state, room, person.key) ?? request.emit(room, { kind: 'tags', text });
 });
 
-/** The conversations of the person, in the order of creation. */
 const conversations = query('conversations', {
+  summary: 'your direct conversations, the oldest first',
   row: { name: text, messages: count },
   advice: 'the inbox has the unread ones',
   answer: ({ state, person }) =>

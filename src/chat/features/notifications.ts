@@ -1,12 +1,14 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
-import { flag, oneOf, text } from '../../lib/schema';
+
+import { flag, listOf, oneOf, text } from '../../lib/schema';
 import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../access/preconditions';
 import { visiblePerson } from '../access/visibility';
 import { command, feature, listed, query, type Result } from '../feature';
+import { Name } from '../ids';
+import { MAX_MENTIONS } from '../limits';
 import { withReason } from '../messages/text';
 import { isConversation, roomLabel } from '../names';
 import { Level, MAX_LEVELS, usualLevel } from '../notifications/notification-levels';
-import { MAX_MENTIONS } from '../notifications/notified';
 import type { Person } from '../people/people';
 import { refuse } from '../refusals';
 import { listenersOf } from '../rooms/rooms';
@@ -35,8 +37,9 @@ export function levelRows(state: ChatState, key: string): readonly { readonly ro
   return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({ room: state.nameFor(key, room), level }));
 }
 
-/** Lists the sender's notification levels that differ from the default. After a change, the server sends the result unprompted. */
+/** After a change, the server sends the result unprompted. */
 const levels = query('levels', {
+  summary: 'your notification levels that differ from the default',
   row: { room: text, level: Level },
   answer: ({ state, person }) => levelRows(state, person),
   format: (rows) =>
@@ -47,13 +50,13 @@ const levels = query('levels', {
     ),
 });
 
-/** Returns which of the given people are not in the room, away or offline. `name` is a room followed by nicks: `lobby bob carol`. */
 const absent = query('absent', {
+  summary: 'which of these people are outside a room, away or offline',
+  args: { room: text, nicks: listOf(Name, MAX_MENTIONS) },
   row: { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
-  answer: (context) => {
+  answer: (context, { room: name, nicks }) => {
     const { state } = context;
-    const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_MENTIONS);
-    const room = readableRoom({ ...context, name });
+    const room = readableRoom(context, name);
     if (!room) return noSuchRoom(name);
     return nicks.flatMap((nick) => {
       const person = visiblePerson(state, context.person, nick);

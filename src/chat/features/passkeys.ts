@@ -87,8 +87,8 @@ const addRecoveryCode = command(
   },
 );
 
-/** Whether the sender can sign in again without any of their devices. No row if passkeys and recovery codes are not for them. */
 const signInMethods = query('sign-in-methods', {
+  summary: 'how you can sign in without any of your devices; no row if you may not have a passkey or recovery code',
   row: { passkey: flag, recoveryCode: flag, provider: flag },
   answer: ({ state, person: key }) => {
     const person = state.people.get(key);

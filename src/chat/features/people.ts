@@ -349,13 +349,14 @@ function maySee({ state, person, device }: QueryContext): boolean {
 }
 const NOT_ADMIN = 'only admins may see account details';
 
-/** Lists all accounts sorted by nick, one page at a time, starting after the nick in `name`. */
 const accounts = query('accounts', {
+  summary: 'a page of all accounts by username, starting after the given one; for admins',
+  args: { after: optional(text) },
   row: ACCOUNT_ROW,
   maxRows: PEOPLE_ROWS,
-  answer: (context) => {
+  answer: (context, args) => {
     if (!maySee(context)) return NOT_ADMIN;
-    const [{ state }, after] = [context, fold(context.name)];
+    const [{ state }, after] = [context, fold(args.after ?? '')];
     const later = state.nicks.holdersWith('').filter(({ folded }) => folded > after);
     return firstOf(later, PEOPLE_ROWS, (a, b) => (a.folded < b.folded ? -1 : 1)).map(({ key }) =>
       accountRow(state, state.people.get(key) as Person),
@@ -368,8 +369,9 @@ const accounts = query('accounts', {
   ],
 });
 
-/** Returns one row with the details of a person. `invited`: the nicks of the people whom they invited. */
 const account = query('account', {
+  summary: "somebody's account, with their devices and the people whom they invited; for admins",
+  args: { nick: text },
   row: {
     ...ACCOUNT_ROW,
     formerNicks: listOf(text),
@@ -377,10 +379,10 @@ const account = query('account', {
     invitationsLeft: count,
     devices: listOf(record(DEVICE_ROW)),
   },
-  answer: (context) => {
+  answer: (context, { nick }) => {
     if (!maySee(context)) return NOT_ADMIN;
-    const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
-    if (!person) return explain(refuse('no-such-person', name)).message;
+    const [{ state }, person] = [context, findPerson(context.state, nick)];
+    if (!person) return explain(refuse('no-such-person', nick)).message;
     const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
     return [
       {

@@ -129,6 +129,7 @@ const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminRe
 
 /** Needs no session. The server also sends it unasked, when a session opens and after each change. */
 const branding = query('branding', {
+  summary: "the chat's name and icon",
   row: BRANDING,
   answer: ({ state }) => [state.table(Branding).current],
   format: (rows) => rows.map(({ name }) => `this chat is called ${name || 'Synod'}`),

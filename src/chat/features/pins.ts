@@ -199,18 +199,18 @@ const unpinned = event('unpin', {
   onTarget: (_: Pinned): Pinned => ({ pinnedBy: undefined }),
 });
 
-/** Lists the pinned messages of a room, the latest pin first. */
 const list = query('pins', {
+  summary: 'the pinned messages of a room, the latest pin first',
+  args: { room: text },
   row: { index: count },
-  answer: (context) => {
-    const { state, name } = context;
-    const room = readableRoom(context);
+  answer: (context, { room: name }) => {
+    const room = readableRoom(context, name);
     // A conversation does not exist before its first message.
     if (!room) return isConversation(name) ? [] : noSuchRoom(name);
-    const pins = state.table(Pins).of(room.key);
+    const pins = context.state.table(Pins).of(room.key);
     return pins.map(({ index }) => ({ index })).reverse();
   },
-  format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
+  format: ({ length }, { room }) => [`${roomLabel(room)} has ${counted(length, 'pinned message')}`],
 });
 
 export const pins = feature({

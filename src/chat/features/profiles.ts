@@ -4,12 +4,23 @@
  */
 
 import { addTo, removeFrom } from '../../lib/multimap';
-import { count, flag, type Of, optional, record, text, textTo, type ValuesOf, withDefault } from '../../lib/schema';
+import {
+  count,
+  flag,
+  listOf,
+  type Of,
+  optional,
+  record,
+  text,
+  textTo,
+  type ValuesOf,
+  withDefault,
+} from '../../lib/schema';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../access/preconditions';
 import { visiblePerson } from '../access/visibility';
 import { command, feature, query, type Result } from '../feature';
-import { PersonKey } from '../ids';
-import { MAX_NAME_UNITS } from '../limits';
+import { Name, PersonKey } from '../ids';
+import { MAX_PROFILE_NICKS } from '../limits';
 import { skeletonsOf } from '../names';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../people/display-names';
 import { findPresent } from '../people/nicks';
@@ -215,21 +226,19 @@ export function formatProfiles(rows: readonly Profile[]): readonly string[] {
   return rows.length === 0 ? ['nobody was found'] : rows.map((row) => `${row.nick}: ${formatProfile(row)}`);
 }
 
-/**
- * The profiles of the people with these nicks (`bob,carol`), of a room's members (`#lobby`), or the sender's own (''). After this
- * query, the server also sends the session each profile that changes (server/clients/profile-updates.ts).
- */
+/** After this query, the server also sends the session each profile that changes (server/clients/profile-updates.ts). */
 const list = query('profiles', {
+  summary: "the profiles of some people, of a room's members, or else your own",
+  args: { nicks: optional(listOf(Name, MAX_PROFILE_NICKS)), room: optional(text) },
   row: PROFILE_ROW,
   abridged: 'title',
   advice: 'ask for people by their usernames',
-  answer: (context) => {
-    const { state, person, name } = context;
-    if (name.length > MAX_NAME_UNITS) return `a list of usernames can have at most ${MAX_NAME_UNITS} characters`;
-    const named = name.split(',').map((nick) => (name === '' ? person : visiblePerson(state, person, nick)?.key));
-    const keys = name.startsWith('#') ? readableRoom(context)?.members : [...new Set(named)];
+  answer: (context, { nicks, room = '' }) => {
+    const { state, person } = context;
+    const named = nicks?.map((nick) => visiblePerson(state, person, nick)?.key) ?? [person];
+    const keys = room ? readableRoom(context, room)?.members : [...new Set(named)];
     return (
-      keys?.flatMap((key = '') => state.people.get(key) ?? []).map((one) => profileRow(state, one)) ?? noSuchRoom(name)
+      keys?.flatMap((key = '') => state.people.get(key) ?? []).map((one) => profileRow(state, one)) ?? noSuchRoom(room)
     );
   },
   format: formatProfiles,

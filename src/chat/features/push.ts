@@ -274,8 +274,8 @@ export function applyActive({ state, work, time }: Application, { session: id, o
   if (session) state.table(Pushes).setActive(session, on, time);
 }
 
-/** Returns the VAPID key, or no row if no gateway has ever sent pushes. `subscribed`: whether the querying device is subscribed. */
 const ownPush = query('push', {
+  summary: 'the VAPID key, and whether this device gets pushes; no row if no gateway has ever sent any',
   row: { vapid: text, subscribed: flag },
   answer: ({ state, person, device }) => {
     const pushes = state.table(Pushes);

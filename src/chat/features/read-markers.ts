@@ -188,8 +188,8 @@ const closeConversation = command('close-conversation', { room: text, index: cou
   });
 });
 
-/** Returns the index of the last message read in each room, in the order in which the rooms were last read. */
 const markers = query('markers', {
+  summary: 'the last message that you have read in each room, in the order in which you read the rooms',
   row: { room: text, index: count },
   answer: ({ state, person }) =>
     state

@@ -75,10 +75,11 @@ function ownRoom({ state, person }: Request, name: string, what: Action): Editab
   return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what) ?? room;
 }
 
-/** Suggests people (`@carol`) and rooms with a similar name, for a user who asked for a room that does not exist. */
 const similar = query('similar', {
+  summary: 'the rooms and people (`@carol`) whose names resemble that of a missing room',
+  args: { room: text },
   row: { name: text },
-  answer: ({ state, person, name }) => {
+  answer: ({ state, person }, { room: name }) => {
     const requested = fold(name.slice(0, MAX_NAME_UNITS));
     const people = [...state.people.values()]
       .filter((one) => one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN)
@@ -92,10 +93,10 @@ const similar = query('similar', {
     return best.slice(0, MAX_SUGGESTED).map((one) => ({ name: one }));
   },
   scans: ({ state }) => state.people.size + state.roomsByKey.size,
-  format: (rows, name) => {
+  format: (rows, { room }) => {
     const matching = rows.map((row) => (isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`));
     const suggestion = matching.length > 0 ? `; did you mean ${matching.join(' or ')}?` : '';
-    return [`there is no #${name}${suggestion}`, `/create ${name} makes a room that everybody can read`];
+    return [`there is no #${room}${suggestion}`, `/create ${room} makes a room that everybody can read`];
   },
 });
 

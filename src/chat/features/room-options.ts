@@ -222,22 +222,22 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
   return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
 }
 
-/** Lists the people who may join an invite-only room and are not in it yet. */
 const invited = query('invited', {
+  summary: 'the people who may join a private room and are not in it yet',
+  args: { room: text },
   row: MEMBER_ROW,
-  answer: (context) => {
-    const [{ state }, room] = [context, readableRoom(context)];
-    if (!room) return noSuchRoom(context.name);
+  answer: (context, { room: name }) => {
+    const [{ state }, room] = [context, readableRoom(context, name)];
+    if (!room) return noSuchRoom(name);
     return invitedTo(state, room).map((key) => memberRow(state, key, room.moderators.includes(key)));
   },
-  format: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
+  format: (rows, { room }) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
 });
 
-/**
- * Returns one row with a room's settings, the number of messages that it keeps, and the nicks muted in it. The last three fields
- * say whether the sender may: moderate the room; set moderators and shorten retention; rename, archive and delete the room.
- */
+/** `maySetModerator` includes shortening the retention, and `mayDelete` includes renaming and archiving. */
 const settings = query('settings', {
+  summary: "a room's options, retention, number of kept messages and muted people, and your rights in it",
+  args: { room: text },
   row: {
     name: text,
     options: listOf(RoomOption),
@@ -248,9 +248,9 @@ const settings = query('settings', {
     maySetModerator: flag,
     mayDelete: flag,
   },
-  answer: (context) => {
-    const [{ state, person }, room] = [context, readableRoom(context)];
-    if (!room || isConversation(room.key)) return noSuchRoom(context.name);
+  answer: (context, args) => {
+    const [{ state, person }, room] = [context, readableRoom(context, args.room)];
+    if (!room || isConversation(room.key)) return noSuchRoom(args.room);
     const { name, options, retentionMs } = room;
     const may = (check: typeof requireModerator) =>
       state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, 'other');
@@ -266,8 +266,8 @@ const settings = query('settings', {
       },
     ];
   },
-  format: (rows, name) =>
-    listed(`settings of #${rows[0]?.name ?? name}`, rows, ({ options, retentionMs, muted }) => [
+  format: (rows, { room }) =>
+    listed(`settings of #${rows[0]?.name ?? room}`, rows, ({ options, retentionMs, muted }) => [
       `options: ${options.join(', ') || 'none'}`,
       `kept: ${retentionText(retentionMs)}`,
       `muted: ${muted.join(', ') || 'nobody'}`,

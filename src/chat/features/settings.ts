@@ -252,8 +252,9 @@ function formatSettings(own: OwnSettings, dateOf: DateOf): readonly string[] {
   ];
 }
 
-/** Returns one row with the sender's settings. The server also sends it unprompted (server/clients/settings-updates.ts). */
+/** The server also sends the result unprompted (server/clients/settings-updates.ts). */
 const list = query('own-settings', {
+  summary: 'your favourites, keywords, ignored people, pause and quiet hours',
   row: ROW,
   answer: ({ state, person }) => [ownSettings(state, person)],
   format: (rows, _, dateOf) => rows.flatMap((row) => formatSettings(row, dateOf)),

@@ -40,8 +40,8 @@ const announce = gatewayCommand(
   },
 );
 
-/** The terminal that waits for the sender's approval, if there is one. */
 const waiting = query('terminal', {
+  summary: 'the terminal that waits for your approval to sign in, if there is one',
   row: { hash: text, device: text },
   answer: ({ state, person }) => {
     const { code, codeUntil = 0 } = state.people.get(person) ?? {};
@@ -52,13 +52,13 @@ const waiting = query('terminal', {
   format: (rows) => rows.map(({ device }) => device),
 });
 
-/** For gateways: the stage of a terminal's sign-in. `name`: the short code, the hash and the device, separated by spaces. */
 const progress = query('terminal-stage', {
+  summary: "how far a terminal's sign-in has come",
+  args: { code: text, hash: text, device: text },
   row: { stage: oneOf(['expected', 'announced', 'approved']), nick: text },
   isForGateways: true,
-  answer: ({ state, name }) => {
-    const [code, hash = '', ...device] = name.split(' ');
-    const codes = { approved: hash, announced: [hash, ...device].join(' '), expected: `?${code}` };
+  answer: ({ state }, { code, hash, device }) => {
+    const codes = { approved: hash, announced: `${hash} ${device}`, expected: `?${code}` };
     for (const stage of ['approved', 'announced', 'expected'] as const) {
       const person = state.invitedBy(codes[stage], state.monotonicTime);
       if (person?.code === codes[stage] && person.codeBy === person.key) return [{ stage, nick: person.nick }];

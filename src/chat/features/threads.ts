@@ -242,8 +242,8 @@ const readThread = command('read-thread', { room: text, root: count, index: coun
   });
 });
 
-/** Lists the threads that the sender follows, the most recently active first. `read`: the index of the last reply read. */
 const followed = query('threads', {
+  summary: 'the threads that you follow, the most recently active first; `read` is the last reply that you read',
   row: { room: text, root: count, read: count, unread: count, muted: flag },
   answer: ({ state, person }) => {
     const number = state.people.get(person)?.number ?? 0;

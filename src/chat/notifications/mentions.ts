@@ -1,6 +1,7 @@
 /** Finds mentions in a text. The result may differ between Unicode versions, so the state machine must not depend on it. */
 
-import { MAX_MENTIONS, type Mention, type Resolution } from './notified';
+import { MAX_MENTIONS } from '../limits';
+import type { Mention, Resolution } from './notified';
 
 /** Matches an unterminated code block. Its opening fence must be at the start or the end of a line. */
 const OPEN = /(?<=^|\n)```[\s\S]*$|```[\w+#.-]{0,16}(?:\n[\s\S]*)?$/;

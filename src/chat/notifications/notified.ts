@@ -1,9 +1,8 @@
 /** Whom a message notifies, as the log and the history record it (ADR 51). */
 
 import { count, flag, listOf, nested, type Of, oneOf, optional, record, text, type ValuesOf } from '../../lib/schema';
+import { MAX_MENTIONS } from '../limits';
 
-/** Further mentions in one text are plain words. */
-export const MAX_MENTIONS = 100;
 /** The maximum number of people in each list of a `Resolution`. The texts of one command share it. */
 export const MAX_RESOLVED = 4096;
 

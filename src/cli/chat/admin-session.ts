@@ -49,7 +49,7 @@ export async function withRole(
   const asUser = async (user: UserSession) => {
     const { session, inTime } = user;
     hasRole = session.person !== 0 && (await isForMember(user));
-    hasRole ||= (await inTime(session.query('accounts', AFTER_ALL_NICKS))) !== undefined;
+    hasRole ||= (await inTime(session.query('accounts', { after: AFTER_ALL_NICKS }))) !== undefined;
     if (hasRole) await work(user);
   };
   // A user without a key file has no account. Logging in would only create a useless key, or fail to save it.

@@ -22,7 +22,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const until = endDateOf(flags.until, flags.guest === true);
   if (flags.guest && room === undefined) throw usageError('a guest needs a room; add --room ROOM');
   const mayInvite = async ({ session, inTime }: UserSession) =>
-    fold(nick) === fold(session.nick) || (await inTime(session.query('profiles', '')))?.[0]?.mayInvite === true;
+    fold(nick) === fold(session.nick) || (await inTime(session.query('profiles', {})))?.[0]?.mayInvite === true;
   await withRole(mayInvite, target, flags, 'command', async (user) => {
     const { session, done } = user;
     const isSelf = fold(nick) === fold(session.nick);
@@ -69,7 +69,7 @@ function qrCode(text: string, columns: number): string {
 
 /** Also invites `nick` to the room if it is private. The invitation link is already valid, so a failure is only a warning. */
 async function inviteToRoom({ session, inTime }: UserSession, nick: string, room: string): Promise<void> {
-  const [settings] = (await inTime(session.query('settings', room))) ?? [];
+  const [settings] = (await inTime(session.query('settings', { room }))) ?? [];
   if (!settings) return tell(`#${room} was not found: ${nick} will create it, unless it exists and is private`);
   if (!settings.options.includes('invite-only')) return;
   const outcome = await inTime(session.post({ type: 'invite-to-room', room, nick }));

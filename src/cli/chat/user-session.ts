@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os';
 import type { Visit } from '../../chat/commands';
-import type { QueryKind } from '../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/queries';
 import { ChatSession } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import type { AnswerEvent, ClientEvent, ErrorEvent } from '../../client/session/events';
@@ -37,7 +37,7 @@ export interface UserSession {
   /** Awaits a command's result with a timeout. @throws ExitError on timeout, or if the result is an error */
   done<Event extends ClientEvent>(outcome: Promise<Event>, seconds?: number): Promise<Exclude<Event, ErrorEvent>>;
   /** Sends a query, and awaits its answer like `done`. */
-  query<What extends QueryKind>(what: What, name?: string): Promise<AnswerEvent<What>>;
+  query<What extends QueryKind>(what: What, ...args: ArgsParameter<What>): Promise<AnswerEvent<What>>;
 }
 
 /**
@@ -83,8 +83,8 @@ export async function withUserSession<Result>(
     if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message, { cause: event });
     return event as Exclude<typeof event, ErrorEvent>;
   };
-  const query: UserSession['query'] = async (what, name = '') =>
-    (await done(session.sendQuery({ type: 'query', what, name }))) as AnswerEvent<typeof what>;
+  const query: UserSession['query'] = async (what, ...[args]) =>
+    (await done(session.sendQuery(queryOf(what, args)))) as AnswerEvent<typeof what>;
   try {
     const opened = await inTime(session.opened, flags.connectTimeout);
     if (hostConfig && opened.type === 'error' && opened.code === 'not-invited')

@@ -82,8 +82,8 @@ async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
   const secret = readGatewaySecret(file);
   const connection = connectionTo(targetOf({ config: config.file }));
   const session = new GatewaySession(connectAsGateway(connection, secret));
-  const name = `${UNKNOWN} doctor ${config.signIn?.rules.issuer}`;
-  const query = session.get().sendQuery({ type: 'query', what: 'may-vouch', name });
+  const args = { key: UNKNOWN, attempt: 'doctor', issuer: config.signIn?.rules.issuer ?? '' };
+  const query = session.get().sendQuery({ type: 'query', what: 'may-vouch', args });
   const answer = await Promise.race([query, settledWithin(TIMEOUT_MS, query)]);
   session.close();
   await connection.transport.close();

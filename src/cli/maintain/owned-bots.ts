@@ -39,8 +39,8 @@ export async function handleBotsOf(
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
   // Only admins get a result. Anyone else will not be allowed to remove or recover `owner`, so leave the bots unchanged.
-  if ((await inTime(session.query('account', owner))) === undefined) return [];
-  const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
+  if ((await inTime(session.query('account', { nick: owner }))) === undefined) return [];
+  const rows = ((await inTime(session.query('owned-bots', { owner }))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))
     throw new ExitError(
       EXIT.failure,

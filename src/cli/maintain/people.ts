@@ -33,7 +33,7 @@ const ERASE_MS = 120_000;
 async function allAccounts(user: UserSession): Promise<readonly RowOf<'accounts'>[]> {
   const all: RowOf<'accounts'>[] = [];
   for (;;) {
-    const { rows, more } = await user.query('accounts', all.at(-1)?.name ?? '');
+    const { rows, more } = await user.query('accounts', { after: all.at(-1)?.name ?? '' });
     all.push(...rows);
     if (!more) return all;
   }
@@ -47,8 +47,8 @@ export function inviteAll(flags: SessionFlags): Promise<void> {
     print(CSV_HEADER);
     for (const { name: nick, role, state, inviter, linkUntil } of accounts) {
       if (state !== 'invited' || (linkUntil > 0 && ![session.nick, ''].includes(inviter))) continue;
-      const name = (await user.query('profiles', nick)).rows[0]?.name ?? '';
-      const email = (await user.query('sign-on', nick)).rows[0]?.email ?? '';
+      const name = (await user.query('profiles', { nicks: [nick] })).rows[0]?.name ?? '';
+      const email = (await user.query('sign-on', { nick })).rows[0]?.email ?? '';
       const invited = await inTime(session.invite({ type: 'invite-person', nick }));
       if (invited.type === 'error') tell(`no link for ${nick}: ${invited.message}`);
       else print(csvLine(nick, name, email, role, invited.link ?? '', expiryOf(thisMachine.clock.wallMs())));
@@ -68,11 +68,11 @@ export function list(flags: SessionFlags): Promise<void> {
 
 export function show(nick: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
-    const answer = await user.query('account', nick);
+    const answer = await user.query('account', { nick });
     if (flags.json) return print(JSON.stringify(answer.rows[0]));
-    const bots = await user.query('owned-bots', nick);
+    const bots = await user.query('owned-bots', { owner: nick });
     print(...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : []));
-    if (answer.rows[0]?.role === 'guest') print(...answerLines(await user.query('guests', nick)).slice(1));
+    if (answer.rows[0]?.role === 'guest') print(...answerLines(await user.query('guests', { nick })).slice(1));
   });
 }
 
@@ -106,7 +106,7 @@ export async function unlink(nick: string, flags: SessionFlags): Promise<void> {
 
 export function signOn(nick: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
-    const answer = await user.query('sign-on', nick);
+    const answer = await user.query('sign-on', { nick });
     printResult(flags, answer.rows, answerLines(answer));
   });
 }
@@ -115,7 +115,7 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
   return asAdmin(flags, 'command', async (user) => {
     const { session, done } = user;
     // Read the account before removing it: admins may remove themselves, and could not query it afterwards.
-    const [before] = (await user.inTime(session.query('account', nick))) ?? [];
+    const [before] = (await user.inTime(session.query('account', { nick }))) ?? [];
     const bots = await handleBotsOf(user, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
     if (flags.json) return print(JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots }));

@@ -4,6 +4,7 @@ import type { Command } from '../../chat/commands';
 import type { MessageKind } from '../../chat/features/messages';
 import type { PictureUse } from '../../chat/features/pictures';
 import { isConversation } from '../../chat/names';
+import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/queries';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
 
@@ -68,9 +69,9 @@ export function sendQuery(query: Query): Action {
   return { type: 'query', query };
 }
 
-/** Sends one of the queries that the server answers with rows. @param name the room, nick or pattern that it is about */
-export function queryRows(what: Extract<Query, { readonly type: 'query' }>['what'], name = ''): Action {
-  return sendQuery({ type: 'query', what, name });
+/** Sends one of the queries that the server answers with rows. */
+export function queryRows<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Action {
+  return sendQuery(queryOf(what, args));
 }
 
 export function problem(message: string): Action {

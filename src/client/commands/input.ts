@@ -2,8 +2,9 @@
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { clipped } from '../../chat/messages/text';
+import { PUBLIC_QUERIES } from '../../chat/queries';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
-import { type Action, needs, post, problem, say, sendQuery } from './actions';
+import { type Action, needs, post, problem, queryRows, say, sendQuery } from './actions';
 import { BOTS_JSON } from './bots-and-locks';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
@@ -91,11 +92,17 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ...PUBLIC_COMMANDS.map(({ type, fields }) =>
     jsonForm(type, fields, (values) => post({ type, ...values } as Command)),
   ),
+  ...PUBLIC_QUERIES.map(({ what, args }) =>
+    // A query that requires a room is about the current one by default.
+    args.room === text
+      ? jsonForm(what, { ...args, room: optional(text) }, (values, room) => queryRows(what, { ...values, room }))
+      : jsonForm(what, args, (values) => queryRows(what, values)),
+  ),
   ...COMMANDS.flatMap(({ json }) => json ?? []),
   HISTORY_JSON,
   ...PEOPLE_JSON,
   ...BOTS_JSON,
-  jsonForm('sidebar', { room: optional(text) }, ({ room = '' }) => sendQuery({ type: 'sidebar', room })),
+  jsonForm('sidebar', { room: optional(text) }, ({ room }) => sendQuery({ type: 'sidebar', room })),
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     sendQuery({ type: 'place', room, time, position: 0 }),
   ),

@@ -125,8 +125,7 @@ export const MESSAGING: readonly CommandEntry[] = [
     name: 'pins',
     usage: '[ROOM]',
     help: 'list the pinned messages of this room, or of another one',
-    action: (other, _, room) => inRoom(other || room, (name) => queryRows('pins', name)),
-    json: jsonForm('pins', { room: optional(text) }, (_, name) => queryRows('pins', name)),
+    action: (other, _, room) => inRoom(other || room, (name) => queryRows('pins', { room: name })),
   },
   {
     ...takingIndex('copy', (_room, index) => window({ type: 'copy', index })),
@@ -185,7 +184,7 @@ export const MESSAGING: readonly CommandEntry[] = [
     usage: '[TEXT]',
     help: 'show or set the topic; - removes it',
     action: (text, _, room) => {
-      if (text === '') return roomOnly('topic', room, (name) => queryRows('rooms', name));
+      if (text === '') return roomOnly('topic', room, (name) => queryRows('rooms', { room: name }));
       return roomOnly('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
     },
   },

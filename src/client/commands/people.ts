@@ -1,7 +1,7 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
 import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/limits';
-import { count, optional, text, withDefault } from '../../lib/schema';
+import { count, text, withDefault } from '../../lib/schema';
 import type { Query } from '../session/queries';
 import { endOfDay } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, queryRows, roomOnly } from './actions';
@@ -50,21 +50,17 @@ export function reviewBefore(action: Action): { readonly query: Query; readonly 
   const keep =
     '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
   return {
-    query: { type: 'query', what: 'owned-bots', name: nick },
+    query: { type: 'query', what: 'owned-bots', args: { owner: nick } },
     advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,
   };
 }
 
 /** The JSON requests (`synod chat --json`) for `/people`, other than those generated from the schemas in `src/chat`. */
 export const PEOPLE_JSON: readonly JsonForm[] = [
-  jsonForm('people', { mask: optional(text) }, ({ mask = '' }) => queryRows('people', mask)),
-  jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => queryRows('accounts', after)),
-  jsonForm('account', { nick: text }, ({ nick }) => queryRows('account', nick)),
   jsonForm('invite-person', { nick: text }, ({ nick }) => invite({ type: 'invite-person', nick })),
   jsonForm('invite-guest', { nick: text, room: text, until: withDefault(count, 0) }, (guest) =>
     invite({ ...guest, type: 'invite-guest' }),
   ),
-  jsonForm('guests', { nick: optional(text) }, ({ nick = '' }) => queryRows('guests', nick)),
   jsonForm('add-join-link', JOIN_LINK_FIELDS, (fields) => invite({ type: 'add-join-link', ...fields })),
   jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
 ];
@@ -82,11 +78,11 @@ function people(typed: string, _: unknown, room: string): Action {
   }
   switch (verb) {
     case 'guests':
-      return queryRows('guests', nick);
+      return queryRows('guests', { nick });
     case 'list':
-      return queryRows('accounts', nick);
+      return queryRows('accounts', { after: nick });
     case 'show':
-      return withNick(queryRows('account', nick));
+      return withNick(queryRows('account', { nick }));
     case 'invite':
       return withNick(invite({ type: 'invite-person', nick }));
     case 'link':
@@ -110,7 +106,7 @@ function people(typed: string, _: unknown, room: string): Action {
         ? needs('people email', 'NICK, and an address or off')
         : post({ type: 'set-email', who: nick, email: rest === 'off' ? '' : rest });
     case 'sign-on':
-      return queryRows('sign-on', nick || '*');
+      return queryRows('sign-on', { nick: nick || '*' });
     case 'unlink':
       return withNick(post({ type: 'unlink-identity', who: nick }));
     case 'erase':
@@ -120,7 +116,7 @@ function people(typed: string, _: unknown, room: string): Action {
       return post({ type: 'role', who: nick, role: rest });
     default:
       return who === ''
-        ? queryRows('people', verb)
+        ? queryRows('people', { mask: verb })
         : needs('people', 'a MASK; or invite, list, show, role, recover, remove or erase');
   }
 }

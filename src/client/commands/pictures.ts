@@ -1,6 +1,6 @@
 /** The commands for one's photo, and for the chat's name and icon. */
 import { bareNick, needs, post, queryRows, window } from './actions';
-import { type CommandEntry, jsonForm } from './entry';
+import type { CommandEntry } from './entry';
 
 export const PICTURES: readonly CommandEntry[] = [
   {
@@ -20,7 +20,6 @@ export const PICTURES: readonly CommandEntry[] = [
     admins: true,
     help: "show or set the chat's name",
     action: (name) => (name === '' ? queryRows('branding') : post({ type: 'set-chat-name', name })),
-    json: jsonForm('branding', {}, () => queryRows('branding')),
   },
   {
     name: 'chat-icon',

@@ -25,8 +25,7 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     name: 'names',
     usage: '[ROOM]',
     help: 'list who is in a room',
-    action: (other, _, room) => inRoom(other || room, (name) => queryRows('names', name)),
-    json: jsonForm('names', { room: optional(text) }, (_, name) => queryRows('names', name)),
+    action: (other, _, room) => inRoom(other || room, (name) => queryRows('names', { room: name })),
   },
   PEOPLE,
   {
@@ -37,14 +36,12 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
       which === '' || which === 'archived'
         ? queryRows(which || 'rooms')
         : problem('/rooms takes no argument, or the word archived'),
-    json: jsonForm('rooms', {}, () => queryRows('rooms')),
   },
   {
     name: 'whois',
     usage: 'NICK',
     help: "show somebody's profile",
-    action: (nick) => queryRows('whois', bareNick(nick)),
-    json: jsonForm('whois', { nick: text }, ({ nick }) => queryRows('whois', nick)),
+    action: (nick) => queryRows('whois', { nick: bareNick(nick) }),
   },
   {
     name: 'search',

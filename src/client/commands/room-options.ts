@@ -21,7 +21,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     help: 'add people to this room; without NICKS, list its pending invitations',
     action: (typed, _, room) => {
       const nicks = typed.match(/[^\s,]+/g)?.map(bareNick);
-      if (!nicks) return roomOnly('invitations', room, (name) => queryRows('invited', name));
+      if (!nicks) return roomOnly('invitations', room, (name) => queryRows('invited', { room: name }));
       if (isConversation(room))
         return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
       return inRoom(room, (name) => ({
@@ -38,7 +38,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[OPTION on|off]',
     help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return roomOnly('options', room, (name) => queryRows('settings', name));
+      if (typed === '') return roomOnly('options', room, (name) => queryRows('settings', { room: name }));
       const [word = '', on, more] = typed.split(/\s+/);
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);

@@ -1,9 +1,8 @@
 /** Slash commands for the settings that follow a person to all their devices. */
 import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
-import { text, withDefault } from '../../lib/schema';
 import { localTimeZone } from '../text/dates';
 import { bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
-import { type CommandEntry, jsonForm } from './entry';
+import type { CommandEntry } from './entry';
 
 const SHOW = queryRows('own-settings');
 const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
@@ -16,14 +15,14 @@ export const SETTINGS: readonly CommandEntry[] = [
     action: (typed) => {
       const [, who = '', field, value] = /^(?:(\S+) +)??(name|title|zone) +(.+)$/s.exec(typed) ?? [];
       if (/^(name|title|zone)$/.test(typed)) return needs(`profile ${typed}`, 'a value, or - to clear it');
-      if (!field) return queryRows(/^(#|$)/.test(typed) ? 'profiles' : 'find-profiles', bareNick(typed));
+      if (!field && /^(#|$)/.test(typed)) return queryRows('profiles', { room: typed });
+      if (!field) return queryRows('find-profiles', { text: bareNick(typed) });
       return post({
         type: 'set-profile',
         who: bareNick(who),
         [field === 'zone' ? 'timeZone' : field]: value === '-' ? '' : value,
       });
     },
-    json: jsonForm('profiles', { name: withDefault(text, '') }, ({ name }) => queryRows('profiles', name)),
   },
   {
     name: 'favourite',
@@ -42,7 +41,6 @@ export const SETTINGS: readonly CommandEntry[] = [
       if (text === '') return SHOW;
       return /^(off)?$/.test(off) ? post({ type: 'keyword', text, on: off === '' }) : needs('keyword', 'one word');
     },
-    json: jsonForm('own-settings', {}, () => SHOW),
   },
   {
     name: 'ignore',

@@ -220,7 +220,7 @@ class Headless {
   private onEvent(event: ClientEvent): void {
     this.noteState(event);
     if (event.type === 'welcome' && this.options.notify)
-      this.client.sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS);
+      this.client.sendQuery({ type: 'query', what: 'levels', args: {} }, LEVELS);
     if (event.type === 'answer' && event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));

@@ -4,7 +4,7 @@ import type { AnswerCommand, PublicCommand } from '../../chat/commands';
 import type { Happened } from '../../chat/feature';
 import type { Attachment } from '../../chat/messages/attachments';
 import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
-import type { QueryKind, RowOf } from '../../chat/queries';
+import type { ArgsParameter, QueryKind, RowOf } from '../../chat/queries';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
 import type { SynodError } from './error';
@@ -208,10 +208,13 @@ export interface Chat extends AsyncIterable<ChatEvent> {
   sidebar(): Promise<readonly SidebarRow[]>;
 
   /**
-   * Queries the current state of the chat: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, …
+   * Queries the current state of the chat: `query('names', { room: 'ops' })`, `query('rooms')`, `query('locks')`, …
    * @returns all rows. Only `directory`, `room-directory` and `accounts` may leave some out, and then set `more`
    */
-  query<What extends QueryKind>(what: What, name?: string): Promise<readonly RowOf<What>[] & { readonly more?: true }>;
+  query<What extends QueryKind>(
+    what: What,
+    ...args: ArgsParameter<What>
+  ): Promise<readonly RowOf<What>[] & { readonly more?: true }>;
 
   /** Shows you as typing in a room for a few seconds. */
   typing(room: string): void;

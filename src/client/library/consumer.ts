@@ -150,7 +150,7 @@ export class Consumer {
 
   /** Queries the consumer's stored position. The answer reflects every `advance` sent before. */
   private async storedPosition(): Promise<number> {
-    const [found] = await this.source.query('consumers', this.name);
+    const [found] = await this.source.query('consumers', { name: this.name });
     if (!found) throw new SynodError('no-such-consumer', `the consumer ${this.name} was removed`);
     return found.position;
   }

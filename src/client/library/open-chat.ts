@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import type { Command } from '../../chat/commands';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
 import { type Attachment, safeName } from '../../chat/messages/attachments';
-import { isQueryKind, type QueryKind, type RowOf } from '../../chat/queries';
+import { type ArgsParameter, problemIn, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
 import { KnownAddresses } from '../../config/keys/known-addresses';
@@ -116,7 +116,7 @@ class OpenChat implements Chat {
       textBytes: this.options.limits.client.textBytes,
       post: (command) => this.outcomeOf(command),
       send: (command) => this.send(command),
-      query: (what, about) => this.query(what, about),
+      query: (what, ...args) => this.query(what, ...args),
       read: (after, queue) => this.read(after, queue),
     };
     const consumer = new Consumer(name, source, options);
@@ -161,7 +161,7 @@ class OpenChat implements Chat {
     };
     const session: ConstructorParameters<typeof Lease>[0] = {
       post: (command) => this.outcomeOf(command),
-      query: (what, about) => this.query(what, about).catch(() => undefined),
+      query: (what, ...args) => this.query(what, ...args).catch(() => undefined),
     };
     const lease = new Lease(session, thisMachine, { name, room, why, leaseMs, wait, onLost });
     this.leases.add(lease);
@@ -218,13 +218,13 @@ class OpenChat implements Chat {
   }
 
   async sidebar(): ReturnType<Chat['sidebar']> {
-    return (await this.request(() => this.session.sendQuery({ type: 'sidebar', room: '' }))).rows;
+    return (await this.request(() => this.session.sendQuery({ type: 'sidebar' }))).rows;
   }
 
-  async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
-    checkTexts({ name });
-    if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
-    const { rows, more } = await this.request(() => this.session.sendQuery({ type: 'query', what, name }));
+  async query<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<readonly RowOf<What>[]> {
+    const problem = problemIn(queryOf(what, args));
+    if (problem) throw new SynodError('bad-option', problem);
+    const { rows, more } = await this.request(() => this.session.sendQuery(queryOf(what, args)));
     return Object.assign(rows as readonly RowOf<What>[], more && { more });
   }
 

@@ -59,7 +59,7 @@ const RECENT_MESSAGES = 200;
 /** The ID of the query for rooms to join. */
 const ROOMS_ID = 'rooms to complete';
 export const searchRooms = (name: string): Effect =>
-  sendQuery({ type: 'query', what: 'room-directory', name }, ROOMS_ID);
+  sendQuery({ type: 'query', what: 'room-directory', args: { text: name } }, ROOMS_ID);
 
 /** Matches while somebody types the name of a room to join. */
 const JOINING = /^\/join +\S*$/i;
@@ -111,9 +111,9 @@ function completeRoom(before: ChatModel): Updated {
 }
 
 /** Stores the room list, and refreshes the menu if the draft is unchanged. @returns undefined for answers to other queries */
-export function onFoundRooms(model: ChatModel, { what, name, rows, id }: AnswerEvent): ChatModel | undefined {
+export function onFoundRooms(model: ChatModel, { what, args, rows, id }: AnswerEvent): ChatModel | undefined {
   if (id !== ROOMS_ID || what !== 'room-directory') return undefined;
-  const known = { ...model, foundRooms: joinableNames(rows), foundFor: name };
+  const known = { ...model, foundRooms: joinableNames(rows), foundFor: args.text ?? '' };
   const typed = cancelCompletion(known);
   return model.current.draft === model.completing && isJoining(typed) ? openMenu(typed) : known;
 }

@@ -60,6 +60,6 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
 export function fetchPeople(model: ChatModel, room = model.current): Updated {
   const { name, hasPeople } = room;
   if (hasPeople || !isJoined(room) || isConversation(name)) return noEffects(model);
-  const effects = [sendQuery({ type: 'query', what: 'names', name })];
+  const effects = [sendQuery({ type: 'query', what: 'names', args: { room: name } })];
   return { model: changeRoom(model, name, () => ({ ...room, hasPeople: true })), effects };
 }

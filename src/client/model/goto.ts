@@ -88,11 +88,7 @@ export function goToPlace(before: ChatModel, typed: string): Updated {
 /** Queries the present name of a link's room, which may have been renamed since the link was made. */
 function findLinkedRoom(model: ChatModel, room: string): Updated {
   const position = model.destination?.position;
-  return continueWith(
-    model,
-    { type: 'query', what: 'rooms', name: `${room} ${position}` },
-    gotoId(room, `?${position}`),
-  );
+  return continueWith(model, { type: 'query', what: 'rooms', args: { room, position } }, gotoId(room, `?${position}`));
 }
 
 /** Continues a jump to a link once its room is known. @returns undefined for answers to other queries */
@@ -100,7 +96,7 @@ export function onLinkedRoom(model: ChatModel, event: AnswerEvent): Updated | un
   if (event.what !== 'rooms' || !event.id?.startsWith(GOTO)) return undefined;
   if (event.id !== model.destination?.id) return noEffects(model);
   const { position = 0, from } = model.destination;
-  const room = event.rows[0]?.name ?? (event.name.split(' ')[0] as string);
+  const room = event.rows[0]?.name ?? event.args.room ?? '';
   const going = goToPlaceIn(model, room, { type: 'position', position });
   return model.rooms.has(from) ? { ...going, model: changeDestination(going.model, { from }) } : going;
 }

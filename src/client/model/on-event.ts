@@ -76,7 +76,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onRestored(model, event));
     case 'error':
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
-        return { model, effects: [sendQuery({ type: 'query', what: 'similar', name: model.joining.room })] };
+        return { model, effects: [sendQuery({ type: 'query', what: 'similar', args: { room: model.joining.room } })] };
       }
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
@@ -213,15 +213,15 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   const completed = onFoundRooms(model, event);
   if (completed) return completed;
   const text = answerLines(event).join('\n');
-  const isTopic = event.what === 'rooms' && event.name !== '';
-  const room = isTopic || event.what === 'names' ? findRoom(model, event.name) : undefined;
+  const isTopic = event.what === 'rooms' && !!event.args.room;
+  const room = isTopic || event.what === 'names' ? findRoom(model, event.args.room ?? '') : undefined;
   const next = room ? replaceRoom(model, room, afterAnswer(room, event)) : model;
   if (isTopic) return notice(next, text + topicSetter(model, event));
   return !room || room.namesRequested ? notice(next, text) : next;
 }
 
 /** A suffix that says who set the topic and when; '' if that event is not loaded. */
-function topicSetter(model: ChatModel, { name, rows }: AnswerEvent<'rooms'>): string {
+function topicSetter(model: ChatModel, { args: { room: name = '' }, rows }: AnswerEvent<'rooms'>): string {
   const topic = rows[0]?.topic ?? '';
   const set = [...(findRoom(model, name)?.entries ?? [])].findLast((entry) => {
     return entry.type === 'room-event' && entry.event === 'topic' && entry.text === topic;

@@ -174,7 +174,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   };
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
-  const effects = [sendQuery({ type: 'query', what: 'names', name: event.room }), querySidebar(event.room)];
+  const effects = [sendQuery({ type: 'query', what: 'names', args: { room: event.room } }), querySidebar(event.room)];
   // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(inDisplayOrder(model), event), effects }, (next) =>

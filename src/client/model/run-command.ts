@@ -187,7 +187,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
       return andThen(runCommand(model, action.command), (next) =>
         // A change of a profile causes no event, so show the result.
         action.command.type === 'set-profile'
-          ? queryServer(next, { type: 'query', what: 'profiles', name: action.command.who })
+          ? queryServer(next, { type: 'query', what: 'profiles', args: { nicks: [action.command.who || next.nick] } })
           : noEffects(next),
       );
     case 'commands':
@@ -353,7 +353,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 function queryServer(model: ChatModel, query: Query): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
-  const room = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
+  const room = query.type === 'query' && query.what === 'names' && findRoom(model, query.args.room);
   const next = room ? changeRoom(model, room.name, () => ({ ...room, namesRequested: true })) : model;
   return { model: next, effects: [sendQuery(query)] };
 }

@@ -144,7 +144,7 @@ function idOf({ draftId }: ThreadModel, purpose: Purpose): string {
 }
 
 function queryFollowed(thread: ThreadModel, purpose: Purpose): Effect {
-  return sendQuery({ type: 'query', what: 'threads', name: '' }, idOf(thread, purpose));
+  return sendQuery({ type: 'query', what: 'threads', args: {} }, idOf(thread, purpose));
 }
 
 function queryPage(thread: ThreadModel, purpose: Purpose, page: { before?: number; after?: number } = {}): Effect {

@@ -3,7 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
 import type { Attachment } from '../../chat/messages/attachments';
-import type { QueryKind, RowOf } from '../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
 import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';
 import {
@@ -112,9 +112,12 @@ export class ChatSession {
     return this.requests.invite(invitation, room);
   }
 
-  /** @param name the room or person to query @returns undefined if it does not exist or the query fails */
-  async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
-    const answer = await this.sendQuery({ type: 'query', what, name });
+  /** @returns undefined if the room or person does not exist or the query fails */
+  async query<What extends QueryKind>(
+    what: What,
+    ...[args]: ArgsParameter<What>
+  ): Promise<readonly RowOf<What>[] | undefined> {
+    const answer = await this.sendQuery(queryOf(what, args));
     return answer.type === 'answer' ? (answer.rows as readonly RowOf<What>[]) : undefined;
   }
 

@@ -94,9 +94,9 @@ export class Client {
     this.profiles =
       options.onProfiles &&
       new ProfileCache({
-        fetch: (what, name, then) =>
+        fetch: (query, then) =>
           this.isDisposed ||
-          this.queryQuietly({ type: 'query', what, name }, (answer) =>
+          this.queryQuietly({ type: 'query', ...query }, (answer) =>
             then(answer.type === 'answer' ? (answer.rows as Profile[]) : []),
           ),
         soon: (task) => machine.timers.soon(task),

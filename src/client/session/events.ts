@@ -8,7 +8,7 @@ import type { Attachment } from '../../chat/messages/attachments';
 import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
 import type { Range } from '../../chat/messages/search-words';
 import type { MentionDetails } from '../../chat/notifications/notified';
-import type { QueryKind, QueryResult } from '../../chat/queries';
+import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
@@ -317,10 +317,11 @@ export interface ErasedEvent {
 }
 
 /** The answer to a query. The feature that handles `what` defines the shape of the rows (chat/features). */
-export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResult, { readonly what: What }> & {
+export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<
+  QueryCall & QueryResult,
+  { readonly what: What }
+> & {
   readonly type: 'answer';
-  /** The room or person that was queried; '' for all. */
-  readonly name: string;
   /** For a query that lists messages: the current content of the messages that `rows` refers to. */
   readonly messages?: readonly MessageEvent[];
   /** Set if a search (`directory`, `room-directory`) or a page (`accounts`) is full, so that further rows may exist. */

@@ -129,7 +129,7 @@ export class Lease {
   private async waitInQueue(): Promise<void> {
     while (!this.isOver) {
       this.hasUpdate = false;
-      const rows = await this.session.query('locks', this.options.name);
+      const rows = await this.session.query('locks', { name: this.options.name });
       const [holder] = rows ?? [];
       const ownClaim = rows?.find(({ claim }) => claim === this.claim);
       if (this.isOver || (rows && !ownClaim)) return;

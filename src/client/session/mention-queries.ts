@@ -1,9 +1,10 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
+import { MAX_MENTIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
-import type { QueryKind, RowOf } from '../../chat/queries';
-import { MAX_NAME_UNITS } from '../../config/client-limits';
+import { type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { isSendableName } from '../../config/client-limits';
 import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
@@ -39,22 +40,23 @@ export class Mentions {
       if (nowMs - atMs <= WARNING_INTERVAL_MS) break;
       this.requested.delete(key);
     }
-    let name = room;
+    const nicks: string[] = [];
     for (const nick of words.sort((a, b) => a.length - b.length).map(fold)) {
-      if (this.requested.size >= MAX_REMEMBERED || name.length + nick.length >= MAX_NAME_UNITS) break;
-      if (this.requested.has(`${room} ${nick}`)) continue;
+      if (this.requested.size >= MAX_REMEMBERED || nicks.length === MAX_MENTIONS) break;
+      if (!isSendableName(nick) || this.requested.has(`${room} ${nick}`)) continue;
       this.requested.set(`${room} ${nick}`, nowMs);
-      name += ` ${nick}`;
+      nicks.push(nick);
     }
-    if (name === room) return;
-    this.queries.sendQuery({ type: 'query', what: 'absent', name }, { onError: () => {} }, ({ what, rows }) => {
-      if (what === 'absent' && rows.length > 0) this.out.emit({ type: 'answer', what, name, rows });
+    if (nicks.length === 0) return;
+    const args = { room, nicks };
+    this.queries.sendQuery({ type: 'query', what: 'absent', args }, { onError: () => {} }, ({ what, rows }) => {
+      if (what === 'absent' && rows.length > 0) this.out.emit({ type: 'answer', what, args, rows });
     });
   }
 
   /** Fetches the inbox, and emits it as an `inbox` event. */
   inbox(options: QueryOptions): void {
-    this.sidebar.fetch({ room: '@' }, options, (rows) => {
+    this.sidebar.fetch({ onlyConversations: true }, options, (rows) => {
       // Replies are listed with their threads.
       const conversations = rows
         .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
@@ -89,8 +91,6 @@ export class Mentions {
     { origin }: QueryOptions,
     then: (rows: readonly RowOf<What>[]) => void,
   ): void {
-    this.queries.sendQuery({ type: 'query', what, name: '' }, { origin }, ({ rows }) =>
-      then(rows as readonly RowOf<What>[]),
-    );
+    this.queries.sendQuery(queryOf(what), { origin }, ({ rows }) => then(rows as readonly RowOf<What>[]));
   }
 }

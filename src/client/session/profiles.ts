@@ -4,8 +4,9 @@
  */
 
 import type { Profile } from '../../chat/features/profiles';
-import { MAX_NAME_UNITS } from '../../chat/limits';
+import { MAX_PROFILE_NICKS } from '../../chat/limits';
 import { fold } from '../../chat/names';
+import type { QueryCall } from '../../chat/queries';
 import { isSendableName } from '../../config/client-limits';
 
 /** A view of the cache. Each change gives a new object, so comparing two shows whether to draw again. */
@@ -18,7 +19,7 @@ export interface ProfileLookup {
 
 export interface ProfileSource {
   /** @param then receives no rows if the query fails */
-  fetch(what: 'profiles' | 'find-profiles', name: string, then: (rows: readonly Profile[]) => void): void;
+  fetch(query: QueryCall, then: (rows: readonly Profile[]) => void): void;
   soon(task: () => void): void;
   onChange(profiles: ProfileLookup): void;
 }
@@ -26,24 +27,24 @@ export interface ProfileSource {
 export class ProfileCache {
   private readonly byNick = new Map<string, Profile>();
   private readonly byNumber = new Map<number, Profile>();
-  /** The nicks, and the searches with a leading `?`, that were requested since the last `refresh`. */
-  private readonly requested = new Set<string>();
-  private waiting: string[] = [];
+  /** The nicks and the search texts that were requested since the last `refresh`. */
+  private readonly requested = { nicks: new Set<string>(), texts: new Set<string>() };
+  private waiting = { nicks: [] as string[], texts: [] as string[] };
   private isFetching = false;
 
   constructor(private readonly source: ProfileSource) {}
 
   /** Call when changes may have been missed. Profiles are shown until they are fetched again, unless the log was replaced. */
   refresh(isOtherLog = false): void {
-    this.requested.clear();
-    this.waiting = [];
+    for (const set of Object.values(this.requested)) set.clear();
+    this.waiting = { nicks: [], texts: [] };
     if (isOtherLog) for (const map of [this.byNick, this.byNumber]) map.clear();
     this.add([]);
   }
 
   /** Fetches a profile again when it is next looked up. Somebody who joins a room may be new, or newly visible to a guest. */
   expire(nick: string): void {
-    this.requested.delete(fold(nick));
+    this.requested.nicks.delete(fold(nick));
   }
 
   /** Stores profiles. The view is not drawn again between the batches of a long list. */
@@ -55,36 +56,36 @@ export class ProfileCache {
       byNick.set(fold(row.nick), row);
       byNumber.set(row.person, row);
     }
-    if (this.waiting.length > 0) return;
+    if (this.waiting.nicks.length > 0) return;
     this.source.onChange({
       of: (nick, person) => {
         const found = person === undefined ? byNick.get(fold(nick)) : byNumber.get(person);
-        this.request(fold(found?.nick ?? nick));
+        this.request('nicks', fold(found?.nick ?? nick));
         return found;
       },
       search: (text) => {
-        if (text) this.request(`?${text}`);
+        if (text) this.request('texts', text);
         return byNick;
       },
     });
   }
 
-  private request(key: string): void {
-    if (key === '' || !isSendableName(key) || this.requested.has(key)) return;
-    this.requested.add(key);
-    if (this.waiting.push(key) === 1) this.source.soon(() => this.fetchNext());
+  private request(kind: 'nicks' | 'texts', key: string): void {
+    if (key === '' || !isSendableName(key) || this.requested[kind].has(key)) return;
+    this.requested[kind].add(key);
+    if (this.waiting[kind].push(key) === 1) this.source.soon(() => this.fetchNext());
   }
 
   /** Sends one query at a time. The latest requests come first, because they are the ones on screen. */
   private fetchNext(): void {
-    const { waiting } = this;
-    let name = this.isFetching ? undefined : waiting.pop();
-    if (name === undefined) return;
-    const fits = (list: string) => list.length <= MAX_NAME_UNITS && !list.includes('?');
-    while (waiting.length > 0 && fits(`${name},${waiting.at(-1)}`)) name += `,${waiting.pop()}`;
-    const isSearch = name.startsWith('?');
+    const { nicks, texts } = this.waiting;
+    if (this.isFetching || nicks.length + texts.length === 0) return;
+    const text = texts.pop();
+    const query: QueryCall = text
+      ? { what: 'find-profiles', args: { text } }
+      : { what: 'profiles', args: { nicks: nicks.splice(-MAX_PROFILE_NICKS) } };
     this.isFetching = true;
-    this.source.fetch(isSearch ? 'find-profiles' : 'profiles', name.slice(Number(isSearch)), (rows) => {
+    this.source.fetch(query, (rows) => {
       this.isFetching = false;
       this.add(rows);
       this.fetchNext();

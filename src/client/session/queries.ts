@@ -9,11 +9,17 @@
 import { changesTarget } from '../../chat/messages/event-kinds';
 import { eventsOf } from '../../chat/messages/events';
 import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
-import { mayHaveMore, type RowOf } from '../../chat/queries';
+import { mayHaveMore, problemIn, type RowOf } from '../../chat/queries';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { showBallot } from '../../paxos/ballot';
-import { type ClientRequest, type ServerMessage, TOO_MANY_QUERIES, type WireEvent } from '../../protocol/wire/client';
+import {
+  type ClientRequest,
+  type ServerMessage,
+  TOO_MANY_QUERIES,
+  textsIn,
+  type WireEvent,
+} from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
 import {
   type AnswerEvent,
@@ -155,12 +161,12 @@ export class Queries {
 
   /** Fetches a room's pins with their messages, and emits them as an answer. Deleted messages are left out. */
   pins(room: string, options: QueryOptions): void {
-    this.sendQuery({ type: 'query', what: 'pins', name: room }, options, (answer) => {
+    this.sendQuery({ type: 'query', what: 'pins', args: { room } }, options, (answer) => {
       const rows = answer.rows as readonly RowOf<'pins'>[];
       const wanted = rows.map(({ index }) => ({ room, index }));
       this.fetchMessages(wanted, options, (find) => {
         const messages = wanted.flatMap((one) => find(one) ?? []).filter(({ deleted }) => !deleted);
-        this.out.emit({ type: 'answer', what: 'pins', name: room, rows, messages, ...idOf(options.origin) });
+        this.out.emit({ type: 'answer', what: 'pins', args: { room }, rows, messages, ...idOf(options.origin) });
       });
     });
   }
@@ -215,7 +221,7 @@ export class Queries {
   onMissed(): void {
     if (!this.hasSettings || this.pending.size >= MAX_QUERIES) return;
     this.hasSettings = false;
-    const query = { type: 'query', what: 'own-settings', name: '' } as const;
+    const query = { type: 'query', what: 'own-settings', args: {} } as const;
     this.sendQuery(query, { onError() {} }, (answer) => this.onAnswer({ ...answer, id: 0 }));
   }
 
@@ -223,7 +229,7 @@ export class Queries {
     if (answer.id === 0 && answer.type === 'answer') {
       this.hasSettings ||= answer.what === 'own-settings';
       const { what, rows } = answer;
-      return this.out.emit({ type: 'answer', what, name: '', rows, isNews: true } as AnswerEvent);
+      return this.out.emit({ type: 'answer', what, args: {}, rows, isNews: true } as AnswerEvent);
     }
     const entry = this.forget(answer.id);
     if (!entry) return;
@@ -305,16 +311,17 @@ export class Queries {
         message: `${MAX_QUERIES} queries are still waiting for a response; try again later`,
       };
     }
-    const name = nameIn(query);
-    if (!isSendableName(name)) {
+    const name = textsIn(query.type === 'query' ? query.args : roomIn(query)).find((one) => !isSendableName(one));
+    if (name)
       return { code: 'not-found', message: `there is no room or user named ${name.slice(0, 32).toWellFormed()}…` };
-    }
-    return undefined;
+    // A server cannot tell the ID of a request that it fails to decode, so such a query would be retried forever.
+    const message = query.type === 'query' && problemIn(query);
+    return message ? { code: 'not-found', message } : undefined;
   }
 
   /** Converts an answer to a client event. */
   private eventFor(query: SentQuery, answer: QueryReply): ClientEvent | undefined {
-    const name = nameIn(query);
+    const name = roomIn(query);
     switch (answer.type) {
       case 'history': {
         const later = eventsOf(answer.later);
@@ -332,8 +339,9 @@ export class Queries {
         return { type: 'thread', room: name, root, messages, more, moreAfter };
       }
       case 'answer': {
-        const { what, rows } = answer;
-        return { type: 'answer', what, name, rows, ...(mayHaveMore(answer) && { more: true }) } as AnswerEvent;
+        if (query.type !== 'query') return undefined;
+        const [{ what, rows }, { args }] = [answer, query];
+        return { type: 'answer', what, args, rows, ...(mayHaveMore(answer) && { more: true }) } as AnswerEvent;
       }
       case 'cluster': {
         const { server, ballot, servers } = answer;
@@ -355,7 +363,7 @@ export class Queries {
   }
 }
 
-/** The name of the room or person that a query is about; '' for none. */
-function nameIn(query: SingleQuery): string {
-  return 'name' in query ? query.name : 'room' in query ? query.room : '';
+/** The name of the room that a query is about; '' for none. */
+function roomIn(query: SingleQuery): string {
+  return ('room' in query && query.room) || '';
 }

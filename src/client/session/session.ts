@@ -85,7 +85,7 @@ export class ClientSession {
   private readonly spareNicks: string[];
   /** The log position to replay events from. Used only once, because it is invalid if the cluster is later restored. */
   private after: number;
-  private watched: string | undefined;
+  private watched: readonly string[] | undefined;
   /** When the user was last active on this device; -Infinity if they have left the app. */
   private activeMs = Number.NEGATIVE_INFINITY;
   /** The latest batch of presence updates, for deduplication: a person who shares several rooms is reported once per room. */
@@ -271,7 +271,7 @@ export class ClientSession {
   /** Subscribes to the presence of these people, even if they share no room with the user. */
   watch(nicks: readonly string[], nowMs: number): Effects {
     this.nowMs = nowMs;
-    this.watched = nicks.filter(isSendableName).slice(0, MAX_WATCHED).join();
+    this.watched = nicks.filter(isSendableName).slice(0, MAX_WATCHED);
     if (this.stage === 'reading') this.reader.catchUp(nowMs);
     return this.out.take();
   }
@@ -311,7 +311,7 @@ export class ClientSession {
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
-    else if (query.type === 'query' && query.what === 'pins') this.queries.pins(query.name, options);
+    else if (query.type === 'query' && query.what === 'pins') this.queries.pins(query.args.room, options);
     else if (query.type === 'inbox') this.mentions.inbox(options);
     else this.queries.sendQuery(query, options);
     return this.out.take();
@@ -320,7 +320,7 @@ export class ClientSession {
   private querySidebar(query: SidebarQuery, origin: Origin): void {
     // The rows depend on read markers, so the query waits for all sent commands.
     const after = Math.max(this.posts.lastChange, this.outstanding.everSent);
-    if (query.watch) this.sidebar.watch(query.room, after);
+    if (query.watch) this.sidebar.watch(query.room ?? '', after);
     else
       this.sidebar.fetch(query, { after, origin }, (rows) => this.out.emit({ type: 'sidebar', rows, ...idOf(origin) }));
   }

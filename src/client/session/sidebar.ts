@@ -8,8 +8,9 @@ import type { Queries, QueryOptions } from './queries';
 
 export interface SidebarQuery {
   readonly type: 'sidebar';
-  /** The room whose row is wanted; '' for all, '@' for all conversations. */
-  readonly room: string;
+  /** The room whose row is wanted; by default, all. */
+  readonly room?: string | undefined;
+  readonly onlyConversations?: boolean;
   /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
   readonly watch?: boolean;
 }
@@ -39,12 +40,12 @@ export class Sidebar {
   }
 
   /** Fetches all pages. @param then receives the rooms in the order of joining, then the conversations, the latest first */
-  fetch({ room, watch = false }: Omit<SidebarQuery, 'type'>, options: QueryOptions, then: OnRows): void {
+  fetch({ watch = false, ...which }: Omit<SidebarQuery, 'type'>, options: QueryOptions, then: OnRows): void {
     const all: SidebarRow[] = [];
     const isDirect = (row: SidebarRow) => Number(isConversation(row.room));
     // Only the first page waits for earlier commands, because they may be renumbered meanwhile.
     const fetchFrom = (from: number, after = 0) =>
-      this.queries.sendQuery({ type: 'sidebar', room, from, watch }, { ...options, after }, (page) => {
+      this.queries.sendQuery({ ...which, type: 'sidebar', from, watch }, { ...options, after }, (page) => {
         all.push(...page.rows);
         if (page.next > from) fetchFrom(page.next);
         else then(all.sort((a, b) => isDirect(a) - isDirect(b) || b.latest - a.latest));

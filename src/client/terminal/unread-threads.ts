@@ -24,7 +24,7 @@ export function refreshUnreadThreads(state: WindowState): WindowUpdated {
   if (total === 0) return noEffects({ ...state, unreadThreads: NO_UNREAD_THREADS });
   return {
     model: { ...state, unreadThreads: { ...known, total, isRequested: true } },
-    effects: [sendQuery({ type: 'query', what: 'threads', name: '' }, QUERY_ID)],
+    effects: [sendQuery({ type: 'query', what: 'threads', args: {} }, QUERY_ID)],
   };
 }
 

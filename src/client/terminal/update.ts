@@ -3,7 +3,7 @@
  * model, and user input goes to `input/`. `view/` renders the resulting state as rows.
  */
 
-import { isConversation, roomLabel } from '../../chat/names';
+import { isConversation, nicksIn } from '../../chat/names';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
 import { andThen, noEffects, sendQuery } from '../model/effects';
@@ -170,9 +170,10 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
 /** Asks for the profiles of the people whom `/names` prints. The members that the window fetches for itself need none. */
 function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
   if (event.type !== 'answer' || event.what !== 'names' || !chat.profiles) return [];
-  if (findRoom(chat, event.name)?.namesRequested === false) return [];
-  const name = isConversation(event.name) ? event.name.slice(1) : roomLabel(event.name);
-  return [sendQuery({ type: 'query', what: 'profiles', name }, LISTED_PROFILES_ID)];
+  const { room } = event.args;
+  if (findRoom(chat, room)?.namesRequested === false) return [];
+  const args = isConversation(room) ? { nicks: nicksIn(room) } : { room };
+  return [sendQuery({ type: 'query', what: 'profiles', args }, LISTED_PROFILES_ID)];
 }
 
 /** Applies a session event to the parts of the window's state that are outside the chat model. */

@@ -247,7 +247,7 @@ export function formatUnreadMessages({ unread, capped }: InboxEvent['conversatio
 export function answerLines(answer: AnswerEvent, ignored: Ignored = []): readonly string[] {
   const formatTime = (time: number, withClock = false) => (withClock ? dateTimeOf(time) : dateOf(time));
   const messages = withoutIgnored(ignored, answer.messages ?? []).map((message) => listedLine(message));
-  return [...formatQueryResult(answer, answer.name, formatTime).map(sanitizeLine), ...messages];
+  return [...formatQueryResult(answer, formatTime).map(sanitizeLine), ...messages];
 }
 
 /** The person's settings: all of them if the user asked, and otherwise those that differ from `before`. */

@@ -34,7 +34,7 @@ export class BrandingCache {
 
   private async refresh(): Promise<void> {
     const { transfers } = this.client();
-    const answer = await transfers.sendQuery<'answer'>({ type: 'query', what: 'branding', name: '' });
+    const answer = await transfers.sendQuery<'answer'>({ type: 'query', what: 'branding', args: {} });
     const { name, icon } = (answer.what === 'branding' && answer.rows[0]) || NO_BRANDING;
     const isNew = icon !== '' && icon !== this.known.icon;
     const parts: Uint8Array[] = [];

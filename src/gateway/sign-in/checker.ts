@@ -19,7 +19,7 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   const [batch, startMs] = [sealer.randomId(), clock.monotonicMs()];
   const claim = await session.post({ type: 'claim-checks', issuer, batch });
   if (claim.type === 'error') warn(`the servers refuse this gateway: ${claim.message}`);
-  const rows = (claim.type === 'ack' && (await session.query('claimed-checks', batch))) || [];
+  const rows = (claim.type === 'ack' && (await session.query('claimed-checks', { batch }))) || [];
   // After the lease another gateway may use these tokens, and a provider may revoke a token that is used twice.
   const isLate = clock.monotonicMs() - startMs > CHECK_LEASE_MS / 2;
   const checks = rows.map(async ({ id, token }) => {

@@ -174,7 +174,7 @@ export class SingleSignOn {
     this.unanswered += 1;
     const answer = await gatewaySession
       .get()
-      .sendQuery({ type: 'query', what: 'may-vouch', name: `${key} ${attempt} ${rules.issuer}` });
+      .sendQuery({ type: 'query', what: 'may-vouch', args: { key, attempt, issuer: rules.issuer } });
     this.unanswered -= 1;
     if (answer.type !== 'error') return;
     if (answer.code === 'not-found') fail('not-allowed', answer.message);

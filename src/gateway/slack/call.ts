@@ -80,7 +80,7 @@ export class Call extends Lookup {
       fail('msg_too_long', 'the message has too much text, or too many blocks or mentions');
     const names = new Map<string, string | undefined>();
     for (const id of ids) {
-      if (personOf(id)) names.set(id, (await this.rows('users', String(personOf(id))))?.[0]?.nick);
+      if (personOf(id)) names.set(id, (await this.rows('users', { person: personOf(id) }))?.[0]?.nick);
       else names.set(id, (await this.rows('own-rooms', roomQueryOf(id)))?.[0]?.name);
     }
     return cleanText(plainMessage(value, { nameOf: (id) => names.get(id), mayQuote: () => true, leaveOut() {} }));

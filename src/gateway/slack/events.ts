@@ -13,7 +13,7 @@ export type LoggedEvent = MessageEvent | RoomEvent;
  */
 export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: Lookup): Promise<readonly object[]> {
   const [channel, channel_type, user] = [channelId(room), channelType(room), userId(event.author)];
-  const author = async () => (await lookup.rows('users', String(event.author)))?.[0];
+  const author = async () => (await lookup.rows('users', { person: event.author ?? 0 }))?.[0];
   if (event.type === 'message') {
     if (event.notice || event.deleted || event.author === lookup.self) return [];
     if (event.bot && !(await author())?.webhook) return [];

@@ -1,6 +1,6 @@
 /** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
 import type { Attachment } from '../../chat/messages/attachments';
-import type { RowOf } from '../../chat/queries';
+import type { ArgsOf, RowOf } from '../../chat/queries';
 
 export type RoomRow = RowOf<'own-rooms'>;
 
@@ -36,9 +36,11 @@ export function channelType({ people, private: isPrivate }: RoomRow) {
 }
 
 /** Translates the argument `channel` (a channel ID, a user ID or a name) for the query `own-rooms`. */
-export function roomQueryOf(channel: string): string {
-  if (/^C0[\dA-Z]{11}$/.test(channel)) return `id:${decoded(channel.slice(1))}`;
-  return /^[DGU](?:0[\dA-Z]{9})+$/.test(channel) ? `people:${channel.match(/0.{9}/g)?.map(decoded)}` : channel || '#';
+export function roomQueryOf(channel: string): ArgsOf<'own-rooms'> {
+  if (/^C0[\dA-Z]{11}$/.test(channel)) return { id: decoded(channel.slice(1)) };
+  return /^[DGU](?:0[\dA-Z]{9})+$/.test(channel)
+    ? { people: channel.match(/0.{9}/g)?.map(decoded) }
+    : { room: channel };
 }
 
 /** A message's `ts`: its time in whole seconds, and its index as the fraction. */

@@ -1,7 +1,7 @@
 /** Finds what Slack's identifiers name, with the rights of one bot. Its methods throw HttpError. */
 
 import { rootOf } from '../../chat/messages/replies';
-import type { QueryKind, RowOf } from '../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
 import type { MessageEvent } from '../../client/session/events';
 import { pause } from '../../lib/machine';
 import type { Caller } from '../http/api/callers';
@@ -26,8 +26,11 @@ export class Lookup {
   }
 
   /** @returns undefined if there is no such thing, which unlike `ChatSession.query` never stands for a failure */
-  async rows<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
-    const answer = await this.caller.session.sendQuery({ type: 'query', what, name });
+  async rows<What extends QueryKind>(
+    what: What,
+    ...[args]: ArgsParameter<What>
+  ): Promise<readonly RowOf<What>[] | undefined> {
+    const answer = await this.caller.session.sendQuery(queryOf(what, args));
     return answer.type === 'error' && answer.code === 'not-found'
       ? undefined
       : (orThrow(answer).rows as readonly RowOf<What>[]);
@@ -40,7 +43,7 @@ export class Lookup {
   }
 
   async user(id: string, error = 'user_not_found'): Promise<RowOf<'users'>> {
-    return (await this.rows('users', String(personOf(id))))?.[0] ?? fail(error, 'nobody in the chat has this ID');
+    return (await this.rows('users', { person: personOf(id) }))?.[0] ?? fail(error, 'nobody in the chat has this ID');
   }
 
   /** The messages before an index, oldest first. @param before 0 for the latest */

@@ -79,7 +79,9 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   },
   'pins.list': async (call) => {
     const room = await call.channel();
-    const pins = orThrow(await call.caller.session.sendQuery({ type: 'query', what: 'pins', name: room.name }));
+    const pins = orThrow(
+      await call.caller.session.sendQuery({ type: 'query', what: 'pins', args: { room: room.name } }),
+    );
     const messages = await call.toSlackMessages(room, pins.messages ?? []);
     return { items: messages.map((message) => ({ type: 'message', channel: channelId(room), message })) };
   },
@@ -94,7 +96,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'conversations.open': async (call) => {
     if (call.text('channel')) return { channel: channelObject(await call.channel()) };
     const people = call.text('users').split(/, */).map(personOf);
-    const [room] = (await call.rows('own-rooms', `people:${people}`)) ?? [];
+    const [room] = (await call.rows('own-rooms', { people })) ?? [];
     return { channel: channelObject(room ?? fail('user_not_found', 'users has to list IDs of people in the chat')) };
   },
   'conversations.members': async (call) => {
@@ -172,7 +174,7 @@ async function react(call: Call, on: boolean): Promise<void> {
 
 async function membersOf(call: Call, { name, people }: RoomRow): Promise<readonly number[]> {
   if (people.length > 0) return [...new Set([call.self, ...people])];
-  return (await call.rows('names', name))?.map(({ person }) => person) ?? [];
+  return (await call.rows('names', { room: name }))?.map(({ person }) => person) ?? [];
 }
 
 async function listChannels(call: Call) {

@@ -138,8 +138,8 @@ export class SlackSocket {
    * @returns undefined if the bot is no longer in the event's room
    */
   private async roomOf({ room, conversation, position }: LoggedEvent): Promise<RoomRow | undefined> {
-    const name = `${conversation ? numberedName(conversation) : room} ${position}`;
-    return (await this.retry(() => this.lookup.rows('own-rooms', name)))[0];
+    const which = { room: conversation ? numberedName(conversation) : room, position };
+    return (await this.retry(() => this.lookup.rows('own-rooms', which)))[0];
   }
 
   /** Repeats a lookup while it has no result, or while the bot's calls use up the session's limit of queries. */
@@ -230,7 +230,7 @@ export class SlackSocket {
     const [{ session }, from, to] = [this.caller, this.saved, this.received];
     if (to <= from) return;
     const { type } = await session.post({ type: 'advance', consumer: CONSUMER, from, to, answers: [] });
-    const stored = type === 'ack' ? to : (await session.query('consumers', CONSUMER))?.[0]?.position;
+    const stored = type === 'ack' ? to : (await session.query('consumers', { name: CONSUMER }))?.[0]?.position;
     this.saved = Math.max(this.saved, stored ?? 0);
   }
 }

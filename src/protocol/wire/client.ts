@@ -17,10 +17,11 @@
 
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
+import { MAX_WATCHED } from '../../chat/limits';
 import { LogId } from '../../chat/log/log-id';
 import { FileId } from '../../chat/messages/attachments';
 import { QUERY_FIELDS } from '../../chat/messages/search-query';
-import { QueryKind, QueryResult } from '../../chat/queries';
+import { QueryCall, QueryResult } from '../../chat/queries';
 import {
   bytes,
   bytesOf,
@@ -34,6 +35,7 @@ import {
   oneOf,
   optional,
   record,
+  type Schema,
   text,
   typed,
   union,
@@ -64,6 +66,16 @@ export const SERVER_STATES = [
   'starting',
   'outdated',
 ] as const;
+
+/** A message that has an `id` and the fields of one member of a union. */
+function withId<const Type extends string, Body extends object>(type: Type, body: Schema<Body>) {
+  const schema = converted(
+    record({ id: count, body: body as Schema<object> }),
+    ({ id, body }) => ({ type, id, ...(body as Body) }),
+    (message) => ({ id: message.id, body: message }),
+  );
+  return { type, ...schema };
+}
 
 // ---- From a client ------------------------------------------------------------------------------------------------
 
@@ -112,13 +124,13 @@ export const ClientRequest = union(
   OpenRequest,
   /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and is logged with what the server looks up for it. */
   typed('submit', { group: bytes }),
-  /** Requests the person's events after a position. Also subscribes to the presence of the comma-separated `watched` nicks. */
-  typed('read', { after: count, watched: optional(text) }),
+  /** Requests the person's events after a position. Also subscribes to the presence of the `watched` nicks. */
+  typed('read', { after: count, watched: optional(listOf(Name, MAX_WATCHED)) }),
   /** The last `limit` events of a room before an index (0: from the end). */
   typed('history', { id: count, room: text, before: count, limit: count }),
   /** Searches for the last `limit` matching messages before a position (0: from the end). */
   typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
-  typed('query', { id: count, what: QueryKind, name: text }),
+  withId('query', QueryCall),
   /** Queries the status of all servers. */
   typed('cluster', { id: count }),
   /** Asks for the index of a room's last message up to log `position`. If `position` is 0: of its first message since `time`. */
@@ -137,6 +149,12 @@ export const ClientRequest = union(
   SidebarRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
+
+/** The names and search terms in a request, or in a part of one. */
+export function textsIn(value: unknown): readonly string[] {
+  if (typeof value === 'string') return [value];
+  return value instanceof Uint8Array ? [] : Object.values(value ?? {}).flatMap(textsIn);
+}
 
 // ---- The state of the servers -------------------------------------------------------------------------------------
 
@@ -177,16 +195,6 @@ export type RoomState = Of<typeof RoomState>;
  */
 const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
 export type Presence = Of<typeof Presence>;
-
-/** The response to a `query`. With `id` 0 it is unsolicited, and reports that the result has changed. */
-const QueryAnswer = {
-  type: 'answer',
-  ...converted(
-    record({ id: count, answer: QueryResult }),
-    ({ id, answer }) => ({ type: 'answer' as const, id, ...answer }),
-    (answer) => ({ id: answer.id, answer }),
-  ),
-};
 
 /** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
 export const TOO_MANY_QUERIES = 'too-many-queries';
@@ -243,7 +251,8 @@ export const ServerMessage = union(
    * left. `indexed` is the percentage of the log, from its start, that the search index covers.
    */
   typed('found', { id: count, runs: WireRuns, before: count, indexed: countTo(100) }),
-  QueryAnswer,
+  /** The response to a `query`. With `id` 0 it is unsolicited, and reports that the result has changed. */
+  withId('answer', QueryResult),
   /** All servers in order of their ids, as far as the answering one knows. */
   typed('cluster', {
     id: count,

@@ -1,12 +1,15 @@
 /** The messages that fetch a person's sidebar and keep it up to date (ADR 53). */
 import { SidebarRow } from '../../chat/rooms/sidebar-row';
-import { count, flag, listOf, type Of, text, typed } from '../../lib/schema';
+import { count, flag, listOf, type Of, optional, text, typed } from '../../lib/schema';
 
-/**
- * Requests one room's row, or a page of rows: all for '', and the conversations for '@'. `from`: 0, or the last page's `next`.
- * `watch` subscribes to changes.
- */
-export const SidebarRequest = typed('sidebar', { id: count, room: text, from: count, watch: flag });
+/** Requests one room's row, or else a page of rows. `from`: 0, or the last page's `next`. `watch` subscribes to changes. */
+export const SidebarRequest = typed('sidebar', {
+  id: count,
+  room: optional(text),
+  onlyConversations: optional(flag),
+  from: count,
+  watch: flag,
+});
 export type SidebarRequest = Of<typeof SidebarRequest>;
 
 /** Rows in the order in which the memberships began. `next` is 0 on the last page. */

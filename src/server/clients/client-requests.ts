@@ -9,7 +9,6 @@ import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { maySend } from '../../chat/features/push';
 import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
-import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
 import { type EventRun, runOf } from '../../chat/messages/events';
 import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
 import { withoutErased } from '../../chat/messages/scrub';
@@ -22,7 +21,13 @@ import type { Room } from '../../chat/rooms/rooms';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
-import { type ClientRequest, type ServerMessage, TOO_MANY_QUERIES, type WireRun } from '../../protocol/wire/client';
+import {
+  type ClientRequest,
+  type ServerMessage,
+  TOO_MANY_QUERIES,
+  textsIn,
+  type WireRun,
+} from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
 import { firstMessage, positionOf, type RoomSpan } from '../../store/history/message-lookup';
@@ -157,7 +162,7 @@ export class ClientRequests {
     const queue = ['chunk', 'search', 'sidebar', 'typing'].includes(request.type)
       ? `${request.type} ${session}`
       : session;
-    const cost = MATCHING_COST * textUnitsOf(request);
+    const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
     const isQueued = this.context.queries.enqueue(queue, start, payerOf(this.context.chat, person), { cost });
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
@@ -233,9 +238,8 @@ export class ClientRequests {
   }
 
   /** Sends one page of the events that the person missed. After the last page the client receives events live. */
-  private onRead(client: AssignedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
-    client.watched =
-      watched === '' ? [] : watched.split(',', MAX_WATCHED).map((nick) => fold(nick.slice(0, MAX_NAME_UNITS)));
+  private onRead(client: AssignedClient, { after, watched = [] }: RequestOf<'read'>, done: Done): void {
+    client.watched = watched.map((nick) => fold(nick));
     const { person } = client;
     const { pageEvents, pageBytes } = this.context.options.limits.server;
     const size = { events: pageEvents, bytes: pageBytes };
@@ -516,11 +520,11 @@ export class ClientRequests {
     return isHere && client.session === session && !client.opening;
   }
 
-  private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
+  private onQuery(client: AssignedClient, { id, ...query }: RequestOf<'query'>, done: Done): void {
     const state = this.context.chat;
     const device = state.sessions.get(client.session)?.device ?? '';
-    client.watchesProfiles ||= what === 'profiles';
-    const { answer, scanned } = answerQuery(what, { state, person: client.person, device, name });
+    client.watchesProfiles ||= query.what === 'profiles';
+    const { answer, scanned } = answerQuery(query, { state, person: client.person, device });
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
@@ -534,11 +538,6 @@ export class ClientRequests {
 
 function formatNotFound(room: string, index: number): string {
   return index > 0 ? `${room} has no message ${index}, or no longer keeps it` : `${room} has no messages yet`;
-}
-
-/** The total length of the names and search terms in a request. */
-function textUnitsOf(request: Query): number {
-  return Object.values(request).reduce((sum: number, value) => sum + (typeof value === 'string' ? value.length : 0), 0);
 }
 
 /** Upper bound on the encoded size of these runs, in bytes. */

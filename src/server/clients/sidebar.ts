@@ -49,14 +49,13 @@ export class SidebarPage {
     private readonly person: PersonKey,
   ) {}
 
-  *read({ room: name, from }: SidebarRequest): Work<SidebarPage> {
+  *read({ room: name, onlyConversations, from }: SidebarRequest): Work<SidebarPage> {
     const { chat, options } = this.context;
     const { pageEvents, pageBytes } = options.limits.server;
     const joined = chat.people.get(this.person)?.rooms ?? new Map<string, number>();
-    const isList = name === '' || name === '@';
-    const keys = isList
-      ? [...(name === '' ? joined.keys() : []), ...chat.conversations(this.person)]
-      : [chat.resolveRoom(this.person, name) ?? ''];
+    const keys = name
+      ? [chat.resolveRoom(this.person, name) ?? '']
+      : [...(onlyConversations ? [] : joined.keys()), ...chat.conversations(this.person)];
     // Pages are ordered by the position at which a membership began, because that does not change between two requests.
     const wanted = keys
       .map((key) => ({ key, start: joined.get(key) ?? (chat.roomsByKey.get(key)?.since ?? 0) + 1 }))

@@ -60,7 +60,7 @@ function BotList({ kind, room }: KindProps) {
     </Form>
   );
   return (
-    <List {...{ title, hint }} {...useRows(`${kind}s`, '', true)} filter={`Find a ${kind}`} first={form}>
+    <List {...{ title, hint }} {...useRows(`${kind}s`, {}, true)} filter={`Find a ${kind}`} first={form}>
       {(row) => <BotEntry {...{ kind, room, row }} />}
     </List>
   );
@@ -68,7 +68,7 @@ function BotList({ kind, room }: KindProps) {
 
 /** For an admin who is about to remove somebody or recover their account: the webhooks and bots that would stop working. */
 export function AffectedBots({ owner }: { owner: string }) {
-  const rows = useRows('owned-bots', owner).rows?.filter(({ hasToken }) => hasToken) ?? [];
+  const rows = useRows('owned-bots', { owner }).rows?.filter(({ hasToken }) => hasToken) ?? [];
   if (rows.length === 0) return null;
   return (
     <div class="affected">

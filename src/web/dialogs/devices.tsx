@@ -13,8 +13,8 @@ import { OwnSignOn } from './sign-on';
 export function Devices() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
-  const devices = useRows('devices', '', true);
-  const [methods] = useRows('sign-in-methods', '').rows ?? [];
+  const devices = useRows('devices', {}, true);
+  const [methods] = useRows('sign-in-methods', {}).rows ?? [];
   useEffect(() => () => void chat.checkSignInMethods(), []);
   return (
     <>
@@ -83,8 +83,8 @@ export function Devices() {
 
 export function SignOut() {
   const { chat } = useDialogContext();
-  const device = useRows('devices', '').rows?.find(({ current }) => current);
-  const methods = useRows('sign-in-methods', '').rows?.[0];
+  const device = useRows('devices', {}).rows?.find(({ current }) => current);
+  const methods = useRows('sign-in-methods', {}).rows?.[0];
   const way = methods?.provider
     ? 'single sign-on'
     : methods?.passkey

@@ -15,7 +15,7 @@ export function LastDayField({ until }: { until?: number }) {
 /** For admins: turns a member into a guest or back, and sets a guest's end date. */
 export function GuestAccess({ who, isGuest }: { who: string; isGuest: boolean }) {
   const { requests } = useDialogContext().chat;
-  const [guest] = useRows('guests', isGuest ? who : undefined).rows ?? [];
+  const [guest] = useRows('guests', isGuest ? { nick: who } : undefined).rows ?? [];
   const makeGuest = (until = 0) => requests.post({ type: 'make-guest', who, until });
   return (
     <>

@@ -49,7 +49,7 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   const [actionsDone, setActionsDone] = useState(0);
   const [secret, setSecret] = useState<InvitedEvent>();
   const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
-  const answer = useAnswer({ chat, actionsDone }, { type: 'query', what: 'whois', name: chat.model.nick });
+  const answer = useAnswer({ chat, actionsDone }, { type: 'query', what: 'whois', args: { nick: chat.model.nick } });
   // Keep the previous result if the query finds nobody, which can happen while the user's nick is changing.
   me.current = rowsOf<'whois'>(answer).rows?.[0] ?? me.current;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);

@@ -20,10 +20,10 @@ export function Locks() {
   const { chat, me } = useDialogContext();
   const [typed, setTyped] = useState('');
   const part = typed.trim().toLowerCase();
-  const { rows, refusal } = useRows('locks', '', true);
+  const { rows, refusal } = useRows('locks', {}, true);
   // Also look up the typed lock name directly: the list may be refused as too long, and has only locks visible in the user's rooms.
-  const named = useRows('locks', part || undefined, true).rows;
-  const bots = useRows('bots', '').rows ?? [];
+  const named = useRows('locks', part ? { name: part } : undefined, true).rows;
+  const bots = useRows('bots', {}).rows ?? [];
   const room = useRoomName() ?? '';
   const locks = useMemo(() => {
     const others = rows?.filter(({ name }) => name.includes(part) && name !== named?.[0]?.name) ?? [];

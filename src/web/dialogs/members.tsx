@@ -15,8 +15,8 @@ export function Members() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
   const { rows: [settings] = [], refusal } = useSettings();
-  const members = useRows('names', model.current.name);
-  const invited = useRows('invited', model.current.isPrivate ? model.current.name : undefined).rows ?? [];
+  const members = useRows('names', { room: model.current.name });
+  const invited = useRows('invited', model.current.isPrivate ? { room: model.current.name } : undefined).rows ?? [];
   const sorted = useMemo(
     () =>
       members.rows?.toSorted(

@@ -38,7 +38,7 @@ interface DirectoryProps {
 
 export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
-  const { rows, refusal, hasMore } = useRows('directory', normalizeName(typed));
+  const { rows, refusal, hasMore } = useRows('directory', { text: normalizeName(typed) });
   return (
     <>
       <div class="finder">

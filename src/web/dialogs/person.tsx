@@ -21,8 +21,8 @@ import { SignOnOf } from './sign-on';
 
 export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useDialogContext();
-  const { rows: [person] = [], refusal } = useRows('whois', requested);
-  const [account] = useRows('account', me?.admin ? requested : undefined).rows ?? [];
+  const { rows: [person] = [], refusal } = useRows('whois', { nick: requested });
+  const [account] = useRows('account', me?.admin ? { nick: requested } : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
   if (nick === undefined) return <Placeholder refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
@@ -123,7 +123,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
   const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
   const [isPerson, isRemoved] = [role === 'member' || role === 'admin' || role === 'guest', state === 'removed'];
   const isProgram = role === 'bot' || role === 'webhook';
-  const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
+  const program = useRows('owned-bots', isProgram && inviter ? { owner: inviter } : undefined).rows?.find(
     ({ name }) => name === who,
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });

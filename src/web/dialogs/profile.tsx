@@ -63,7 +63,7 @@ export function Profile() {
 /** Edits the user's own profile or, for an admin, somebody else's. */
 export function ProfileForm({ nick }: { nick: string }) {
   const { requests, model } = useDialogContext().chat;
-  const [profile] = useRows('profiles', nick).rows ?? [];
+  const [profile] = useRows('profiles', { nicks: [nick] }).rows ?? [];
   const zone = profile?.timeZone || (nick === model.nick ? localTimeZone() : '');
   const save = (value: (name: string) => string) =>
     requests.post({

@@ -2,7 +2,7 @@
 
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import type { QueryKind, RowOf } from '../../chat/queries';
+import { type ArgsOf, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
 import type { AnswerEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import type { Query } from '../../client/session/queries';
 import type { AnswerTo } from '../../client/session/requests';
@@ -67,13 +67,13 @@ export interface Rows<Row> {
   readonly refusal?: string | undefined;
 }
 
-/** Runs a list query. @param name the query's argument; undefined to send no query */
+/** Runs a list query. @param args undefined to send no query */
 export function useRows<Kind extends QueryKind>(
   what: Kind,
-  name: string | undefined,
+  args: ArgsOf<Kind> | undefined,
   isLive: boolean | number = false,
 ): Rows<RowOf<Kind>> {
-  return rowsOf<Kind>(useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive));
+  return rowsOf<Kind>(useAnswer(useDialogContext(), args && queryOf(what, args), isLive));
 }
 
 export function rowsOf<Kind extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Kind>> {

@@ -34,7 +34,7 @@ export function Rooms() {
     return outcome;
   };
   const name = normalizeName(typed);
-  const rooms = useRows('room-directory', name);
+  const rooms = useRows('room-directory', { text: name });
   return (
     <>
       <div class="finder">
@@ -75,7 +75,7 @@ export function NewRoom() {
   const { chat } = useDialogContext();
   const { requests } = chat;
   const create = async (room: string, text: string, isPrivate: boolean) => {
-    const { rows } = rowsOf<'rooms'>(await requests.sendQuery({ type: 'query', what: 'rooms', name: room }));
+    const { rows } = rowsOf<'rooms'>(await requests.sendQuery({ type: 'query', what: 'rooms', args: { room } }));
     const made = join(chat, { type: 'join', room, create: true });
     // Send the commands together, so that nobody can join before the room is private. But if a room with this name may exist,
     // wait for the creation to succeed first, so that the existing room is not changed.

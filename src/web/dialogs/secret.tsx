@@ -51,10 +51,13 @@ function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
 
 /** Polls until the link has been used, and then returns a message that names the new device or person; '' until then. */
 function useArrival({ what, nick }: InvitedEvent): string {
-  const devices = useRows('devices', what === 'invite' ? '' : undefined, true).rows;
+  const devices = useRows('devices', what === 'invite' ? {} : undefined, true).rows;
   const [person] =
-    useRows('whois', what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? nick : undefined, true)
-      .rows ?? [];
+    useRows(
+      'whois',
+      what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? { nick } : undefined,
+      true,
+    ).rows ?? [];
   const [before, arrival] = [useRef(devices), useRef('')];
   before.current ??= devices;
   const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));

@@ -19,7 +19,7 @@ function formatStatus({ status, until }: RowOf<'sign-on'>, now: number): string 
 export function OwnSignOn() {
   const { requests, model } = useDialogContext().chat;
   const provider = useProvider()?.name;
-  const [row] = useRows('sign-on', provider ? '' : undefined).rows ?? [];
+  const [row] = useRows('sign-on', provider ? {} : undefined).rows ?? [];
   if (!row) return null;
   const link = async () => {
     const consent = crypto.randomUUID().replaceAll('-', '');
@@ -40,7 +40,7 @@ export function OwnSignOn() {
 /** For admins: a person's link and e-mail address. */
 export function SignOnOf({ who }: { who: string }) {
   const { requests, model } = useDialogContext().chat;
-  const [row] = useRows('sign-on', who).rows ?? [];
+  const [row] = useRows('sign-on', { nick: who }).rows ?? [];
   if (!row || (!row.issuer && !row.email && row.status === 'not linked')) return null;
   return (
     <Group

@@ -26,7 +26,7 @@ export function findPerson(model: ChatModel, nick: string): Person | undefined {
 /** The loaded people, and those whom the servers find for the typed text, except the user. Those who are online come first. */
 export function usePeople(chat: Chat, typed: string): readonly Person[] {
   const { model } = chat;
-  const query = { type: 'query', what: 'directory', name: typed.trim().replace(/^@/, '') } as const;
+  const query = { type: 'query', what: 'directory', args: { text: typed.trim().replace(/^@/, '') } } as const;
   const { rows = [] } = rowsOf<'directory'>(useAnswer({ chat, actionsDone: 0 }, query));
   const found = rows
     .filter(({ state, bot }) => state === 'active' && !bot)

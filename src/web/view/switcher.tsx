@@ -3,6 +3,7 @@
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { fold, isConversation, roomLabel } from '../../chat/names';
+import { queryOf } from '../../chat/queries';
 import { countsOf } from '../../client/model/attention';
 import { joinableNames, searchRooms } from '../../client/model/completion';
 import { markEverythingRead } from '../../client/model/read-markers';
@@ -95,10 +96,11 @@ export function Switcher({ chat }: { chat: Chat }) {
 /** The names of the largest rooms, which scattered letters can match too, and of those that the servers find for the typed text. */
 function useRooms(chat: Chat, typed: string): { rooms: readonly string[]; isLoading: boolean } {
   useLayoutEffect(() => chat.execute(searchRooms('')), []);
-  const query = { type: 'query', what: 'room-directory', name: typed.trim().replace(/^#/, '') } as const;
-  const answer = useAnswer({ chat, actionsDone: 0 }, query.name ? query : undefined);
+  const text = typed.trim().replace(/^#/, '');
+  const answer = useAnswer({ chat, actionsDone: 0 }, text ? queryOf('room-directory', { text }) : undefined);
   const { rows = [] } = rowsOf<'room-directory'>(answer);
-  const isAnswered = answer?.type === 'error' || (answer?.name ?? '') === query.name;
+  const isAnswered =
+    !text || answer?.type === 'error' || (answer?.what === 'room-directory' && answer.args.text === text);
   const isLoading = !isAnswered && chat.model.connection.state === 'online';
   return { rooms: [...new Set([...chat.model.foundRooms, ...joinableNames(rows)])], isLoading };
 }

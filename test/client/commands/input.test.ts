@@ -3,8 +3,9 @@ import { finished } from 'node:stream/promises';
 import fc from 'fast-check';
 import { PUBLIC_COMMANDS } from '../../../src/chat/commands';
 import type { MessageKind } from '../../../src/chat/features/messages';
+import { PUBLIC_QUERIES } from '../../../src/chat/queries';
 import type { Mode } from '../../../src/client/commands/entry';
-import { helpLines, MAX_ID_UNITS, parseInput, parseJsonInput } from '../../../src/client/commands/input';
+import { helpLines, JSON_FORMS, MAX_ID_UNITS, parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { COMMANDS } from '../../../src/client/commands/table';
 import { MAX_LINE_BYTES, readLines } from '../../../src/client/headless/streams';
 
@@ -21,14 +22,15 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, cluster, invite, branding, locks, profiles, own-settings, quit, history, people, accounts, account, invite-person, invite-guest, guests, add-join-link, recover, add-bot, add-webhook, sidebar, place`;
+const QUERY_TYPES = PUBLIC_QUERIES.map(({ what }) => what).join(', ');
+const TYPES = `post, command, ${OF_FEATURES}, ${QUERY_TYPES}, thread, retain, inbox, search, cluster, invite, quit, history, invite-person, invite-guest, add-join-link, recover, add-bot, add-webhook, sidebar, place`;
 const NEEDS_LIMITS = '/retain needs an age, such as 30d, 12h or 90m, or forever';
 
 function problem(message: string) {
   return { type: 'problem', message };
 }
 
-const query = (what: string, name: string) => ({ type: 'query', query: { type: 'query', what, name } });
+const query = (what: string, args: object) => ({ type: 'query', query: { type: 'query', what, args } });
 
 describe('a line typed in #lobby', () => {
   test.each([
@@ -54,10 +56,10 @@ describe('a line typed in #lobby', () => {
     ['/topic a new one', command({ type: 'topic', room: 'lobby', text: 'a new one' })],
     ['/away lunch', command({ type: 'away', text: 'lunch' })],
     ['/away', command({ type: 'away', text: '' })],
-    ['/names', { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' } }],
-    ['/names #dev', { type: 'query', query: { type: 'query', what: 'names', name: 'dev' } }],
-    ['/rooms', { type: 'query', query: { type: 'query', what: 'rooms', name: '' } }],
-    ['/whois bob', { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }],
+    ['/names', { type: 'query', query: { type: 'query', what: 'names', args: { room: 'lobby' } } }],
+    ['/names #dev', { type: 'query', query: { type: 'query', what: 'names', args: { room: 'dev' } } }],
+    ['/rooms', { type: 'query', query: { type: 'query', what: 'rooms', args: {} } }],
+    ['/whois bob', { type: 'query', query: { type: 'query', what: 'whois', args: { nick: 'bob' } } }],
     ['/whois', problem('/whois needs NICK')],
     [
       '/search two words',
@@ -86,11 +88,11 @@ describe('a line typed in #lobby', () => {
     ['/mute bob everywhere off', command({ type: 'mute', who: 'bob', on: false, text: '' })],
     ['/unmute bob everywhere sorry', command({ type: 'mute', who: 'bob', on: false, text: 'sorry' })],
     ['/mute', problem('/mute needs NICK [everywhere] [off] [WHY]')],
-    ['/people', query('people', '')],
-    ['/people al*', query('people', 'al*')],
-    ['/people list', query('accounts', '')],
-    ['/people list bob', query('accounts', 'bob')],
-    ['/people show @bob', query('account', 'bob')],
+    ['/people', query('people', { mask: '' })],
+    ['/people al*', query('people', { mask: 'al*' })],
+    ['/people list', query('accounts', { after: '' })],
+    ['/people list bob', query('accounts', { after: 'bob' })],
+    ['/people show @bob', query('account', { nick: 'bob' })],
     ['/people show', problem('/people show needs NICK')],
     ['/people invite bob', { type: 'invite', invitation: { type: 'invite-person', nick: 'bob' } }],
     ['/people invitations bob 2', { type: 'command', command: { type: 'set-invitations', who: 'bob', count: 2 } }],
@@ -111,12 +113,12 @@ describe('a line typed in #lobby', () => {
     ['/rename', problem('/rename needs NAME')],
     ['/archive', command({ type: 'set-room-option', room: 'lobby', option: 'archived', on: true })],
     ['/unarchive', command({ type: 'set-room-option', room: 'lobby', option: 'archived', on: false })],
-    ['/rooms archived', query('archived', '')],
+    ['/rooms archived', query('archived', {})],
     ['/autojoin on', command({ type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true })],
     ['/delete-room', command({ type: 'delete-room', room: 'lobby', confirmed: true })],
     ['/delete-room dev', problem('/delete-room takes no arguments')],
     ['/kick @bob', command({ type: 'kick', room: 'lobby', who: 'bob', text: '' })],
-    ['/whois @bob', { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }],
+    ['/whois @bob', { type: 'query', query: { type: 'query', what: 'whois', args: { nick: 'bob' } } }],
     ['/audit', { type: 'query', query: { type: 'history', room: '!audit', before: 0, limit: 50 } }],
     ['/audit 501', problem('/audit takes a number of entries from 1 to 500')],
     [
@@ -125,7 +127,7 @@ describe('a line typed in #lobby', () => {
     ],
     ['/', problem('there is no command /; /help lists the commands; to post it as text, begin with //')],
     ['/ join dev', command({ type: 'join', room: 'dev' })],
-    ['/topic', { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby' } }],
+    ['/topic', { type: 'query', query: { type: 'query', what: 'rooms', args: { room: 'lobby' } } }],
     ['/op bob x', problem('/op takes NICK, or NICK off to undo it')],
     ['/deop', problem('/deop needs NICK')],
     ['/rooms x', problem('/rooms takes no argument, or the word archived')],
@@ -305,15 +307,18 @@ describe('a JSON line', () => {
       { type: 'retain', room: 'dev', keep: '2m' },
       { action: command({ type: 'retain', room: 'dev', ageMs: 120_000, confirmed: true }), id: '' },
     ],
-    [{ type: 'names' }, { action: { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' } }, id: '' }],
+    [
+      { type: 'names' },
+      { action: { type: 'query', query: { type: 'query', what: 'names', args: { room: 'lobby' } } }, id: '' },
+    ],
     [
       { type: 'names', room: 'dev', id: 'n' },
-      { action: { type: 'query', query: { type: 'query', what: 'names', name: 'dev' } }, id: 'n' },
+      { action: { type: 'query', query: { type: 'query', what: 'names', args: { room: 'dev' } } }, id: 'n' },
     ],
-    [{ type: 'rooms' }, { action: { type: 'query', query: { type: 'query', what: 'rooms', name: '' } }, id: '' }],
+    [{ type: 'rooms' }, { action: { type: 'query', query: { type: 'query', what: 'rooms', args: {} } }, id: '' }],
     [
       { type: 'whois', nick: 'bob' },
-      { action: { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }, id: '' },
+      { action: { type: 'query', query: { type: 'query', what: 'whois', args: { nick: 'bob' } } }, id: '' },
     ],
     [
       { type: 'history' },
@@ -460,4 +465,8 @@ describe('lines of standard input', () => {
     expect(said.slice(-2)).toEqual(['input-failed: standard input cannot be read: gone', 'end']);
     expect(said).not.toContain('half');
   });
+});
+
+test('no command and query share a JSON type', () => {
+  expect(new Set(JSON_FORMS.map(({ type }) => type)).size).toBe(JSON_FORMS.length);
 });

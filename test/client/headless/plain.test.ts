@@ -18,7 +18,7 @@ test.each<[string, ClientEvent, string]>([
     {
       type: 'answer',
       what: 'locks',
-      name: '',
+      args: {},
       rows: [
         { name: 'db', nick: 'bob', holds: true, fence: 1, since: TIME, leaseMs: 0, claim: '', room: '', text: '' },
       ],
@@ -83,26 +83,26 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
   [
     {
       what: 'names',
-      name: 'lobby',
+      args: { room: 'lobby' },
       rows: [personRow('bob'), personRow('zoe', { away: 'tea' })],
     },
     ['in #lobby', '  bob', '  zoe: tea'],
   ],
-  [{ what: 'names', name: '@bob', rows: [] }, ['in @bob: none']],
+  [{ what: 'names', args: { room: '@bob' }, rows: [] }, ['in @bob: none']],
   [
-    { what: 'rooms', name: '', rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
+    { what: 'rooms', args: {}, rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
     ['rooms', '  dev (3): tools'],
   ],
   [
-    { what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
+    { what: 'rooms', args: { room: 'dev' }, rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
     ['the topic of #dev: tools'],
   ],
   [
-    { what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: '', members: 3, private: false }] },
+    { what: 'rooms', args: { room: 'dev' }, rows: [{ name: 'dev', topic: '', members: 3, private: false }] },
     ['#dev has no topic'],
   ],
   [
-    { what: 'whois', name: 'bob', rows: [whoisRow('bob')] },
+    { what: 'whois', args: { nick: 'bob' }, rows: [whoisRow('bob')] },
     ['whois bob', '  nick: bob', '  key: key', '  admin: no', '  state: here', '  rooms'],
   ],
 ])('formats the query result %j', (answer, lines) => {
@@ -142,7 +142,8 @@ test('untrusted text cannot inject control characters or line breaks', () => {
     expect(text).toMatch(/^[^\u0000-\u001f\u007f-\u009f\u202a-\u202e\ud800-\udfff]+\n$/u);
   }
   for (const what of ['names', 'rooms', 'whois'] as const) {
-    const lines = shown({ type: 'answer', what, name: evil, rows }).split('\n');
+    const args = { room: evil, nick: evil };
+    const lines = shown({ type: 'answer', what, args, rows }).split('\n');
     expect(lines).toHaveLength({ rooms: 2, names: 3, whois: 7 }[what]);
   }
 });

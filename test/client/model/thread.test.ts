@@ -56,7 +56,7 @@ class Scene {
   private answer({ query, id }: Extract<Effect, { type: 'query' }>): void {
     const rows = [{ room: 'lobby', root: 2, read: this.read, unread: 502 - this.read, muted: false }];
     if (query.type === 'query' && query.what === 'threads')
-      this.hear({ type: 'answer', what: 'threads', name: '', rows, id });
+      this.hear({ type: 'answer', what: 'threads', args: {}, rows, id });
     if (query.type !== 'thread') return;
     const page = query.after
       ? range(query.after + 1, 502).slice(0, 100)

@@ -271,7 +271,7 @@ test('a gap larger than one history page is counted in full', () => {
 test('missing messages count as lost if the query queue is too full to look them up', () => {
   const script = chatting();
   for (let requested = 0; requested < MAX_QUERIES; requested += 1) {
-    script.session.sendQuery({ type: 'query', what: 'rooms', name: '' }, 0);
+    script.session.sendQuery({ type: 'query', what: 'rooms', args: {} }, 0);
   }
   const effects = script.deliver(message(9, 6)).look();
   expect(eventsIn(effects, 'discontinuity')).toMatchObject([{ after: 3, before: 6, missing: 2 }]);

@@ -248,7 +248,7 @@ describe('posting', () => {
       .post('a', 'b', 'c', 'd')
       .command({ type: 'join', room: 'attic' })
       .command({ type: 'topic', room: 'x', text: 'e' });
-    script.sendQuery({ type: 'query', what: 'names', name: 'attic' });
+    script.sendQuery({ type: 'query', what: 'names', args: { room: 'attic' } });
     script.look();
     expect(eventsIn(script.cancel('c').look(), 'cancelled')).toEqual([{ type: 'cancelled', id: 'c' }]);
     expect(script.session.unconfirmedMessages).toBe(3);

@@ -1,8 +1,10 @@
+import { MAX_PROFILE_NICKS } from '../../../src/chat/limits';
+import { queryOf } from '../../../src/chat/queries';
 import { eventsIn, requestsIn, Script } from './script';
 
 describe('queries', () => {
   const names = (script: Script) =>
-    script.did(script.session.sendQuery({ type: 'query', what: 'names', name: 'garden' }, script.nowMs));
+    script.did(script.session.sendQuery({ type: 'query', what: 'names', args: { room: 'garden' } }, script.nowMs));
 
   test('a query waits for the outcome of the changes before it', () => {
     const script = new Script().online();
@@ -11,7 +13,7 @@ describe('queries', () => {
     expect(requestsIn(names(script).look(), 'query')).toEqual([]);
     expect(requestsIn(script.pass(10_000).look(), 'query')).toEqual([]);
     expect(requestsIn(script.acks(1, 1, 1).look(), 'query')).toEqual([
-      { type: 'query', id: 1, what: 'names', name: 'garden' },
+      { type: 'query', id: 1, what: 'names', args: { room: 'garden' } },
     ]);
     expect(requestsIn(script.acks(2, 1, 2).look(), 'query')).toEqual([]);
   });
@@ -36,7 +38,7 @@ describe('queries', () => {
     ['room-directory', 500, true],
     ['rooms', 500, undefined],
   ] as const)('a %s result with %i rows sets `more` to %s', (what, length, more) => {
-    const script = new Script().online().sendQuery({ type: 'query', what, name: '' });
+    const script = new Script().online().sendQuery({ type: 'query', what, args: {} });
     const rows = Array(length).fill({ name: 'a', topic: '', members: 1, private: false, archived: false });
     expect(
       eventsIn(script.says({ type: 'answer', id: 1, what, rows }).look(), 'answer').map((one) => one.more),
@@ -76,7 +78,7 @@ describe('queries', () => {
     const script = new Script().assigned(1);
     script.look();
     for (const what of ['rooms', 'devices', 'accounts', 'markers'] as const)
-      script.sendQuery({ type: 'query', what, name: '' });
+      script.sendQuery({ type: 'query', what, args: {} });
     script.sendQuery({ type: 'cluster' });
     const requested = script.look();
     expect([requestsIn(requested, 'query'), requestsIn(requested, 'cluster')]).toMatchObject([[], [{ id: 5 }]]);
@@ -93,7 +95,7 @@ describe('queries', () => {
     const origin = { id: 'q', line: 7 };
     for (const room of ['one', 'two'])
       script.did(script.session.sendQuery({ type: 'history', room: room, before: 0, limit: 5 }, script.nowMs, origin));
-    script.did(script.session.sendQuery({ type: 'query', what: 'rooms', name: '' }, script.nowMs, origin));
+    script.did(script.session.sendQuery({ type: 'query', what: 'rooms', args: {} }, script.nowMs, origin));
     script.did(
       script.session.sendQuery({ type: 'search', room: 'one', text: 'tea', before: 0, limit: 3 }, script.nowMs, origin),
     );
@@ -132,4 +134,14 @@ describe('queries', () => {
     expect(script.look()).toEqual([]);
     expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
   });
+});
+
+test.each([
+  ['too long a list', queryOf('profiles', { nicks: new Array(MAX_PROFILE_NICKS + 1).fill('bob') })],
+  ['a malformed name in a list', queryOf('profiles', { nicks: ['\ud800'] })],
+  ['too large a number', queryOf('own-rooms', { id: 2 ** 53 })],
+])('a query with %s fails without being sent', (_, query) => {
+  const effects = new Script().online().sendQuery(query).look();
+  expect(requestsIn(effects, 'query')).toEqual([]);
+  expect(eventsIn(effects, 'error')).toMatchObject([{ code: 'not-found' }]);
 });

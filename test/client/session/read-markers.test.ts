@@ -65,7 +65,9 @@ test('a read marker emits no event, does not count as a message, and delays no q
   script.pass(100);
   script.look();
   expect([script.session.unconfirmedMessages, script.session.unconfirmed]).toEqual([0, 1]);
-  expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
+  expect(
+    requestsIn(script.sendQuery({ type: 'query', what: 'names', args: { room: 'lobby' } }).look(), 'query'),
+  ).toHaveLength(1);
   script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no' });
   expect(script.look().filter(({ type }) => type === 'event')).toEqual([]);
   expect(script.session.unconfirmed).toBe(0);
@@ -127,9 +129,11 @@ test('markers of an earlier process are sent, and emit nothing', () => {
   script.salts = 1;
   const sent = script.assigned(1).welcome().page({ after: 0, through: 0, live: true }).look();
   expect(readIn(sent)).toEqual(['lobby 3']);
-  expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
+  expect(
+    requestsIn(script.sendQuery({ type: 'query', what: 'names', args: { room: 'lobby' } }).look(), 'query'),
+  ).toHaveLength(1);
   // Only the `markers` query waits for pending markers.
-  expect(requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query')).toEqual([]);
+  expect(requestsIn(script.sendQuery({ type: 'query', what: 'markers', args: {} }).look(), 'query')).toEqual([]);
   const acked = script.acks(1, 1, 0).look();
   expect(eventsIn(acked, 'ack')).toEqual([]);
   expect(requestsIn(acked, 'query')).toMatchObject([{ what: 'markers' }]);
@@ -149,7 +153,7 @@ test('the number of markers is limited, and so are those sent at one time', () =
 
 test('the read markers stored on the servers are emitted as an event', () => {
   const script = online();
-  const [requested] = requestsIn(script.sendQuery({ type: 'query', what: 'markers', name: '' }).look(), 'query');
+  const [requested] = requestsIn(script.sendQuery({ type: 'query', what: 'markers', args: {} }).look(), 'query');
   script.deliver(message(1, 1)).look();
   const rows = [
     { room: 'lobby', index: 4 },
@@ -162,7 +166,7 @@ test('the read markers stored on the servers are emitted as an event', () => {
       event: {
         type: 'answer',
         what: 'markers',
-        name: '',
+        args: {},
         rows: [
           { room: 'lobby', index: 4 },
           { room: '@bob', index: 1 },

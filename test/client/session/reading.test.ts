@@ -174,7 +174,7 @@ describe('history', () => {
 
   test('a query that fails gives an error', () => {
     const script = new Script().online();
-    script.did(script.session.sendQuery({ type: 'query', what: 'whois', name: 'nobody' }, 0));
+    script.did(script.session.sendQuery({ type: 'query', what: 'whois', args: { nick: 'nobody' } }, 0));
     script.look();
     const failed = script.says({ type: 'error', id: 1, seq: 0, code: 'not-found', message: 'there is no nobody' });
     expect(eventsIn(failed.look(), 'error')).toEqual([
@@ -187,7 +187,7 @@ describe('history', () => {
     const script = new Script().online();
     script.look();
     const requested = script
-      .did(script.session.sendQuery({ type: 'query', what: 'names', name: 'n'.repeat(300) }, 0))
+      .did(script.session.sendQuery({ type: 'query', what: 'names', args: { room: 'n'.repeat(300) } }, 0))
       .look();
     expect(eventsIn(requested, 'error')).toMatchObject([{ code: 'not-found' }]);
     expect(requestsIn(requested, 'query')).toEqual([]);

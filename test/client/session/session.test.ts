@@ -335,7 +335,7 @@ describe('resuming', () => {
       .flush();
     script
       .deliver(message(5, 1, { kind: 'kick', nick: 'alice' }))
-      .sendQuery({ type: 'query', what: 'names', name: 'attic' });
+      .sendQuery({ type: 'query', what: 'names', args: { room: 'attic' } });
     const read = script.refused('session-gone').welcome().page({ after: 5, through: 5, live: true }).look();
     expect(eventsIn(read, 'error')).toMatchObject([{ id: 'a', code: 'unconfirmed' }]);
     expect(requestsIn(script.acks(1, 1, 6).look(), 'query')).toHaveLength(1);
@@ -343,7 +343,7 @@ describe('resuming', () => {
 
   test('a query waits for the commands before it, also if some of them turn out to be in the log', () => {
     const script = new Script().online().post('a').command({ type: 'join', room: 'attic' }).flush();
-    script.sendQuery({ type: 'query', what: 'names', name: 'attic' });
+    script.sendQuery({ type: 'query', what: 'names', args: { room: 'attic' } });
     script.refused('session-gone').welcome().look();
     const found = message(5, 1, { session: SESSION, seq: 1 });
     const read = script.page({ after: 0, through: 5, live: true, events: [found] }).look();

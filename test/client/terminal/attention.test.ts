@@ -15,7 +15,7 @@ const said = (text: string, index = 2) => message({ text, index });
 const ofType = (story: Story, wanted: string) => story.effects().filter(({ type }) => type === wanted);
 const away = () => Story.online().happen({ type: 'focus', focused: false });
 const levels = (level: 'all' | 'muted') =>
-  ({ type: 'answer', what: 'levels', name: '', rows: [{ room: 'lobby', level }], isNews: true }) as const;
+  ({ type: 'answer', what: 'levels', args: {}, rows: [{ room: 'lobby', level }], isNews: true }) as const;
 
 describe('a message', () => {
   test('is rendered as Markdown, and none of its rows can pass for another message', () => {

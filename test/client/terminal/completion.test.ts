@@ -107,7 +107,7 @@ test('Esc restores the draft, any other key accepts the candidate', () => {
 });
 
 describe('rooms that are not open', () => {
-  const ROOMS = { type: 'query', what: 'room-directory', name: 'o' } as const;
+  const ROOMS = { type: 'query', what: 'room-directory', args: { text: 'o' } } as const;
   const rows = ['lobby', 'dev', 'ops', 'ops-2', 'old'].map((name) => ({
     name,
     topic: '',
@@ -119,7 +119,7 @@ describe('rooms that are not open', () => {
   test('are fetched, and offered together with the open ones', () => {
     const story = among().effects() && among().type('/join o').press('tab');
     expect(story.effects().at(-1)).toEqual({ type: 'query', query: ROOMS, id: 'rooms to complete' });
-    story.hear({ type: 'answer', what: 'room-directory', name: 'o', rows, id: 'rooms to complete' });
+    story.hear({ type: 'answer', what: 'room-directory', args: { text: 'o' }, rows, id: 'rooms to complete' });
     expect(candidates(story)).toEqual(['ops', 'ops-2']);
     expect(typed(story.press('tab'))).toBe('/join ops-2 |');
     expect(story.effects()).toEqual([]);
@@ -130,7 +130,7 @@ describe('rooms that are not open', () => {
     story.hear({
       type: 'answer',
       what: 'room-directory',
-      name: 'ops-',
+      args: { text: 'ops-' },
       rows: rows.slice(3, 4),
       id: 'rooms to complete',
     });
@@ -138,7 +138,13 @@ describe('rooms that are not open', () => {
   });
 
   test('do not replace what was chosen or typed meanwhile, and are not printed', () => {
-    const answer = { type: 'answer', what: 'room-directory', name: 'o', rows, id: 'rooms to complete' } as const;
+    const answer = {
+      type: 'answer',
+      what: 'room-directory',
+      args: { text: 'o' },
+      rows,
+      id: 'rooms to complete',
+    } as const;
     const chosen = among()
       .hear(roomEvent({ room: 'den', nick: 'alice', session: OWN, index: 1 }))
       .press('M-1');

@@ -227,7 +227,7 @@ test('/devices lists devices, adds and removes them', () => {
   const story = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'answer',
     what: 'devices',
-    name: '',
+    args: {},
     rows: devices,
   });
   expect(rows(story).slice(-2)).toEqual([
@@ -283,6 +283,6 @@ describe('a window that was not told which room to open', () => {
 });
 
 test('an empty query result is printed as "none"', () => {
-  const story = Story.online().hear({ type: 'answer', what: 'invited', name: 'lobby', rows: [] });
+  const story = Story.online().hear({ type: 'answer', what: 'invited', args: { room: 'lobby' }, rows: [] });
   expect(rows(story).at(-1)).toBe('09:10 -- invited into #lobby: none');
 });

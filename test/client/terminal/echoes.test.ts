@@ -124,16 +124,16 @@ describe('a window that resumes a saved session', () => {
       { type: 'sidebar', room: 'Lobby' },
       { type: 'sidebar', room: '' },
       { type: 'history', room: 'Lobby', before: 7 },
-      { what: 'names', name: 'Lobby' },
+      { what: 'names', args: { room: 'Lobby' } },
     ]);
     story.hear(online).press('M-2', 'M-1', 'M-2', 'M-1');
     expect(requested()).toMatchObject([
       { type: 'history', room: 'dev', before: 0 },
-      { what: 'names', name: 'dev' },
+      { what: 'names', args: { room: 'dev' } },
     ]);
     // The window is not told who joined or left while it was offline.
     story.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
-    expect(requested()).toMatchObject([{ what: 'names', name: 'Lobby' }]);
+    expect(requested()).toMatchObject([{ what: 'names', args: { room: 'Lobby' } }]);
   });
 
   test('shows a post once when its message comes before the session is known', () => {

@@ -207,14 +207,20 @@ test('a window opened with a message link joins the room and resolves the link',
   const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
   expect(openWindow(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
     { type: 'post', command: { type: 'join', room: 'lobby' } },
-    { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby 1042' } },
+    { type: 'query', query: { type: 'query', what: 'rooms', args: { room: 'lobby', position: 1042 } } },
   ]);
 });
 
 /** The server's answer that the room of a link is now called `name`. */
 function linked(room: string, position: number, name = room) {
   const rows = [{ name, topic: '', members: 1, private: false }];
-  return { type: 'answer', what: 'rooms', name: `${room} ${position}`, rows, id: `goto ?${position} ${room}` } as const;
+  return {
+    type: 'answer',
+    what: 'rooms',
+    args: { room, position },
+    rows,
+    id: `goto ?${position} ${room}`,
+  } as const;
 }
 
 test('a link leads to the room that had its name, also if a newer room has taken that', () => {

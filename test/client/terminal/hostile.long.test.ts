@@ -71,7 +71,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   'an answer': {
     isSaid: true,
     tell: (story, name) =>
-      story.hear({ type: 'answer', what: 'rooms', name: '', rows: [{ name, topic: '', members: 2, private: false }] }),
+      story.hear({ type: 'answer', what: 'rooms', args: {}, rows: [{ name, topic: '', members: 2, private: false }] }),
   },
   'what was found': {
     own: (row, column) => row === 2 && column >= CONVERSATION.from,

@@ -28,7 +28,7 @@ function serve(story: Story, last = 3): Story {
     if (query.type === 'thread')
       return [{ type: 'thread', id, room: 'lobby', root: 2, messages, more: false, moreAfter: false }];
     return query.type === 'query' && query.what === 'threads'
-      ? [{ type: 'answer', what: 'threads', name: '', rows, id }]
+      ? [{ type: 'answer', what: 'threads', args: {}, rows, id }]
       : [];
   });
   return answers.length > 0 ? serve(story.hear(...answers), last) : story;
@@ -151,10 +151,10 @@ describe('the quick switcher', () => {
   test('finds a person who is not loaded yet, and keeps the draft', () => {
     const story = Story.online().type('draft').press('M-k').type('dmt');
     const rows = [{ ...personRow('dmitri'), admin: false, state: 'active' } as const];
-    story.hear({ type: 'answer', what: 'directory', name: '', rows, id: 'switcher' });
+    story.hear({ type: 'answer', what: 'directory', args: {}, rows, id: 'switcher' });
     expect(story.effects()).toHaveLength(2);
-    story.hear({ type: 'answer', what: 'room-directory', name: '', rows: [], id: 'switcher' });
-    expect(story.effects()[0]).toMatchObject({ query: { what: 'directory', name: 'dmt' } });
+    story.hear({ type: 'answer', what: 'room-directory', args: {}, rows: [], id: 'switcher' });
+    expect(story.effects()[0]).toMatchObject({ query: { what: 'directory', args: { text: 'dmt' } } });
     expect(story.press('return').current).toBe('@dmitri');
     expect(story.press('C-k', 'return').chat.current).toMatchObject({ name: 'lobby', draft: 'draft' });
   });

@@ -26,8 +26,8 @@ test('the pin key toggles the selected message; without a selection, /pin takes 
 
 test('/pins lists the messages, and a deleted one leaves neither its text nor its mark', () => {
   const story = Story.online().hear(second, third, about('pin', 2)).enter('/pins');
-  expect(story.effects()).toMatchObject([{ query: { what: 'pins', name: 'lobby' } }]);
-  story.hear({ type: 'answer', what: 'pins', name: 'lobby', rows: [{ index: 2 }], messages: [second] });
+  expect(story.effects()).toMatchObject([{ query: { what: 'pins', args: { room: 'lobby' } } }]);
+  story.hear({ type: 'answer', what: 'pins', args: { room: 'lobby' }, rows: [{ index: 2 }], messages: [second] });
   expect(screen(story)).toMatch(/#lobby has 1 pinned message *\n.*#2 .*<bob> the plan/);
   expect(screen(story.hear(about('delete', 2)))).not.toMatch(/the plan|┊ pinned/);
 });

@@ -13,8 +13,13 @@ test('/join of an unknown room does not create it, and suggests similar names', 
   const story = wide().enter('/join carol');
   expect(story.effects()).toEqual([{ type: 'post', id: '1', command: { type: 'join', room: 'carol', create: false } }]);
   story.hear({ type: 'error', code: 'no-such-room', message: '', id: '1' });
-  expect(story.effects()).toMatchObject([{ query: { what: 'similar', name: 'carol' } }]);
-  story.hear({ type: 'answer', what: 'similar', name: 'carol', rows: [{ name: '@carol' }, { name: 'carols' }] });
+  expect(story.effects()).toMatchObject([{ query: { what: 'similar', args: { room: 'carol' } } }]);
+  story.hear({
+    type: 'answer',
+    what: 'similar',
+    args: { room: 'carol' },
+    rows: [{ name: '@carol' }, { name: 'carols' }],
+  });
   expect(shown(story)).toMatch(/there is no #carol; did you mean \/msg carol or \/join carols\?\n.*\/create carol /);
   expect(story.rooms).toHaveLength(1);
   expect(story.enter('/create carol').effects()).toMatchObject([{ command: { room: 'carol', create: true } }]);
@@ -38,7 +43,7 @@ test.each([
   ['/people recover bob', { invitation: { type: 'recover' } }],
 ])('%s first lists the webhooks and bots that would stop, and runs when it is entered again', (typed, effect) => {
   const story = wide();
-  expect(story.enter(typed).effects()).toMatchObject([{ query: { what: 'owned-bots', name: 'bob' } }]);
+  expect(story.enter(typed).effects()).toMatchObject([{ query: { what: 'owned-bots', args: { owner: 'bob' } } }]);
   expect(shown(story)).toContain('enter it again to confirm');
   expect(story.enter(typed).effects()).toMatchObject([effect]);
 });

@@ -53,13 +53,13 @@ test('after a join, the window fetches the members and the topic without printin
   story.effects();
   story.hear(roomEvent({ nick: 'alice', session: OWN }));
   expect(story.effects()).toEqual([
-    { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
+    { type: 'query', query: { type: 'query', what: 'names', args: { room: 'lobby' } }, id: '' },
     { type: 'query', query: { type: 'sidebar', room: 'lobby', watch: true }, id: '' },
   ]);
   story.hear(sidebar({ topic: 'the log' }));
   expect(room(story).topic).toBe('the log');
   const rows = ['bob', 'alice'].map((name) => personRow(name));
-  story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+  story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
   expect(nicks(story)).toEqual(['bob', 'alice']);
   expect(notices(story)).toEqual([]);
 });
@@ -250,7 +250,7 @@ describe('people', () => {
     const rows = ['', 'tea', 'offline'].map((text) =>
       personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
     );
-    story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
     expect(room(story).people).toEqual([
       { nick: 'n', away: false, offline: false, moderator: false, bot: false },
       { nick: 'ntea', away: true, offline: false, moderator: false, bot: false },
@@ -261,11 +261,11 @@ describe('people', () => {
   test('have an @ while they are moderators of the room', () => {
     const story = Story.online({ columns: 120, rows: 24 });
     const rows = [personRow('bob', { moderator: true })];
-    story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
     const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
     expect(shown()).toContain('@bob');
     expect(
-      notices(story.enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows })).at(-1),
+      notices(story.enter('/names').hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows })).at(-1),
     ).toContain('@bob');
     story.hear(roomEvent({ event: 'no-moderator', index: 2, text: 'alice' }));
     expect(shown()).not.toContain('@bob');
@@ -279,7 +279,7 @@ describe('people', () => {
     expect(nicks(story)).toEqual([]);
     story.effects();
     story.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
-    expect(story.effects()).toMatchObject([{ query: { what: 'names', name: 'lobby' } }, {}]);
+    expect(story.effects()).toMatchObject([{ query: { what: 'names', args: { room: 'lobby' } } }, {}]);
   });
 
   test('are not asked for after a kick, which the servers would refuse', () => {
@@ -312,11 +312,13 @@ describe('people', () => {
 
   test('/names lists people, also of a room that is not open, without opening it', () => {
     const rows = [personRow('zoe', { away: 'away' })];
-    const story = Story.online().enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    const story = Story.online()
+      .enter('/names')
+      .hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
     expect(notices(story)).toEqual(['in #lobby\n  zoe: away']);
-    story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
     expect(notices(story)).toHaveLength(1);
-    story.enter('/names dev').hear({ type: 'answer', what: 'names', name: 'dev', rows });
+    story.enter('/names dev').hear({ type: 'answer', what: 'names', args: { room: 'dev' }, rows });
     expect(names(story)).toEqual(['lobby']);
     expect(notices(story)).toHaveLength(2);
   });
@@ -632,7 +634,7 @@ describe('the topic', () => {
     ({
       type: 'answer',
       what: 'rooms',
-      name: 'lobby',
+      args: { room: 'lobby' },
       rows: [{ name: 'lobby', topic, members: 2, private: false }],
     }) as const;
   const lastWords = (story: Story) => [...room(story).entries].at(-1);

@@ -39,7 +39,7 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
 
 /** What the server sends after a change of the person's settings. */
 export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
-  return { type: 'answer', what: 'own-settings', name: '', rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
+  return { type: 'answer', what: 'own-settings', args: {}, rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
 }
 
 export const ignoring = (...nicks: string[]) => settingsNews({ ignored: nicks.map((nick) => ({ nick, person: 2 })) });
@@ -105,7 +105,7 @@ export class Story {
       { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 0, rooms: [] },
       { type: 'status', state: 'online', server: 2, reason: 'served by server 2' },
       roomEvent({ nick: 'alice', session: OWN, index: 1 }),
-      { type: 'answer', what: 'names', name: 'lobby', rows: [personRow('alice')] },
+      { type: 'answer', what: 'names', args: { room: 'lobby' }, rows: [personRow('alice')] },
     );
     story.effects();
     return story;

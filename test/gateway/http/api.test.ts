@@ -485,6 +485,17 @@ describe('the API', () => {
       expect(await call('renew', claim)).toMatchObject({ holds: true });
     }));
 
+  test('a query takes typed fields, a list as a repeated field, and `name` for its first field', () =>
+    withPrograms(async ({ call, room }) => {
+      const { nick, person } = await call('me');
+      for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
+        expect((await call(query)).rows).toMatchObject([{ nick }]);
+      const withNicks = (count: number) => `absent?room=${room}${'&nicks=x'.repeat(count)}`;
+      expect((await call(withNicks(100))).rows).toEqual([]);
+      for (const query of [withNicks(101), 'names', 'names?room=a&name=b', 'own-rooms?people=x', 'devices?name=a'])
+        expect([query, (await call(query)).status]).toEqual([query, 400]);
+    }));
+
   test('a file is posted with its message', () =>
     withPrograms(async ({ request, call, room }) => {
       const answer = await request(`upload?room=${room}&name=a.txt&text=report`, { method: 'POST', body: 'abc' });

@@ -1,6 +1,6 @@
 /** The approval of a terminal: the gateway's endpoint on the real state machine. */
 import type { Command } from '../../../src/chat/commands';
-import { answerQuery, type QueryKind } from '../../../src/chat/queries';
+import { answerQuery, type QueryKind, queryOf } from '../../../src/chat/queries';
 import type { ClusterConnection } from '../../../src/gateway/cluster-connection';
 import type { GatewaySession } from '../../../src/gateway/gateway-session';
 import { Requests } from '../../../src/gateway/http/requests';
@@ -16,12 +16,16 @@ const SECRET = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF';
 function scene() {
   const world = World.withTwo().governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
   world.open(GATEWAY, '', { visit: 'reading' });
-  const rowsFor = (who: string, what: QueryKind, name = '') => {
-    const { answer } = answerQuery(what, { state: world.state, person: keyFor(who), device: keyFor(who), name });
+  const rowsFor = (who: string, what: QueryKind, args = {}) => {
+    const { answer } = answerQuery(queryOf(what, args), {
+      state: world.state,
+      person: keyFor(who),
+      device: keyFor(who),
+    });
     return 'rows' in answer ? answer.rows : undefined;
   };
   const session = {
-    query: async (what: QueryKind, name: string) => rowsFor(GATEWAY, what, name),
+    query: async (what: QueryKind, args: object) => rowsFor(GATEWAY, what, args),
     post: async (command: Command) => world.does(GATEWAY, command),
   };
   const routes = terminalRoutes(

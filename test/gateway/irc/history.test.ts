@@ -52,7 +52,7 @@ test('CHATHISTORY TARGETS handles more conversations than the query limit; overs
     const nicks = [`bob${runs}`, ...Array.from({ length: 260 }, (_, at) => `gone${at}`), `cy${runs}`];
     const rows = nicks.map((nick) => ({ name: `@${nick}`, messages: 1 }));
     const query = jest.spyOn(ChatSession.prototype, 'sendQuery');
-    query.mockResolvedValueOnce({ type: 'answer', what: 'conversations', name: '', rows });
+    query.mockResolvedValueOnce({ type: 'answer', what: 'conversations', args: {}, rows });
     const lines = await ann.does('CHATHISTORY TARGETS timestamp=2000-01-01 timestamp=2200-01-01 9');
     expect(lines.filter((line) => /TARGETS (bob|cy)/.test(line))).toHaveLength(2);
     for (const command of ['LIST', 'NAMES', 'WHO', 'LUSERS']) {

@@ -66,9 +66,9 @@ class Team extends World {
         if (command.type !== 'report-check' || this.fault !== 'gateway dies') this.does(GATEWAY, command);
         return { type: 'ack' };
       },
-      query: async (what, name) => {
+      query: async (what, ...[args]) => {
         if (this.fault === 'gateway stalls') this.timeMs += 3 * MINUTE_MS;
-        return runQuery(this.state, keyFor(GATEWAY), what, name);
+        return runQuery(this.state, keyFor(GATEWAY), what, args);
       },
     } as CheckerOptions['session'];
     const clock = { monotonicMs: () => this.timeMs, wallMs: () => this.timeMs };

@@ -124,7 +124,7 @@ test("the chat's name and icon reach all clients, need no login, and outlast the
   does(BOB, { type: 'set-chat-name', name: ' Acme\u202e\n' });
   does(ANN, { type: 'erase-person', who: 'bob', confirmed: true });
   open(NEW, 'new');
-  server.request(GATEWAY, { type: 'query', id: 1, what: 'branding', name: '' });
+  server.request(GATEWAY, { type: 'query', id: 1, what: 'branding', args: {} });
   for (const who of [ANN, NEW, GATEWAY])
     expect(server.toldTo(who, 'answer').findLast(({ what }) => what === 'branding')?.rows).toEqual([
       { name: 'Acme', icon },

@@ -14,7 +14,7 @@ function withFive(): ServerHarness {
   for (const [at, nick] of NICKS.entries()) server.enter(at + 1, at + 1, nick);
   for (const one of [3, 4, 5]) server.submit(one, one, 2, [{ type: 'leave', room: 'lobby', text: '' }]);
   server.submit(3, 3, 3, [{ type: 'direct', nick: 'ann', text: 'hi', kind: 'message' }]);
-  server.request(4, { type: 'read', after: server.core.status().position, watched: 'bob,ANN' });
+  server.request(4, { type: 'read', after: server.core.status().position, watched: ['bob', 'ANN'] });
   server.pass(1000);
   server.told.length = 0;
   return server;
@@ -62,7 +62,7 @@ test('with idle clients a server writes nothing, and ticks slowly until a reques
   server.pass(600_000, 100);
   expect(server.effects.filter(({ type }) => type === 'persist')).toEqual([]);
   expect(server.core.tickMs).toBe(100);
-  server.request(1, { type: 'query', id: 1, what: 'people', name: '' });
+  server.request(1, { type: 'query', id: 1, what: 'people', args: {} });
   expect(server.core.tickMs).toBe(10);
   expect(server.toldTo(1, 'answer')).toMatchObject([{ rows: { length: 5 } }]);
 });
@@ -82,7 +82,7 @@ describe('in a cluster', () => {
     await cluster.enter(leader, 1);
     await cluster.enter(other, 2);
     const here = async () => {
-      const answer = await cluster.sendQuery(leader, 1, { type: 'query', id: 1, what: 'people', name: '' }, 'answer');
+      const answer = await cluster.sendQuery(leader, 1, { type: 'query', id: 1, what: 'people', args: {} }, 'answer');
       return answer.rows.length;
     };
     return { cluster, leader, other, here };

@@ -21,7 +21,7 @@ function scene(type: 'add-bot' | 'add-webhook'): ServerHarness {
   ]);
   server.assign(PROGRAM);
   server.open(PROGRAM, PROGRAM, '', { code: 'token' });
-  server.request(PROGRAM, { type: 'read', after: 0, watched: 'ann' });
+  server.request(PROGRAM, { type: 'read', after: 0, watched: ['ann'] });
   return server;
 }
 
@@ -34,7 +34,7 @@ function talk(server: ServerHarness): void {
 const queriesAbout = (room: string): readonly ClientRequest[] => [
   { type: 'history', id: 1, room, before: 0, limit: 10 },
   { ...searchRequest('tulip'), room },
-  { type: 'query', id: 1, what: 'names', name: room },
+  { type: 'query', id: 1, what: 'names', args: { room } },
   { type: 'place', id: 1, room, time: 1, position: 0 },
 ];
 
@@ -53,7 +53,7 @@ test('a webhook is told the outcomes of its posts, and nothing else', () => {
   server.request(ANN, { type: 'typing', room: 'lobby', on: true });
   server.submit(PROGRAM, PROGRAM, 1, [say('disk full')]);
   server.pass(500);
-  for (const query of [...queriesAbout('lobby'), { type: 'query', id: 1, what: 'people', name: '' } as const])
+  for (const query of [...queriesAbout('lobby'), { type: 'query', id: 1, what: 'people', args: {} } as const])
     server.request(PROGRAM, query);
   expect(toProgram(server).map((one) => (one.type === 'error' ? one.code : one.type))).toEqual([
     'challenge',

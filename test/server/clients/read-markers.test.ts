@@ -19,7 +19,7 @@ test('all sessions of a person, and nobody else, can ask how far that person has
   server.assign(3);
   server.request(3, openRequest(1, server.nonce(3), { nick: 'al', salt: salt(9) }));
   server.pass(100);
-  for (const assignment of [2, 3]) server.request(assignment, { type: 'query', id: 5, what: 'markers', name: '' });
+  for (const assignment of [2, 3]) server.request(assignment, { type: 'query', id: 5, what: 'markers', args: {} });
   expect(server.toldTo(3, 'answer')).toEqual([
     { type: 'answer', id: 5, what: 'markers', rows: [{ room: 'lobby', index: 2 }] },
   ]);

@@ -49,12 +49,14 @@ test('a person who left a private room learns nothing new about it, even if invi
     SEARCH,
     { type: 'place', id: 1, room, time: 0, position: 0 },
     { type: 'place', id: 1, room, time: 0, position: 9 },
-    ...(['names', 'settings', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
+    ...(['names', 'settings', 'invited'] as const).map(
+      (what) => ({ type: 'query', id: 1, what, args: { room } }) as const,
+    ),
   ];
   for (const query of queries) expect(answerTo(server, query)).toMatchObject({ type: 'error' });
-  expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });
+  expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', args: { room } })).toMatchObject({ rows: [] });
   expect(messagesFor(server, { type: 'read', after: 0 })).toEqual([]);
-  server.request(ALICE, { type: 'query', id: 1, what: 'invited', name: room });
+  server.request(ALICE, { type: 'query', id: 1, what: 'invited', args: { room } });
   expect(server.toldTo(ALICE, 'answer')).toMatchObject([{ rows: [{ name: 'bob' }] }]);
 });
 
@@ -124,7 +126,7 @@ test('a guest finds a former member only by the username in their messages, and 
   server.submit(BOB, BOB, 2, [{ type: 'ignore', nick: 'carol', on: true }]);
   server.submit(3, 3, 2, [say('line 1'), { type: 'leave', room, text: '' }, { type: 'nick', nick: 'dora' }]);
   expect(['carol', 'dora'].map((from) => messagesFor(server, searchRequest('line', { from })))).toEqual([[1], []]);
-  const settings = () => answerTo(server, { type: 'query', id: 1, what: 'own-settings', name: '' });
+  const settings = () => answerTo(server, { type: 'query', id: 1, what: 'own-settings', args: {} });
   const nick = /"nick":"(_\d+)"/.exec(JSON.stringify(settings()))?.[1] ?? '';
   server.submit(BOB, BOB, 3, [{ type: 'ignore', nick, on: false }]);
   expect(settings()).toMatchObject({ rows: [{ ignored: [] }] });
@@ -149,6 +151,6 @@ test("no query returns messages past the retention limit, even if interleaved wi
 
 test("a room's member list is not cut to the page size for messages", () => {
   const server = withTwo({ pageEvents: 1 });
-  const answer = answerTo(server, { type: 'query', id: 1, what: 'names', name: room });
+  const answer = answerTo(server, { type: 'query', id: 1, what: 'names', args: { room } });
   expect(answer).toMatchObject({ rows: [{ name: 'alice' }, { name: 'bob' }] });
 });

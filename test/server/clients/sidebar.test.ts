@@ -1,5 +1,7 @@
 /** The server's unread counts, and whom it tells when they change. */
+
 import type { Command } from '../../../src/chat/commands';
+import type { SidebarRequest } from '../../../src/protocol/wire/sidebar';
 import { MAX_COUNTED } from '../../../src/server/clients/sidebar';
 import { ServerHarness, say } from '../harness';
 
@@ -17,11 +19,11 @@ function team(limits = {}) {
     sent[who] = before + commands.length;
     expect(server.toldTo(who, 'failed')).toEqual([]);
   };
-  const page = (room = '', from = 0) => {
-    server.request(ALICE, { type: 'sidebar', id: 1, room, from, watch: true });
+  const page = (which: Partial<SidebarRequest> = {}) => {
+    server.request(ALICE, { type: 'sidebar', id: 1, from: 0, watch: true, ...which });
     return server.toldTo(ALICE, 'sidebar').at(-1);
   };
-  return { server, does, page, row: (room = 'lobby') => page(room)?.rows[0] };
+  return { server, does, page, row: (room = 'lobby') => page({ room })?.rows[0] };
 }
 
 test('own, deleted and ignored messages are not unread, nor are events and replies in threads that one does not follow', () => {
@@ -50,10 +52,10 @@ test('the unread count starts at the join, and reports when it is incomplete', (
 test('paging through the sidebar skips no room when the person leaves a room between pages', () => {
   const { does, page } = team({ pageEvents: 2 });
   does(ALICE, direct('bob'), { type: 'join', room: 'dev' }, direct('cleo'));
-  expect(page('@')?.rows).toMatchObject([{ room: '@bob' }, { room: '@cleo' }]);
+  expect(page({ onlyConversations: true })?.rows).toMatchObject([{ room: '@bob' }, { room: '@cleo' }]);
   const first = page();
   does(ALICE, { type: 'leave', room: 'lobby', text: '' });
-  expect([first, page('', first?.next)]).toMatchObject([
+  expect([first, page({ from: first?.next ?? 0 })]).toMatchObject([
     { rows: [{ room: 'lobby' }, { room: '@bob' }] },
     { rows: [{ room: 'dev' }, { room: '@cleo' }], next: 0 },
   ]);

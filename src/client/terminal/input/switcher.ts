@@ -56,7 +56,7 @@ function show(state: WindowState, switcher: Switcher): WindowUpdated {
     return noEffects({ ...state, overlay: switcher });
   return {
     model: { ...state, overlay: { ...switcher, lookup: { text, pending: DIRECTORIES.length } } },
-    effects: DIRECTORIES.map((what) => sendQuery({ type: 'query', what, name: text }, QUERY_ID)),
+    effects: DIRECTORIES.map((what) => sendQuery({ type: 'query', what, args: { text } }, QUERY_ID)),
   };
 }
 

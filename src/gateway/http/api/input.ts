@@ -1,15 +1,16 @@
 /** Reads what a request carries: its query, its body, and the parts of a multipart form. */
+
 import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Dicer } from '@fastify/busboy';
-import { type Fields, SchemaError } from '../../../lib/schema';
+import { pushTo } from '../../../lib/multimap';
+import { type Fields, fromExactJson, SchemaError } from '../../../lib/schema';
 import { fail, HttpError, type Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import { type FileContent, nameIn, readerOf } from '../files';
 import type { PendingRequest } from '../requests';
 import { type Caller, type Callers, REQUEST_BYTES } from './callers';
-import { jsonSchemaOf } from './json-schema';
-import { valuesOf } from './operations';
+import { type JsonSchema, jsonSchemaOf } from './json-schema';
 
 /** The maximum size of a request body other than a multipart form, both before and after decompression. */
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -44,16 +45,21 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
   return /\?(.*)/.exec(incoming.url ?? '')?.[1] ?? '';
 }
 
-/** Parses and validates a query string. @throws SchemaError */
-export function fromQuery(fields: Fields, query: string): Readonly<Record<string, unknown>> {
-  const given = new Map<string, unknown>();
-  for (const [name, value] of new URLSearchParams(query)) {
-    if (given.has(name)) throw new SchemaError('a parameter is given twice in the query string; give each only once');
-    const { type } = Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : { type: '' };
-    if (type === 'boolean' && /^(true|false)$/.test(value)) given.set(name, value === 'true');
-    else given.set(name, type === 'integer' && /^\d+$/.test(value) ? Number(value) : value);
-  }
-  return valuesOf(fields, Object.fromEntries(given));
+/** Parses and validates a query string. A list repeats its parameter. @param subject as in `Operation` @throws SchemaError */
+export function fromQuery(fields: Fields, query: string, subject = 'name'): Readonly<Record<string, unknown>> {
+  const given = new Map<string, string[]>();
+  for (const [name, value] of new URLSearchParams(query)) pushTo(given, name === 'name' ? subject : name, value);
+  const shapeOf = (name: string) => (Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : {});
+  const values = Array.from(given, ([name, texts]) => [name, parseParameter(shapeOf(name), texts)]);
+  return fromExactJson(fields, Object.fromEntries(values));
+}
+
+function parseParameter({ type, items }: JsonSchema, texts: readonly string[]): unknown {
+  if (type === 'array') return texts.map((one) => parseParameter(items as JsonSchema, [one]));
+  if (texts.length > 1) throw new SchemaError('a parameter is given twice in the query string; give each only once');
+  const [value = ''] = texts;
+  if (type === 'boolean' && /^(true|false)$/.test(value)) return value === 'true';
+  return type === 'integer' && /^\d+$/.test(value) ? Number(value) : value;
 }
 
 export function isMultipart({ http: { incoming } }: PendingRequest): boolean {

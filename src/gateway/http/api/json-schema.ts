@@ -33,7 +33,7 @@ function shapeOf(schema: Schema<unknown>): JsonSchema {
     case 'one of':
       return { type: 'string', enum: holds.names };
     case 'list':
-      return arrayOf(jsonSchemaOf(holds.item));
+      return { ...arrayOf(jsonSchemaOf(holds.item)), maxItems: holds.max };
     case 'record':
       return objectOf(holds.fields);
     case 'converted':

@@ -5,7 +5,7 @@
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
 import { MAX_ANSWERS } from '../../../chat/limits';
 import { ConsumerName } from '../../../chat/people/people';
-import { QUERIES } from '../../../chat/queries';
+import { PUBLIC_QUERIES, queryOf } from '../../../chat/queries';
 import { type Action, invite } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
@@ -15,7 +15,7 @@ import {
   count,
   type Fields,
   flag,
-  fromJson,
+  fromExactJson,
   listOf,
   oneOf,
   optional,
@@ -43,20 +43,12 @@ export interface Operation {
   readonly fields: Fields;
   /** Request fields that `fields` cannot describe, as JSON Schema. They are accepted unchecked, so `run` must validate them. */
   readonly more?: Readonly<Record<string, JsonSchema>>;
+  /** The field that a GET may also call `name`. */
+  readonly subject?: string | undefined;
   readonly takesKey?: true;
   readonly result: JsonSchema;
   /** @param key the request's idempotency key, from `keyOf` @returns the response body @throws HttpError, SchemaError */
   run(caller: Caller, values: Values, key?: string): Promise<object>;
-}
-
-/** Validates a JSON object against `fields`. @throws SchemaError also for an unknown field */
-export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Values {
-  if (typeof given !== 'object' || given === null || Array.isArray(given))
-    throw new SchemaError('the request needs a JSON object, not an array or a single value');
-  const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
-  if (other === undefined) return { ...given, ...fromJson(fields, given) };
-  const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
-  throw new SchemaError(`unknown field ${other.slice(0, 32).toWellFormed()}; allowed: ${allowed}`);
 }
 
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
@@ -118,8 +110,6 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
   renew: 'restart the time of a lease',
   unlock: 'release a lock, or stop waiting for it',
-  'own-rooms': 'your rooms and conversations with IDs that survive a rename, or the one with a name or id:ID',
-  users: 'the profiles of those who are online or in your rooms, or of the person with a number',
 };
 
 /** @param extraResult returns more fields for the result, which always has the command's log `position` */
@@ -175,7 +165,7 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
       'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
     );
   setBounded(isLostByClaim, key, false, REMEMBERED_CLAIMS);
-  const rows = await session.query('locks', values.name as string);
+  const rows = await session.query('locks', { name: values.name as string });
   if (!rows)
     fail('unconfirmed', 'the lock was requested, but it is unknown whether you hold it; send the request again');
   const claimed = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
@@ -218,7 +208,7 @@ function answerOf(given: unknown): AnswerCommand {
     throw new SchemaError(
       `each item in answers needs one of these types: ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`,
     );
-  return commandOf(actionOf(form, valuesOf(form.fields, given, { type: true }))) as AnswerCommand;
+  return commandOf(actionOf(form, fromExactJson(form.fields, given, { type: true }))) as AnswerCommand;
 }
 
 const ADVANCE: Operation = {
@@ -325,28 +315,24 @@ const SESSION_QUERIES = [
   queryOperation('cluster', 'the state of the servers'),
 ];
 
-const PUBLIC_QUERIES = [...QUERIES.values()].filter(({ isForGateways }) => !isForGateways);
-const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, maxRows }): Operation => {
-  // Every query takes its subject in the parameter `name`. Also accept the `--json` client's alias for it, such as `room`.
-  const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
-  const names = subject === 'name' ? subject : `${subject} (or name)`;
-  return {
+const QUERY_OPERATIONS = PUBLIC_QUERIES.map(
+  ({ what, summary, args, row, maxRows }): Operation => ({
     method: 'GET',
     name: what,
-    summary: SUMMARIES[what] ?? `the query ${what} of the chat; ${names} says what is asked about`,
-    fields: { [subject]: optional(text), name: optional(text) },
+    summary,
+    fields: args,
+    subject: Object.keys(args)[0],
     result: objectOf({
       rows: listOf(record(row)),
       ...(what === 'pins' && { messages: MESSAGES }),
       ...(maxRows && { more: optional(flag) }),
     }),
     async run(caller, values) {
-      const name = String(values[subject] ?? values.name ?? '');
-      const { rows, messages, more } = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
+      const { rows, messages, more } = orThrow(await caller.session.sendQuery(queryOf(what, values)));
       return { rows, messages, more };
     },
-  };
-});
+  }),
+);
 
 const ME: Operation = {
   method: 'GET',

@@ -1,7 +1,7 @@
 /** The routes of the API and of webhooks. A handler finds the caller, runs an operation, and awaits its outcome. */
 import { Hono } from 'hono';
 import { pushTo } from '../../../lib/multimap';
-import { SchemaError } from '../../../lib/schema';
+import { fromExactJson, SchemaError } from '../../../lib/schema';
 import type { Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import { parseJson } from '../../webhooks/json';
@@ -11,7 +11,7 @@ import { bearerOf, type Caller, type Callers } from './callers';
 import { streamEvents } from './events';
 import { fromQuery, queryOf, readBody } from './input';
 import { openApiDocument } from './openapi';
-import { keyOf, OPERATIONS, type Operation, valuesOf } from './operations';
+import { keyOf, OPERATIONS, type Operation } from './operations';
 import { json, problem, respond, tooMany } from './responses';
 import { upload, uploadPicture } from './upload';
 import { postWebhook, webhookProblem } from './webhooks';
@@ -71,13 +71,13 @@ function wrongMethod(allowed: readonly string[]): Response {
 
 async function query(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
   await caller.until('open', request);
-  return json(await operation.run(caller, fromQuery(operation.fields, queryOf(request))));
+  return json(await operation.run(caller, fromQuery(operation.fields, queryOf(request), operation.subject)));
 }
 
 async function command(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
   const { name, fields, more, takesKey } = operation;
   const { headers, socket } = request.http.incoming;
-  const values = valuesOf(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
+  const values = fromExactJson(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
   const key = keyOf(headers, caller);
   if (key && !takesKey) throw new SchemaError(`/api/${name} takes no Idempotency-Key; remove that header`);
   if (caller.isSlowed) throw tooMany('this token has exceeded its rate limit');

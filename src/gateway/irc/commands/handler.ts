@@ -1,7 +1,7 @@
 /** Types and helpers for the handlers of IRC commands. */
 
 import { conversationName } from '../../../chat/names';
-import type { QueryKind, RowOf } from '../../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowOf } from '../../../chat/queries';
 import type { ErrorEvent } from '../../../client/session/events';
 import type { Connection } from '../connection';
 import type { Tags } from '../message';
@@ -66,9 +66,9 @@ export async function queryList<What extends QueryKind>(
   reply: Reply,
   command: string,
   what: What,
-  name = '',
+  ...[args]: ArgsParameter<What>
 ): Promise<readonly RowOf<What>[] | undefined> {
-  const answer = await session.sendQuery({ type: 'query', what, name });
+  const answer = await session.sendQuery(queryOf(what, args));
   if (answer.type === 'answer') return answer.rows as readonly RowOf<What>[];
   if (answer.code !== 'not-found') refuse(reply, answer, command);
 }

@@ -200,7 +200,7 @@ async function listTargets(connection: Connection, params: readonly string[], re
   if (one === undefined || other === undefined || limit === 0)
     return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Invalid timestamp or limit');
   const { session } = connection;
-  const found = await session.sendQuery({ type: 'query', what: 'conversations', name: '' });
+  const found = await session.sendQuery({ type: 'query', what: 'conversations', args: {} });
   if (found.type === 'error') return reply.fail('CHATHISTORY', 'MESSAGE_ERROR', 'TARGETS', found.message);
   const conversations = found.what === 'conversations' ? found.rows.map(({ name }) => name) : [];
   const rooms = [...new Set([...connection.rooms.values(), ...conversations])];

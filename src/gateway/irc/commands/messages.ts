@@ -119,7 +119,10 @@ function post(
         target,
       );
     const [other] =
-      (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
+      (roomIn(target) === undefined &&
+        kind !== 'notice' &&
+        (await connection.session.query('whois', { nick: target }))) ||
+      [];
     if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
   });
   connection.commands.onPosted(reply, outcomes);

@@ -1,7 +1,7 @@
 /** Commands for features that standard IRC lacks: devices, notifications and locks. All but WEBPUSH answer with notices. */
 
 import { LEVELS } from '../../../chat/notifications/notification-levels';
-import type { QueryKind } from '../../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf } from '../../../chat/queries';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { parseInput } from '../../../client/commands/input';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
@@ -44,12 +44,16 @@ export const NONSTANDARD_COMMANDS: Commands = {
   },
   LOCKS: {
     help: 'LOCKS [name]: who holds which lock, and who waits',
-    run: (connection, { params: [name] }) => showQuery(connection, 'locks', name),
+    run: (connection, { params: [name] }) => showQuery(connection, 'locks', { name }),
   },
 };
 
-async function showQuery(connection: Connection, what: QueryKind, name = ''): Promise<void> {
-  const answer = await connection.session.sendQuery({ type: 'query', what, name });
+async function showQuery<What extends QueryKind>(
+  connection: Connection,
+  what: What,
+  ...[args]: ArgsParameter<What>
+): Promise<void> {
+  const answer = await connection.session.sendQuery(queryOf(what, args));
   connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }
 

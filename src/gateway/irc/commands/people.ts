@@ -1,10 +1,10 @@
 /** The IRC commands about people and presence, such as WHO, WHOIS, AWAY and MONITOR. */
 
 import type { MemberRow, PersonRow } from '../../../chat/features/membership';
-import { MAX_NAME_UNITS, MAX_WATCHED } from '../../../chat/limits';
+import { MAX_PROFILE_NICKS, MAX_WATCHED } from '../../../chat/limits';
 import { fold, isConversation } from '../../../chat/names';
 import { cleanProfileText } from '../../../chat/people/display-names';
-import type { RowOf } from '../../../chat/queries';
+import type { ArgsOf, RowOf } from '../../../chat/queries';
 import { hostOf, whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
@@ -15,8 +15,6 @@ import { type Call, type Commands, listOf, queryList, refuse, roomIn, targetsIn 
 
 /** How many nicks one command may name. */
 const MAX_NICKS = 8;
-/** Matches as many comma-separated nicks as fit in one query. */
-const NICK_LIST = new RegExp(`.{1,${MAX_NAME_UNITS}}(?=,|$)`, 'g');
 
 export const PEOPLE_COMMANDS: Commands = {
   WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
@@ -41,8 +39,8 @@ export const PEOPLE_COMMANDS: Commands = {
 async function who(connection: Connection, { params: [mask = '*', requested = ''], reply }: Call): Promise<void> {
   const room = roomIn(mask);
   const found = await (room === undefined
-    ? queryList(connection, reply, 'WHO', 'people', mask === '*' ? '' : mask)
-    : queryList(connection, reply, 'WHO', 'names', room));
+    ? queryList(connection, reply, 'WHO', 'people', { mask: mask === '*' ? '' : mask })
+    : queryList(connection, reply, 'WHO', 'names', { room }));
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(requested) ?? [];
   const names = await displayNames(connection, found ?? [], room);
   for (const row of found ?? []) {
@@ -58,11 +56,13 @@ async function who(connection: Connection, { params: [mask = '*', requested = ''
 
 /** The display names of these people, by their numbers. @param room set if they are its members */
 async function displayNames({ session }: Connection, people: readonly Pick<PersonRow, 'name'>[], room?: string) {
-  const nicks = people.map(({ name }) => name).join();
-  const lists = room === undefined || isConversation(room) ? (nicks.match(NICK_LIST) ?? []) : [`#${room}`];
+  const nicks = people.map(({ name }) => name);
+  const queries: ArgsOf<'profiles'>[] = [];
+  if (room !== undefined && !isConversation(room)) queries.push({ room });
+  else while (nicks.length > 0) queries.push({ nicks: nicks.splice(0, MAX_PROFILE_NICKS) });
   const names = new Map<number, string>();
-  for (const list of lists)
-    for (const row of (await session.query('profiles', list)) ?? []) names.set(row.person, row.name);
+  for (const args of queries)
+    for (const row of (await session.query('profiles', args)) ?? []) names.set(row.person, row.name);
   return names;
 }
 
@@ -93,7 +93,7 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
 
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
   for (const nick of targetsIn(reply, params.at(-1) ?? '', MAX_NICKS)) {
-    const [found] = (await connection.session.query('whois', nick)) ?? [];
+    const [found] = (await connection.session.query('whois', { nick })) ?? [];
     if (found) sendWhois(connection, found, reply);
     else reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
     reply.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS');
@@ -188,7 +188,7 @@ async function sendPresence(connection: Connection, nicks: readonly string[], re
 /** Looks up the owner of a nick and whether they are away; undefined if they are offline or unknown. */
 async function findOnline(connection: Connection, nick: string) {
   if (isConversation(nick)) return undefined;
-  const [found] = (await connection.session.query('whois', nick)) ?? [];
+  const [found] = (await connection.session.query('whois', { nick })) ?? [];
   return found?.online ? { ...whoOf(found), nick, isAway: found.away !== '' } : undefined;
 }
 

@@ -55,7 +55,7 @@ export const ROOM_COMMANDS: Commands = {
 /** Sends a room's topic, member list and read marker, as after a JOIN. */
 export async function showRoom(connection: Connection, room: string, reply = connection.unlabeled): Promise<void> {
   const [found, rows] = await Promise.all([
-    connection.session.query('rooms', room),
+    connection.session.query('rooms', { room }),
     fetchMembers(connection, room, reply),
   ]);
   const target = targetOf(room);
@@ -69,7 +69,7 @@ export async function showRoom(connection: Connection, room: string, reply = con
 /** Queries the members of a room, and stores them in the cache that all connections share. */
 async function fetchMembers(connection: Connection, room: string, reply: Reply): Promise<readonly MemberRow[]> {
   const { cache } = connection;
-  const rows = await queryList(connection, reply, 'NAMES', 'names', room);
+  const rows = await queryList(connection, reply, 'NAMES', 'names', { room });
   // Do not cache the members of a direct conversation: a name such as `@bob` means a different conversation for each user.
   if (!rows || isConversation(room)) return rows ?? [];
   const nicks = rows.map(({ name }) => name);
@@ -123,7 +123,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   const outcome = await connection.session.post({ type: 'join', room });
   // A member's join by a former name succeeds, but no join event has that name.
   const isAwaited = outcome.type !== 'error' && !connection.rooms.has(key);
-  const name = (isAwaited && (await connection.session.query('rooms', room))?.[0]?.name) || room;
+  const name = (isAwaited && (await connection.session.query('rooms', { room }))?.[0]?.name) || room;
   if (outcome.type === 'error') refuse(reply, outcome, target);
   else if (fold(name) !== key) reply.numeric(ERR.NOSUCHCHANNEL, target, `#${room} is now called #${name}`);
   else {
@@ -137,7 +137,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
 
 async function joinGroup(connection: Connection, group: string, reply: Reply): Promise<void> {
   for (const nick of nicksIn(group)) {
-    if (!(await connection.session.query('whois', nick)))
+    if (!(await connection.session.query('whois', { nick })))
       return reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
   }
   await connection.openChannel(group);
@@ -161,7 +161,7 @@ async function names(connection: Connection, { params: [targets = ''], reply }: 
   const listed = all ? all.slice(0, MAX_LISTED).map(({ name }) => `#${name}`) : targetsIn(reply, targets, MAX_ROOMS);
   for (const target of listed) {
     const room = roomIn(target);
-    const members = room && (await queryList(connection, reply, 'NAMES', 'names', room));
+    const members = room && (await queryList(connection, reply, 'NAMES', 'names', { room }));
     if (members) sendNames(connection, target, members, reply);
   }
   if (all && all.length > MAX_LISTED)
@@ -181,7 +181,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
     if (outcome.type === 'error') refuse(reply, outcome, target);
     return;
   }
-  const found = await connection.session.query('rooms', room);
+  const found = await connection.session.query('rooms', { room });
   const row = isGroup(room) ? { topic: '' } : found?.[0];
   if (!row) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
   if (row.topic === '') return reply.numeric(RPL.NOTOPIC, target, 'No topic is set');
@@ -246,12 +246,12 @@ function refuseInvitation(reply: Reply, nick: string, target: string, refusal: R
 /** Sends the error for a KICK or MODE. IRC has separate numerics for an unknown room, an unknown nick and a non-member. */
 async function refuseIn(connection: Connection, reply: Reply, target: string, who: string, refusal: Refusal) {
   if (refusal.code === 'not-in-room') {
-    const found = await connection.session.query('rooms', roomIn(target) ?? target);
+    const found = await connection.session.query('rooms', { room: roomIn(target) ?? target });
     const exists = found?.[0] !== undefined;
     return reply.numeric(exists ? ERR.NOTONCHANNEL : ERR.NOSUCHCHANNEL, target, refusal.message);
   }
   if (refusal.code !== 'no-such-person') return refuse(reply, refusal, target);
-  const person = await connection.session.query('whois', who);
+  const person = await connection.session.query('whois', { nick: who });
   if (!person) return reply.numeric(ERR.NOSUCHNICK, who, refusal.message);
   return reply.numeric(ERR.USERNOTINCHANNEL, who, target, refusal.message);
 }
@@ -290,7 +290,7 @@ async function changeMode(connection: Connection, reply: Reply, target: string, 
   const who = 'who' in command ? command.who : '';
   // Reject +o for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick.
   if (who && command.on && connection.rooms.has(fold(target.slice(1)))) {
-    const [found] = (await connection.session.query('whois', who)) ?? [];
+    const [found] = (await connection.session.query('whois', { nick: who })) ?? [];
     if (!found) return reply.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
     const isMember = found.rooms.some((room) => fold(room) === fold(command.room));
     if (!isMember) return reply.numeric(ERR.USERNOTINCHANNEL, who, target, 'This person is not in the room');
@@ -306,7 +306,7 @@ function commandOf(letter: string, on: boolean, room: string, who: string): Mode
 }
 
 async function showModes(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const [found] = (await connection.session.query('settings', roomIn(target) ?? '')) ?? [];
+  const [found] = (await connection.session.query('settings', { room: roomIn(target) ?? '' })) ?? [];
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
   const set = MODES.filter(({ option }) => found.options.includes(option));
   // Two modes are always set: only members post (+n), and moderators set the topic (+t).
@@ -314,7 +314,7 @@ async function showModes(connection: Connection, target: string, reply: Reply): 
 }
 
 async function showInvited(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const found = await connection.session.query('invited', roomIn(target) ?? '');
+  const found = await connection.session.query('invited', { room: roomIn(target) ?? '' });
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
   for (const { name } of found) reply.numeric(RPL.INVEXLIST, target, `${name}!*@*`);
   reply.numeric(RPL.ENDOFINVEXLIST, target, 'End of invitations; KICK withdraws one');
@@ -326,7 +326,7 @@ async function userMode(connection: Connection, { params: [target = '', changes]
   if (fold(target) !== fold(nick)) {
     return reply.numeric(ERR.USERSDONTMATCH, 'You can only see and change your own modes');
   }
-  const [self] = ((changes ?? 'B').includes('B') && (await connection.session.query('whois', nick))) || [];
+  const [self] = ((changes ?? 'B').includes('B') && (await connection.session.query('whois', { nick }))) || [];
   if (changes === undefined) {
     const { isInvisible, isBot } = cache.profileOf(me);
     const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}`;

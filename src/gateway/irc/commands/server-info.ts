@@ -126,7 +126,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
 
 async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
   const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
-  if (!isMe && !(await connection.session.query('whois', target)))
+  if (!isMe && !(await connection.session.query('whois', { nick: target })))
     return reply.numeric(ERR.NOSUCHSERVER, target, 'There is no such server');
   for (const line of ABOUT) reply.numeric(RPL.INFO, line);
   reply.numeric(RPL.ENDOFINFO, 'End of INFO');
