@@ -7,9 +7,9 @@
  */
 
 import { IdentityProvider, signInRules } from '../chat/access/identity-state';
-import { JoinLinks } from '../chat/access/join-link-table';
+import { revokeJoinLinks } from '../chat/access/join-link-table';
 import { revokeRecoveryCode } from '../chat/access/sign-in';
-import { Alerts } from '../chat/features/alerts';
+import { recordBackup } from '../chat/features/alerts';
 import { Locks } from '../chat/features/locks';
 import { newCluster } from '../chat/log/cluster';
 import { isRestored, restoredFrom } from '../chat/log/log-id';
@@ -32,7 +32,7 @@ import { type Backup, keepSnapshot } from './folder';
 export async function restoreBackup(backup: Backup, folders: readonly DataFolder[], fenceAbove = 0): Promise<Snapshot> {
   const snapshot = await backup.load();
   snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
-  snapshot.chat.table(Alerts).onBackup(snapshot.round, snapshot.chat.monotonicTime);
+  recordBackup(snapshot.chat, snapshot.round);
   await refuseUsedFolders(folders);
   await restoreCluster(snapshot, backup.files, folders);
   return snapshot;
@@ -127,12 +127,13 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
   for (const person of [...chat.people.values()]) revokeRecoveryCode(chat, person);
   // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
-  if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).update({ suspectedAt: chat.monotonicTime + 1 });
-  chat.table(JoinLinks).revokeAll();
+  if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).merge({ suspectedAt: chat.monotonicTime + 1 });
+  revokeJoinLinks(chat);
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);
-    chat.table(Locks).set({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
+    if (leased.length === 0) chat.table(Locks).delete(name);
+    else chat.table(Locks).put({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
   }
 }
 

@@ -25,7 +25,6 @@ import { markBefore } from './rooms/retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms/rooms';
 import type { EditableSession, Session } from './sessions/sessions';
 import type { ChatState } from './state/state';
-import type { Table } from './state/table';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */
 const MAX_NOTIFIED_CONVERSATIONS = 256;
@@ -52,12 +51,6 @@ export interface Request {
   readonly resolved: readonly Resolution[];
   /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
-}
-
-/** A feature's table whose entries, such as locks or uploads, count against the quota of an account. */
-export interface Releasing extends Table {
-  /** Frees what these accounts hold in the table when they, or a bot's owner, are removed. */
-  release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
 /** What `Application` needs to know about the event kinds of all features (event-kinds.ts). */
@@ -189,7 +182,7 @@ export class Application implements Applied {
   remove(person: EditablePerson, room: EditableRoom): void {
     room.members = room.members.filter((key) => key !== person.key);
     endMembership(person, room.key, this.state.position);
-    for (const table of this.state.tables) table.onRoomLeft?.(person.key, room.key);
+    this.state.trigger('roomLeft', person, room.key);
   }
 
   /** Removes a person from all their rooms. @param text the reason that others see */
@@ -223,7 +216,6 @@ export class Application implements Applied {
     session.online = false;
     session.lastActive = this.monotonicTime;
     this.noteUse(session);
-    for (const table of this.state.tables) table.onSessionOffline?.(session.person);
     if (!this.state.isOnline(session.person)) this.onOnlineChange(session.person);
   }
 

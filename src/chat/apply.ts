@@ -19,7 +19,7 @@ import {
   unbatched,
 } from './commands';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
-import { Alerts, applyAnnounce } from './features/alerts';
+import { applyAnnounce, recordBackup } from './features/alerts';
 import { removeEndedGuests } from './features/guests';
 import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
@@ -55,9 +55,9 @@ const NO_FACTS: Facts = { checked: [], resolved: [] };
 export function applyBatch(application: Application, batch: Batch): void {
   const { state, round } = application;
   for (const entry of batch.entries) {
-    const hadAdmin = state.admins.size > 0;
+    const hadAdmin = state.hasAdmin;
     applyEntry(application, entry);
-    if (!hadAdmin && state.admins.size > 0) cancelRescueLinks(application);
+    if (!hadAdmin && state.hasAdmin) cancelRescueLinks(application);
   }
   if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
 }
@@ -109,7 +109,7 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'announce':
       return applyAnnounce(application, entry);
     case 'backed-up':
-      return state.table(Alerts).onBackup(entry.round, application.monotonicTime);
+      return recordBackup(state, entry.round);
     case 'open':
       return applyOpen(application, entry);
     case 'touch':
@@ -345,7 +345,7 @@ function applySweep(application: Application): void {
   }
   removeEndedGuests(application);
   forgetOverdue(application);
-  for (const table of state.tables) table.onSweep?.(monotonicTime);
+  for (const table of state.tables) table.deleteAll(table.expired(monotonicTime));
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, monotonicTime)) {
       state.removeRoom(room.key);

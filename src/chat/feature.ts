@@ -7,7 +7,9 @@ import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from 
 import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
 import { type Refusal, refuse } from './refusals';
-import type { ChatState, TableClass } from './state/state';
+import type { ChatState } from './state/state';
+import type { TableDeclaration } from './state/table';
+import type { Triggers } from './state/triggers';
 
 type None = Record<never, never>;
 
@@ -19,9 +21,10 @@ export function feature<const Commands = never, const Events = never, const Quer
   readonly commands?: readonly Commands[];
   readonly events?: readonly Events[];
   readonly queries?: readonly Queries[];
-  readonly tables?: readonly TableClass[];
+  readonly tables?: readonly TableDeclaration[];
+  readonly triggers?: Triggers<ChatState>;
 }): Required<typeof parts> {
-  return { commands: [], events: [], queries: [], tables: [], ...parts };
+  return { commands: [], events: [], queries: [], tables: [], triggers: {}, ...parts };
 }
 
 /** Numbers the commands, events or queries of all features. One feature can grow without changing the numbers of another. */

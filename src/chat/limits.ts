@@ -46,6 +46,8 @@ export const EDIT_BYTES = 2048;
 export const MAX_EDITED_STRETCHES = 8;
 /** The length of such a stretch, in events. */
 export const STRETCH_EVENTS = 16_384;
+/** The minimum quota charged per file, so that the quotas also bound the number of files. */
+export const MIN_FILE_BYTES = 128 * 1024;
 /** The maximum number of sessions that a server reports as connected in one log entry. */
 export const MAX_TOUCH_SESSIONS = 4096;
 

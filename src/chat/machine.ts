@@ -8,21 +8,19 @@ import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
 import type { Batch } from './commands';
-import { PresentLimits } from './limits';
-import { ClusterRecord } from './log/cluster';
+import { FEATURES } from './features';
 import { Epochs } from './log/epochs';
-import { Erasure } from './messages/erasure';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './messages/event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './messages/events';
-import { type EditablePerson, type Person, PersonFacts } from './people/people';
+import { endedGuests } from './people/guest-end-dates';
+import type { Person } from './people/people';
 import { isOverdue } from './people/temporary-accounts';
-import { countMarks, dueFloor, packMarks } from './rooms/retention';
-import { type EditableRoom, isAbandoned, RoomFacts } from './rooms/rooms';
-import { type EditableSession, SessionFacts } from './sessions/sessions';
-import { Digest } from './state/digest';
-import type { Edited } from './state/log-state';
-import { type ChatImage, SnapshotWalk, TABLES } from './state/snapshot';
+import { dueFloor, packMarks } from './rooms/retention';
+import { type EditableRoom, isAbandoned, Rooms } from './rooms/rooms';
+import { Digest, hasherOf } from './state/digest';
+import { ChatFacts, type ChatImage, SnapshotWalk, TABLES } from './state/snapshot';
 import { ChatState } from './state/state';
+import { cascadeOf } from './state/triggers';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
 const LEADERS_DIFFER_MS = 1000;
@@ -31,71 +29,84 @@ const EMPTY_CHAIN = new Digest().hex();
 /** How many recently active rooms keep their retention marks as objects, which are quicker to change. */
 export const MAX_UNPACKED_ROOMS = 256;
 const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails };
+const TRIGGERS = [...TABLES.map(cascadeOf), ...FEATURES.map(({ triggers }) => triggers)];
+const hashOfHead = hasherOf(ChatFacts, 'head');
 
 export class ChatMachine extends ChatState {
   /** A hash chain over the results of all batches, without the texts of events. */
   chain = EMPTY_CHAIN;
+  /** The sum of the hashes of all rows. A deleted row is subtracted again, and so leaves no trace (ADR 13). */
+  rowHashes = 0;
   /** The keys of the rooms whose retention marks a batch has left unpacked, oldest first. */
   private readonly unpackedRooms = new Set<string>();
 
   /** @param image the state to start from; by default the empty state before the first round */
   constructor(image?: ChatImage) {
-    super(TABLES);
+    super(TABLES, TRIGGERS);
     if (!image) return;
-    const { head, lists } = image;
-    Object.assign(this, plainFieldsOf(head));
-    this.epochs = new Epochs(head.epochs);
-    this.unerased = new Erasure(head.unerased);
-    for (const id of head.ended) this.endedTable.add(id);
-    // The schemas read people, sessions and rooms in their editable form, so the state takes them over without a copy.
-    for (const person of lists.people) this.insertPerson(person as EditablePerson);
-    for (const session of lists.sessions) this.insertSession(session as EditableSession);
-    for (const room of lists.rooms) this.insertRoom(room as EditableRoom);
-    restoreMembers(lists.people, this.roomsByKey as ReadonlyMap<string, EditableRoom>);
-    for (const Class of TABLES) this.table(Class).restore(lists[Class.format.name] ?? [], head[Class.format.name]);
-    this.freeze();
+    const { epochs, hasCopies, ...plainFields } = image.head;
+    Object.assign(this, plainFields);
+    this.epochs = new Epochs(epochs);
+    this.unerased.hasCopies = hasCopies;
+    for (const table of this.tables) table.restore(image.lists[table.declaration.name] ?? []);
+    restoreMembers(this.people.values(), this.roomsByKey as ReadonlyMap<string, EditableRoom>);
   }
 
-  /** A frozen view of the present state, which later batches do not change. Takes milliseconds. */
   beginSnapshot(): SnapshotWalk {
-    this.freeze();
     return new SnapshotWalk(this.image());
   }
 
-  /** The state as the rows of a snapshot. It is valid until the next change. */
+  /** The state as the rows of a snapshot, which later batches do not change. Takes milliseconds. */
   image(): ChatImage {
-    const head = { epochs: [...this.epochs], ended: [...this.endedTable], unerased: this.unerased.stored };
-    const lists = {
-      people: [...this.people.values()],
-      sessions: [...this.sessions.values()],
-      rooms: [...this.roomsByKey.values()],
+    const lists = Object.fromEntries(this.tables.map((table) => [table.declaration.name, table.rows()]));
+    return { head: this.head(), lists };
+  }
+
+  private head(): ChatFacts {
+    // An import or a restore changes the state outside of a batch.
+    this.commit();
+    const { logId, position, time, monotonicTime, lastNumber, chain, rowHashes, limits, cluster, access, lastErasure } =
+      this;
+    const [epochs, hasCopies] = [this.epochs.list, this.unerased.hasCopies];
+    return {
+      logId,
+      position,
+      time,
+      monotonicTime,
+      lastNumber,
+      chain,
+      rowHashes,
+      limits,
+      cluster,
+      access,
+      lastErasure,
+      epochs,
+      hasCopies,
     };
-    for (const Class of TABLES) {
-      const table = this.table(Class);
-      if (table.head) (head as Record<string, unknown>)[Class.format.name] = table.head();
-      (lists as Record<string, unknown>)[Class.format.name] = table.rows();
-    }
-    return { head: Object.assign(head, plainFieldsOf(this)), lists };
+  }
+
+  private commit(): void {
+    for (const table of this.tables) this.rowHashes = table.commit(this.rowHashes);
   }
 
   /** Applies the batch of a round. Invalid commands are refused in the outcomes; nothing is thrown. */
   apply(round: number, batch: Batch): Applied {
-    this.edition += 1;
-    this.edited = { people: [], sessions: [], rooms: [], notes: [] };
-    for (const table of this.tables) table.onRoundStart?.();
+    for (const table of this.tables) table.beginRound();
     // Ignore a small step back in time, caused by clock skew between leaders. A larger one is the correction of wrong clocks.
     this.time = batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time);
     this.monotonicTime = Math.max(this.monotonicTime, batch.monotonicTime);
     const application = this.newApplication(round, this.time, this.monotonicTime);
     applyBatch(application, batch);
-    this.chain = nextChain(this, application, this.edited);
+    this.chain = nextChain(this.chain, application);
+    this.commit();
     this.packIdleRooms();
     return application;
   }
 
   /** Packs the retention marks of idle rooms. Their encoding stays the same, so a snapshot may share such a room. */
   private packIdleRooms(): void {
-    for (const { key, marks } of this.edited.rooms) if (typeof marks !== 'string') this.unpackedRooms.add(key);
+    for (const { key, after } of this.table(Rooms).changes)
+      if (typeof after?.marks === 'object') this.unpackedRooms.add(key);
     for (const key of this.unpackedRooms) {
       if (this.unpackedRooms.size <= MAX_UNPACKED_ROOMS) return;
       this.unpackedRooms.delete(key);
@@ -123,23 +134,22 @@ export class ChatMachine extends ChatState {
     for (const room of this.roomsByKey.values())
       if (dueFloor(room, monotonicTime) || isAbandoned(room, monotonicTime)) return true;
     for (const person of this.people.values()) if (isOverdue(this, person, monotonicTime)) return true;
-    return this.tables.some((table) => table.isSweepDue?.(monotonicTime));
+    for (const table of this.tables) {
+      const { expiresAt, sweepDelayMs } = table.declaration;
+      for (const row of table.expired(monotonicTime))
+        if ((expiresAt?.(row) ?? 0) + (sweepDelayMs?.(row, this) ?? 0) < monotonicTime) return true;
+    }
+    return endedGuests(this, monotonicTime).length > 0;
   }
 
-  /** A digest for comparing servers. Equal on all that applied the same rounds. */
+  /** A digest of the whole state, for comparing servers. Equal on all that applied the same rounds. */
   digest(): string {
-    return this.chain;
+    return new Digest().number(hashOfHead(this.head())).hex();
   }
-}
-
-/** The fields that have the same form in the state and in the header of a snapshot. */
-function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
-  const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = source;
-  return { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure };
 }
 
 /** Sets the members of each room, in the order of joining. */
-function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, EditableRoom>): void {
+function restoreMembers(people: Iterable<Person>, rooms: ReadonlyMap<string, EditableRoom>): void {
   const byRoom = new Map<string, Person[]>();
   for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
   for (const [room, members] of byRoom) {
@@ -152,40 +162,13 @@ function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, Ed
   }
 }
 
-/**
- * Extends the hash chain by one batch. The hash covers all fields of the changed people, sessions and rooms, but only the lengths
- * of their lists, because new list items are already covered by the events and outcomes.
- */
-function nextChain(
-  { chain, logId, time, monotonicTime, position, limits, cluster }: ChatMachine,
-  { round, runs, outcomes, closed }: Applied,
-  { people, sessions, rooms, notes }: Edited,
-): string {
-  const digest = new Digest()
-    .row([chain, logId, time, monotonicTime, position, round])
-    .row(toRow(PresentLimits, limits));
-  digest.row(toRow(ClusterRecord, cluster));
+/** Extends the hash chain by the results of one batch. */
+function nextChain(chain: string, { round, time, runs, outcomes, closed }: Applied): string {
+  const digest = new Digest().row([chain, time, round]);
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));
-  for (const person of people) {
-    const { devices, revoked, rooms: present, past } = person;
-    digest
-      .row(toRow(PersonFacts, person))
-      .row([devices.length, revoked.length, present.size, past.length, person.levels.length]);
-  }
-  for (const session of sessions) {
-    const { outcomes: known } = session;
-    digest.row(toRow(SessionFacts, session)).row([known.size, known.droppedThrough]);
-  }
-  for (const room of rooms) {
-    const { members, marks, moderators, quiet, invited } = room;
-    // The topic is left out like the texts of events, because it can be erased.
-    const facts = room.topic === '' ? room : { ...room, topic: '' };
-    digest.row(toRow(RoomFacts, facts)).row([members.length, countMarks(marks), room.formerNames.length]);
-    digest.row([moderators, quiet, invited]);
-  }
   for (const { session } of closed) digest.text(session);
-  return digest.row(notes).hex();
+  return digest.hex();
 }
 
 /**

@@ -29,16 +29,29 @@ export function unpackCounts(packed: string, max = packed.length): number[] {
 }
 
 /** The keys and values of a map, alternating. */
-export function pairsOf(map: ReadonlyMap<string, number>): readonly (string | number)[] {
+type Pairs = readonly (string | number)[];
+
+export function pairsOf(map: ReadonlyMap<string, number>): Pairs {
   const pairs: (string | number)[] = [];
   for (const [key, value] of map) pairs.push(key, value);
   return pairs;
 }
 
-export function mapOfPairs(pairs: readonly (string | number)[]): Map<string, number> {
+export function mapOfPairs(pairs: Pairs): Map<string, number> {
   const map = new Map<string, number>();
   for (let at = 0; at < pairs.length; at += 2) map.set(pairs[at] as string, pairs[at + 1] as number);
   return map;
+}
+
+export function valueInPairs(pairs: Pairs, key: string): number | undefined {
+  const at = pairs.indexOf(key);
+  return at < 0 ? undefined : (pairs[at + 1] as number);
+}
+
+/** A copy in which the key has this value, or without the key if the value is undefined. */
+export function withPair(pairs: Pairs, key: string, value: number | undefined): Pairs {
+  const [at, pair] = [pairs.indexOf(key), value === undefined ? [] : [key, value]];
+  return at < 0 ? pairs.concat(pair) : pairs.toSpliced(at, 2, ...pair);
 }
 
 /** Makes equal strings in nested arrays share their memory. @param pool the strings seen so far */

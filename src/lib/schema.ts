@@ -37,6 +37,8 @@ export interface Schema<Value> {
   read(row: readonly unknown[], at: number, name: string): Value;
   /** Reads a value whose JSON form differs from its array form. `value` is undefined for an absent field. @throws SchemaError */
   readJson?(value: unknown, name: string): Value;
+  /** The row that stands for the value in the state's digest, if hashing all of it in each round would be too slow. */
+  digested?(value: Value): readonly unknown[];
 }
 
 /** Describes a record with a fixed `type`. */
@@ -384,6 +386,15 @@ export function converted<Inner, Value>(
     write: (value, row) => inner.write(to(value), row),
     read: (row, at, name) => from(inner.read(row, at, name)),
   };
+}
+
+/** Passes each value that is read through `build`, which may change its layout in memory but none of its fields. */
+export function rebuilt<Inner, Value extends Inner>(
+  inner: Schema<Inner>,
+  build: (read: Inner) => Value,
+): Schema<Value> {
+  const { width, holds, write } = inner;
+  return { width, holds, write, read: (row, at, name) => build(inner.read(row, at, name)) };
 }
 
 /** Adds a validation that runs on reading. @param problem the error text if it fails, such as "ends before it begins" */

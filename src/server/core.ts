@@ -9,7 +9,7 @@
  */
 
 import type { Entry } from '../chat/commands';
-import { Alerts } from '../chat/features/alerts';
+import { Alerts, LastBackup } from '../chat/features/alerts';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
 import { maySend } from '../chat/features/push';
 import { Files } from '../chat/features/uploads';
@@ -454,7 +454,7 @@ export class ServerCore {
   status(): ServerStatus {
     const view = this.replica.view();
     const { chat } = this.context;
-    const { lastBackup: last } = chat.table(Alerts);
+    const [last] = chat.table(LastBackup).rows();
     return {
       id: this.options.id,
       pid: this.options.pid,

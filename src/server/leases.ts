@@ -2,6 +2,7 @@
  * Expires lock leases that were not renewed (ADR 45). The leader times a lease on its monotonic clock, from when it first sees
  * the renewal. The holder counts from before it sent the renewal, so it always gives up first, whatever the wall clocks do.
  */
+
 import { type Claim, Locks } from '../chat/features/locks';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { ServerContext } from './context';
@@ -19,7 +20,7 @@ export class Leases {
 
   tick(nowMs: number): void {
     const { chat, view, propose, options } = this.context;
-    const locks = chat.table(Locks).byName;
+    const locks = chat.table(Locks).byKey;
     if (locks.size === 0 || nowMs < this.pollDueMs || view().role !== 'leader') return;
     this.pollDueMs = nowMs + POLL_MS;
     const entries: Uint8Array[] = [];

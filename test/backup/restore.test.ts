@@ -61,7 +61,7 @@ test('a restored folder verifies, and has the people and rooms but no state of t
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<{ key: string; marks?: Marks }> = []) =>
-      [...all].map((one) => ({ ...one, edition: 0, marks: unpackMarks(one.marks ?? []) }));
+      [...all].map((one) => ({ ...one, marks: unpackMarks(one.marks ?? []) }));
     expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
   }
 });
@@ -76,7 +76,7 @@ test('a restored chat starts at the protocol version of its backup', async () =>
 test('after a restore, the refusal of a refresh token from the backup only begins a grace period', async () => {
   const world = World.withTwo();
   world.apply({ type: 'sign-in-rules', rules: RULES });
-  const { row } = (await restore(await backupOf(world))).chat.table(IdentityProvider);
+  const row = (await restore(await backupOf(world))).chat.table(IdentityProvider).of();
   expect(judge(confirmedAt(world.timeMs), 'revoked', 9, row, () => [])).toMatchObject({
     refusedAt: 0,
     isSuspended: false,
@@ -119,7 +119,7 @@ test('a restore ends all lock claims, but a leased lock stays blocked until its 
   const world = talked();
   world.does(ALICE, lock('staging', 'holder'), lock('staging', 'waiter'), lock('by-hand'), lock('forever'));
   const later = worldOf(await restore(await backupOf(world)));
-  expect([...later.state.table(Locks).byName.keys()]).toEqual(['staging']);
+  expect([...later.state.table(Locks).byKey.keys()]).toEqual(['staging']);
   const renew = (claim: string) => ({ type: 'renew', name: 'staging', claim }) as const;
   const next = { ...lock('staging', 'next'), wait: false };
   const unlock = { type: 'unlock', name: 'staging', claim: 'holder', nick: '' } as const;
@@ -134,7 +134,7 @@ test('fencing numbers continue above the number that the operator gives, whateve
   expect(raised.chat.logId).not.toBe(plain.chat.logId);
   const later = worldOf(raised);
   later.does(id(5), lock('staging'));
-  expect(later.state.table(Locks).byName.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
+  expect(later.state.table(Locks).byKey.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
 });
 
 test('hosts get the same files from the same backup, and another log ID from another one', async () => {

@@ -16,7 +16,7 @@
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
 import { FEATURES } from '../../src/chat/features';
-import { Pushes } from '../../src/chat/features/push';
+import { PushSender } from '../../src/chat/features/push';
 import { Files } from '../../src/chat/features/uploads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { idOfSecret } from '../../src/chat/messages/attachments';
@@ -499,8 +499,8 @@ describe('command permissions', () => {
       ];
       const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
       const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
-      state.table(Files).set(file);
-      state.table(Pushes).setSender({ session: '', vapid: VAPID, position: 0 });
+      state.table(Files).put(file);
+      state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
       const applied = state.apply(world.round, {
         time: 0,
         monotonicTime: 0,

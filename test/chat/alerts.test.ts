@@ -1,5 +1,5 @@
 import { mayRead } from '../../src/chat/access/visibility';
-import { Alerts, type Announce, FORGET_MS } from '../../src/chat/features/alerts';
+import { Alerts, type Announce, FORGET_MS, LastBackup } from '../../src/chat/features/alerts';
 import { listOwnRooms } from '../../src/chat/features/read-markers';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, restored, World } from './world';
@@ -71,5 +71,5 @@ test('the time of the last backup is in the snapshot, and a late duplicate does 
     world.timeMs += 1000;
     world.apply({ type: 'backed-up', round });
   }
-  expect(restored(world.state).table(Alerts).lastBackup).toEqual({ round: 7, at: 2000 });
+  expect(restored(world.state).table(LastBackup).of()).toEqual({ round: 7, at: 2000 });
 });

@@ -2,9 +2,9 @@
 
 import type { Command } from '../../src/chat/commands';
 import { Locks, MAX_CLAIMS, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
-import { Profiles, profileRow } from '../../src/chat/features/profiles';
-import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
-import { Files, MIN_BYTES } from '../../src/chat/features/uploads';
+import { changedProfiles, profileRow } from '../../src/chat/features/profiles';
+import { ReadMarkers, setMarker } from '../../src/chat/features/read-markers';
+import { Files } from '../../src/chat/features/uploads';
 import {
   type ChatLimits,
   FIRST_LIMITS,
@@ -13,6 +13,7 @@ import {
   MAX_INVITATIONS,
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
+  MIN_FILE_BYTES,
 } from '../../src/chat/limits';
 import { idOfSecret } from '../../src/chat/messages/attachments';
 import type { Person } from '../../src/chat/people/people';
@@ -94,7 +95,7 @@ class Team {
     for (let at = 0; at < count; at += 1)
       this.world.state
         .table(UsedKeys)
-        .add({ person, owner: person, key: hash(at), request: hash(0), position: 1, until: 1e9 }, undefined);
+        .put({ person, owner: person, key: hash(at), request: hash(0), position: 1, until: 1e9 });
   }
 
   private letIn(by: string, command: Command & { readonly nick: string }): string {
@@ -125,7 +126,7 @@ const keyed = (number: number): Command => ({
   command: { type: 'say', room: 'lobby', text: 'once', kind: 'message' },
 });
 const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
-const FILES = { fileQuotaPerPerson: 100 * MIN_BYTES, fileQuota: 1000 * MIN_BYTES };
+const FILES = { fileQuotaPerPerson: 100 * MIN_FILE_BYTES, fileQuota: 1000 * MIN_FILE_BYTES };
 
 describe('a bot', () => {
   test("uses its owner's quota of files, also after it is removed, until an admin gives it a budget of its own", () => {
@@ -175,22 +176,17 @@ describe('a bot', () => {
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
     team.does('alice', say('lobby', 'hello'));
     const has = (nick: string, count: number) => {
-      for (let at = 0; at < count; at += 1)
-        state.table(ReadMarkers).advance(team.person(nick).key, { room: `${at}`, index: 1 });
+      for (let at = 0; at < count; at += 1) setMarker(state, team.person(nick).key, `${at}`, 1);
     };
     has('calm', 1);
     has('robot', 1);
-    has('other', BOTS_FACTOR * MARKERS_PER_ROW);
-    for (let at = 0; at < 200_000; at += 1) state.table(ReadMarkers).advance(`${at}`, { room: 'lobby', index: 1 });
+    has('other', BOTS_FACTOR * FIRST_LIMITS.roomsPerPerson);
+    for (let at = 0; at < 200_000; at += 1) setMarker(state, `${at}`, 'lobby', 1);
     for (const nick of ['robot', 'mal']) team.does(nick, { type: 'read', room: 'lobby', index: 1 });
-    expect(
-      ['calm', 'robot'].map((nick) =>
-        state
-          .table(ReadMarkers)
-          .of(team.person(nick).key)
-          .map(({ room }) => room),
-      ),
-    ).toEqual([['0'], ['0', 'lobby']]);
+    expect(['calm', 'robot'].map((nick) => state.table(ReadMarkers).of(team.person(nick).key).markers)).toEqual([
+      ['0', 1],
+      ['0', 1, 'lobby', 1],
+    ]);
   });
 
   test("with its own budget still loses its locks when an admin releases all of its owner's locks", () => {
@@ -285,7 +281,7 @@ describe('an invitation allowance', () => {
     );
     expect(['alice', 'mal'].map((nick) => isOffered(team, nick))).toEqual([true, false]);
     team.does('alice', give('mal', 2));
-    expect([...team.world.state.table(Profiles).changed]).toEqual([team.person('mal').key]);
+    expect([...changedProfiles(team.world.state)]).toEqual([team.person('mal').key]);
     expect(verdicts(team.does('mal', member('ivy'), guest('gus'), member('joe'), guest('joe')))).toEqual([
       'ok',
       'ok',
@@ -328,7 +324,7 @@ describe('an invitation allowance', () => {
       code: code('gus'),
     });
     world.open(id(1), '', { code: code('gus') });
-    expect(world.state.table(Profiles).changed).toContain(team.person('mal').key);
+    expect(changedProfiles(world.state)).toContain(team.person('mal').key);
     world.timeMs += 2000;
     world.apply({ type: 'sweep' });
     expect([team.person('gus').state, team.tries('mal', guest('joe'))]).toEqual(['removed', 'missing-role']);
@@ -389,7 +385,7 @@ test('a removal frees the uploads, locks and idempotency keys of the person and 
   team.does('alice', remove('mal'));
   const { state } = team.world;
   const [files, locks, usedKeys] = [state.table(Files), state.table(Locks), state.table(UsedKeys)];
-  expect([files.used, [...locks.byName.keys()], usedKeys.size]).toEqual([MIN_BYTES, ['calm'], 1]);
+  expect([files.used, [...locks.byKey.keys()], usedKeys.size]).toEqual([MIN_FILE_BYTES, ['calm'], 1]);
 });
 
 describe('a webhook', () => {

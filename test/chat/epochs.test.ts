@@ -71,7 +71,7 @@ test('a client can resume if its epoch is unknown or no longer stored', () => {
   const seen = seenIn(world);
   for (let start = 0; start < 300; start += 1)
     world.open(BOB, 'bob', { resume: true, assignment: `${start}`.padEnd(9) });
-  expect([...world.state.epochs]).toHaveLength(256);
+  expect(world.state.epochs.list).toHaveLength(256);
   for (const epoch of ['', seen.epoch]) expect(comeBack(world, { ...seen, epoch }).opened[0]?.refusal).toBeUndefined();
 });
 

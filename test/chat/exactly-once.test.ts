@@ -3,7 +3,6 @@
 import { missedRanges } from '../../src/chat/access/visibility';
 import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../src/chat/commands';
 import { MAX_ANSWERS } from '../../src/chat/limits';
-import { ChatMachine } from '../../src/chat/machine';
 import { numberedName } from '../../src/chat/names';
 import { MAX_CONSUMERS } from '../../src/chat/people/people';
 import { COMMAND_BYTES } from '../../src/chat/quotas/work-budget';
@@ -80,15 +79,16 @@ describe('an idempotency key', () => {
   });
 
   test('that has expired is swept even behind a longer-lived key, and at once near a limit', () => {
-    const keys = new ChatMachine().table(UsedKeys);
+    const world = new World();
+    const keys = world.state.table(UsedKeys);
     const use = (key: string, until: number) =>
-      keys.add({ person: 'a', owner: 'a', key, request: '', position: 0, until }, undefined);
+      keys.put({ person: 'a', owner: 'a', key, request: '', position: 0, until });
     use('long', 1e9);
     use('short', 1);
-    expect([2, 1e8].map((monotonicTime) => keys.isSweepDue(monotonicTime))).toEqual([false, true]);
+    expect([2, 1e8].map((monotonicTime) => world.state.sweepDue(monotonicTime))).toEqual([false, true]);
     for (let at = 0; at < MAX_KEYS_OF_PERSON / 2; at += 1) use(`${at}`, 1);
-    expect([1, 2].map((monotonicTime) => keys.isSweepDue(monotonicTime))).toEqual([false, true]);
-    keys.onSweep(2);
+    expect([1, 2].map((monotonicTime) => world.state.sweepDue(monotonicTime))).toEqual([false, true]);
+    world.sweep(2);
     expect(keys.rows()).toMatchObject([{ key: 'long' }]);
   });
 });

@@ -1,6 +1,6 @@
 import type { ChatMachine } from '../../src/chat/machine';
-import { Digest } from '../../src/chat/state/digest';
-import { SnapshotWalk } from '../../src/chat/state/snapshot';
+import { addHashes, Digest, hasherOf } from '../../src/chat/state/digest';
+import { type ChatImage, SnapshotWalk, TABLES } from '../../src/chat/state/snapshot';
 
 /** A digest of everything that a snapshot of the state would hold. */
 export function fullDigest(machine: ChatMachine): string {
@@ -8,4 +8,11 @@ export function fullDigest(machine: ChatMachine): string {
   const digest = new Digest();
   for (let chunk = walk.next(1); chunk; chunk = walk.next(1)) digest.row(chunk);
   return digest.hex();
+}
+
+const HASHERS = TABLES.map(({ name, row }) => ({ name, hash: hasherOf(row, name) }));
+
+/** Computes from all rows what the state maintains with each write. They differ if a row was changed without its table. */
+export function sumOfRowHashes({ lists }: ChatImage): number {
+  return HASHERS.flatMap(({ name, hash }) => lists[name]?.map(hash) ?? []).reduce(addHashes, 0);
 }

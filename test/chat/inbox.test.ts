@@ -1,11 +1,12 @@
 /** The bounds of inboxes and followed threads. */
 
 import type { Command } from '../../src/chat/commands';
-import { attentionIn, Inbox, MAX_INBOX } from '../../src/chat/features/inbox';
-import { MAX_THREADS_OF_ONE, QUIET_MS, Threads } from '../../src/chat/features/threads';
+import { attentionIn, Inbox, MAX_INBOX, setRecipients } from '../../src/chat/features/inbox';
+import { MAX_THREADS_OF_ONE, QUIET_MS, ThreadReaders, Threads, threadsOf } from '../../src/chat/features/threads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ReplacedText } from '../../src/chat/messages/erasure';
 import { COMMAND_BYTES } from '../../src/chat/quotas/work-budget';
+import type { TableDeclaration } from '../../src/chat/state/table';
 import { fromRow, toRow } from '../../src/lib/schema';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
@@ -30,7 +31,7 @@ test("one sender's flood of mentions and threads does not evict inbox items from
   post(world, ALICE, '@bob');
   post(world, ALICE, '@bob', 1);
   for (let index = 2; index < 2 * MAX_INBOX; index += 1) post(world, EVE, '@bob', index);
-  const threads = state.table(Threads).of(state.personNamed('bob')?.number ?? 0);
+  const threads = threadsOf(state, state.personNamed('bob')?.number ?? 0);
   const items = state.table(Inbox).rows();
   expect([items[0]?.index, items[1]?.index, threads[0]?.root]).toEqual([1, 2, 1]);
   expect([items.length <= MAX_INBOX, threads.length <= MAX_THREADS_OF_ONE]).toEqual([true, true]);
@@ -42,15 +43,15 @@ test('inbox and thread changes replace their rows, so a snapshot cannot reuse st
   const flags = { isOfBot: false, hasMentions: true, threadOnly: false };
   const steps: ((world: World, both: number[]) => unknown)[] = [
     (world) => [undefined, 1, 1, 1].map((target) => post(world, ALICE, '@bob', target)),
-    ({ state }, both) => state.table(Inbox).set({ ...item, ...flags, to: both, late: both }),
+    ({ state }, both) => setRecipients(state, { ...item, ...flags, to: both, late: both }),
     (world) => world.does(BOB, { type: 'read', room: 'lobby', index: 1 }),
     (world) => world.does(BOB, { type: 'read-thread', room: 'lobby', root: 1, index: 2 }),
-    ({ state }) => state.table(Threads).onMessageDeleted('lobby', 3),
+    ({ state }) => state.trigger('messageDeleted', { room: 'lobby', index: 3 }),
     (world) => world.does(BOB, { type: 'leave', room: 'lobby', text: '' }),
   ];
   const world = World.withTwo(FIRST_LIMITS);
   const both = Array.from(world.state.people.values(), ({ number }) => number);
-  const rows = () => [Inbox, Threads].map((Class) => world.state.table<Inbox | Threads>(Class).rows());
+  const rows = () => [Inbox, Threads, ThreadReaders].map((one: TableDeclaration) => world.state.table(one).rows());
   const changes = steps.map((step) => {
     const before = rows();
     step(world, both);
@@ -59,10 +60,11 @@ test('inbox and thread changes replace their rows, so a snapshot cannot reuse st
       .map(Number)
       .join('');
   });
-  expect(changes).toEqual(['11', '10', '10', '01', '01', '11']);
+  expect(changes).toEqual(['111', '100', '100', '011', '010', '100']);
   expect(rows()).toMatchObject([
     [{ to: [both[0]], late: [both[0]] }],
-    [{ readers: [{ person: both[0] }], replies: [{ index: 4 }] }],
+    [{ replies: [{ index: 4 }] }],
+    [{ person: both[0] }],
   ]);
 });
 
@@ -120,7 +122,7 @@ test('splitting a command group into log entries does not repeat a long room nam
 });
 
 test('a deletion does not look at every reply of other threads', () => {
-  const threads = World.withTwo(FIRST_LIMITS).state.table(Threads);
+  const { state } = World.withTwo(FIRST_LIMITS);
   const look = jest.fn((at: number) => 2 + 2 * at);
   const replies = Array.from({ length: 1000 }, (_, at) => ({
     author: 1,
@@ -128,14 +130,14 @@ test('a deletion does not look at every reply of other threads', () => {
       return look(at);
     },
   }));
-  threads.restore([{ room: 'lobby', root: 1, time: 0, readers: [], replies }]);
-  threads.onMessageDeleted('lobby', 501);
+  state.table(Threads).restore([{ room: 'lobby', root: 1, time: 0, replies }]);
+  state.trigger('messageDeleted', { room: 'lobby', index: 501 });
   expect(look.mock.calls.length).toBeLessThan(20);
 });
 
 test('a thread keeps no replies for a bot that never reads them', () => {
   const world = World.withTwo(FIRST_LIMITS);
-  world.state.editPerson(keyFor(BOB)).role = 'bot';
+  world.state.setRights(world.state.editPerson(keyFor(BOB)), 'bot');
   for (const target of [undefined, 1, 1]) post(world, ALICE, '@bob', target);
   expect(world.state.table(Threads).rows()).toMatchObject([{ replies: [] }]);
 });
@@ -149,4 +151,17 @@ test("the way a batch of messages is split does not reveal another person's noti
     return resolved.map(({ seq }) => seq - group.firstSeq);
   };
   expect(resolvedOf('lunch')).toEqual(resolvedOf('merger'));
+});
+
+test('a message for more people than one row holds notifies each once, and one who leaves takes it from nobody else', () => {
+  const world = World.withTwo(FIRST_LIMITS);
+  const sessions = Array.from({ length: 70 }, (_, at) => id(0x1000 + at));
+  for (const [at, session] of sessions.entries())
+    world.apply(world.opening(session, `n${at}`), world.group(session, { type: 'join', room: 'lobby' }));
+  const mentions = () => sessions.map((session) => attentionIn(world.state, keyFor(session), 'lobby').mentions);
+  post(world, ALICE, `@channel ${sessions.map((_, at) => `@n${at}`).join(' ')}`);
+  world.does(id(0x1000), { type: 'leave', room: 'lobby', text: '' });
+  expect(mentions()).toEqual([0, ...Array(69).fill(1)]);
+  world.state.trigger('messageDeleted', { room: 'lobby', index: 1 });
+  expect(mentions()).toEqual(Array(70).fill(0));
 });

@@ -1,4 +1,5 @@
 /** Locks: who holds one, who waits, who may end a claim, and who sees what. */
+
 import type { Command, CommandOf, Entry } from '../../src/chat/commands';
 import { Locks, MAX_CLAIMS, MAX_LOCKS, MAX_QUEUE, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
 import { keyFor } from '../people';
@@ -35,7 +36,7 @@ function withBot(limits = {}): World {
 /** The holder, then those who wait. */
 const queue = ({ state }: World) =>
   runQuery(state, keyFor(ALICE), 'locks', { name: 'staging' })?.map(({ nick }) => nick);
-const fence = ({ state }: World) => state.table(Locks).byName.get('staging')?.claims[0]?.fence ?? 0;
+const fence = ({ state }: World) => state.table(Locks).byKey.get('staging')?.claims[0]?.fence ?? 0;
 const seen = ({ events }: Done) =>
   events.map(({ room, kind, nick, details = '{}', text }) =>
     [room, JSON.parse(details).how ?? kind, nick, text].join(' ').trim(),
@@ -47,7 +48,7 @@ function expiry({ state }: World, session: string): Entry {
   const { id: claim = '', round = 0 } =
     state
       .table(Locks)
-      .byName.get('staging')
+      .byKey.get('staging')
       ?.claims.find((one) => one.person === person) ?? {};
   return { type: 'expire', lock: 'staging', person, claim, round };
 }
@@ -66,7 +67,7 @@ describe('acquiring and releasing a lock', () => {
     expect(seen(world.does(CAROL, unlock()))).toEqual(['lobby released carol', 'lobby locked alice']);
     fences.push(fence(world));
     world.does(ALICE, unlock());
-    expect(world.state.table(Locks).byName.size).toBe(0);
+    expect(world.state.table(Locks).byKey.size).toBe(0);
     world.does(BOB, lock());
     fences.push(fence(world));
     expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b));
@@ -114,7 +115,7 @@ describe('acquiring and releasing a lock', () => {
       'bad-text',
       'bad-text',
     ]);
-    expect(world.state.table(Locks).byName.size).toBe(0);
+    expect(world.state.table(Locks).byKey.size).toBe(0);
   });
 
   test('a person and their bots share one quota per queue, and one across all locks', () => {
@@ -138,7 +139,7 @@ describe('acquiring and releasing a lock', () => {
       );
     }
     expect([queue(world)?.length, verdicts(world.does(CAROL, lock()))]).toEqual([MAX_QUEUE, ['list-full']]);
-    for (let number = 0x100; world.state.table(Locks).byName.size < MAX_LOCKS; number += 1) {
+    for (let number = 0x100; world.state.table(Locks).byKey.size < MAX_LOCKS; number += 1) {
       world.open(id(number), `n${number}`);
       world.does(
         id(number),
@@ -249,7 +250,7 @@ describe("releasing another person's lock", () => {
       'no-claim',
       'ok',
     ]);
-    expect([[...world.state.table(Locks).byName.keys()], queue(world)]).toEqual([['staging'], ['carol']]);
+    expect([[...world.state.table(Locks).byKey.keys()], queue(world)]).toEqual([['staging'], ['carol']]);
   });
 
   test('by removing the person passes it to the next waiter, not to their own queued claim', () => {
@@ -316,7 +317,7 @@ describe('lock visibility', () => {
     world.timeMs += 30 * 86_400_000;
     world.sweep(0);
     expect(world.state.roomNamed('staff')).toBeUndefined();
-    expect(world.state.table(Locks).byName.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
+    expect(world.state.table(Locks).byKey.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
     expect(runQuery(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     world.join(CAROL, 'staff');
     expect(verdicts(world.does(CAROL, unlock()))).toEqual(['missing-role']);

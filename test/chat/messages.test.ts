@@ -46,7 +46,7 @@ function bobs(world: World, texts: readonly string[], room: string, firstSeq: nu
 
 /** The lobby and Bob's last sequence afterwards. */
 function after({ roomsByKey, sessions, position }: ChatMachine) {
-  const { edition, ...room } = roomsByKey.get('lobby') as ReturnType<ChatMachine['editRoom']>;
+  const room = roomsByKey.get('lobby');
   return { room, position, lastSeq: sessions.get(BOB)?.lastSeq };
 }
 

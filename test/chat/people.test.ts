@@ -219,8 +219,7 @@ describe('admins', () => {
 
   test.each(commands)('alone can use $type', (command) => {
     const world = governed();
-    const facts = () =>
-      [...world.state.people.values(), ...world.state.roomsByKey.values()].map((one) => ({ ...one, edition: 0 }));
+    const facts = () => [...world.state.people.values(), ...world.state.roomsByKey.values()].map((one) => ({ ...one }));
     const before = JSON.stringify(facts());
     const applied = world.does(BOB, command);
     expect([verdicts(applied), applied.events]).toEqual([['missing-role'], []]);

@@ -248,7 +248,7 @@ export function programCommands(
 
 /** Makes a random command of a session fit the state to which it will be applied. */
 export function fitted(state: ChatState, session: SessionId, command: Command): Command {
-  const numbers = [...state.table(Pushes).byPerson.values()].flatMap((one) =>
+  const numbers = [...state.table(Pushes).byKey.values()].flatMap((one) =>
     one.subscriptions.map(({ number }) => number),
   );
   if (command.type === 'add-notification')
@@ -288,7 +288,7 @@ export function timed(state: ChatState, entry: Entry): Entry {
   if (entry.type === 'expire') {
     const lease = state
       .table(Locks)
-      .byName.get(entry.lock)
+      .byKey.get(entry.lock)
       ?.claims.find(({ leaseMs }) => leaseMs > 0);
     return lease
       ? { ...entry, person: lease.person, claim: lease.id, round: Math.max(0, lease.round - entry.round) }

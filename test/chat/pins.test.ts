@@ -127,7 +127,7 @@ test('pins are limited per room, and per person together with their bots', () =>
   });
   world.open(id(3), '', { code: code('token') });
   for (let at = 1; at < MAX_PINS_OF_ONE; at += 1)
-    world.state.table(Pins).add({ room: `room${at}`, index: 1, author: 1, by: 2 });
+    world.state.table(Pins).put({ room: `room${at}`, index: 1, author: 1, by: 2 });
   expect(verdicts(does(world, id(3), pin(1), pin(2)))).toEqual(['ok', 'list-full']);
   expect(verdicts(does(world, BOB, pin(2)))).toEqual(['list-full']);
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);

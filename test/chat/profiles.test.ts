@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { Profiles, profileRow } from '../../src/chat/features/profiles';
+import { changedProfiles, Profiles, profileRow } from '../../src/chat/features/profiles';
 import { eventsOf } from '../../src/chat/messages/events';
 import { refuseNick } from '../../src/chat/people/nicks';
 import type { Person } from '../../src/chat/people/people';
@@ -45,7 +45,7 @@ test('a profile is reported as changed when another name or username starts or s
   for (const [at, command] of steps.entries()) {
     world.does(BOB, command);
     expect(rowOf(world.state, 'alice').displayName).toBe(at % 2 ? 'Ann Lee' : 'Ann Lee (@alice)');
-    expect(world.state.table(Profiles).changed).toContain(keyFor(ALICE));
+    expect(changedProfiles(world.state)).toContain(keyFor(ALICE));
   }
 });
 

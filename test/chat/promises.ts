@@ -42,7 +42,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
       promise(!isPrivate || owner?.rooms.has(room) || owner?.role === 'admin', `${nick} reads only what its owner may`);
     }
   }
-  for (const { name, claims } of state.table(Locks).byName.values()) {
+  for (const { name, claims } of state.table(Locks).byKey.values()) {
     for (const [at, { person, id, room, why, fence, leaseMs, isRevoked }] of claims.entries()) {
       once(`the claim ${id} of ${person} to ${name}`);
       promise(fence > 0 === (at === 0), `only the first in the queue holds ${name}`);
@@ -55,7 +55,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
       if (fence > 0) once(`the fence ${fence}`);
     }
   }
-  for (const { person, subscriptions } of state.table(Pushes).byPerson.values()) {
+  for (const { person, subscriptions } of state.table(Pushes).byKey.values()) {
     const devices = state.people.get(person)?.devices.map(({ key }) => key) ?? [];
     for (const { number, device } of subscriptions)
       promise(devices.includes(device), `subscription ${number} is of a device of its person`);

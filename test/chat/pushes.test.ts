@@ -1,7 +1,6 @@
 /** Web Push in the replicated state: which gateway sends, and how subscriptions are limited and deleted. */
 
-import type { Command } from '../../src/chat/commands';
-import { GroupCommand } from '../../src/chat/commands';
+import { type Command, GroupCommand } from '../../src/chat/commands';
 import {
   MAX_NOTIFICATIONS,
   MAX_NOTIFICATIONS_OF_ROOM,
@@ -58,7 +57,7 @@ describe('the gateway that sends push notifications', () => {
     world.governedBy(ALICE, { gatewayKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
     expect(verdicts(world.does(GATEWAY, SEND))).toEqual(['not-allowed']);
     world.does(OTHER_GATEWAY, { ...SEND, vapid: 'another' });
-    expect([world.state.table(Pushes).size, verdicts(world.does(BOB, subscribing('one')))]).toEqual([
+    expect([world.state.table(Pushes).used, verdicts(world.does(BOB, subscribing('one')))]).toEqual([
       0,
       ['not-allowed'],
     ]);
@@ -92,7 +91,7 @@ describe('a push subscription', () => {
     world.open(PHONE, '', { code: code('phone'), device: 'phone' });
     world.does(PHONE, subscribing('phone'));
     world.does(by, command);
-    expect([endpoints(world), restored(world.state).table(Pushes).size]).toEqual([left.map(endpointOf), left.length]);
+    expect([endpoints(world), restored(world.state).table(Pushes).used]).toEqual([left.map(endpointOf), left.length]);
   });
 
   test('keeps a bounded number of notifications per room and in total, without duplicates', () => {
@@ -139,5 +138,5 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
   const copy = restored(world.state);
   expect(subscriptionsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
   expect([beyondBounds(world.state), fullDigest(copy)]).toEqual([[], fullDigest(world.state)]);
-  expect([...copy.table(Pushes).byPerson]).toEqual([...world.state.table(Pushes).byPerson]);
+  expect([...copy.table(Pushes).byKey]).toEqual([...world.state.table(Pushes).byKey]);
 });

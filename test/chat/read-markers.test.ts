@@ -1,10 +1,11 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
 import { type Command, toGroupCommands } from '../../src/chat/commands';
-import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
+import { ReadMarkers } from '../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms/rooms';
+import { TABLES } from '../../src/chat/state/snapshot';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
 import { fullDigest } from './full-digest';
@@ -97,8 +98,7 @@ test('markers are in the digests and in a snapshot', () => {
   one.does(ALICE, read('@bob', 1));
   const restored = fromChunks(chunksOf(one.state));
   expect(restored.table(ReadMarkers).rows()).toEqual(one.state.table(ReadMarkers).rows());
-  const markers = restored.table(ReadMarkers);
-  expect([ALICE, BOB].flatMap((one) => markers.of(keyFor(one)))).toHaveLength(3);
+  expect([ALICE, BOB].flatMap((one) => known(restored, one))).toHaveLength(3);
   expect(fullDigest(restored)).toBe(fullDigest(one.state));
   const changed = chunksOf(one.state) as unknown as [number, string, [string, [string, number]]][];
   (changed.find(([, kind]) => kind === 'markers')?.[2][1] ?? [])[1] = 0;
@@ -106,7 +106,7 @@ test('markers are in the digests and in a snapshot', () => {
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
-  ['a person twice', (row) => row.push(keyFor(ALICE), []), 'the snapshot has a person with read markers twice'],
+  ['a person twice', (row) => row.push(keyFor(ALICE), []), 'the snapshot has two rows in markers with the same key'],
   [
     'two markers for one room',
     ([, own]) => own.push('lobby', 2),
@@ -130,7 +130,7 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   const row = chunks.find(([, kind]) => kind === 'markers')?.[2] as [string, unknown[], ...unknown[]];
   expect(row).toHaveLength(2);
   spoil(row);
-  chunks[0]?.[3].splice(3, 1, row.length / 2);
+  chunks[0]?.[3].splice(TABLES.indexOf(ReadMarkers), 1, row.length / 2);
   expect(() => fromChunks(chunks)).toThrow(new SchemaError(reason));
 });
 
@@ -138,11 +138,11 @@ describe('bounds', () => {
   test('a marker is kept until its person leaves the room, however many markers they have', () => {
     const world = talked();
     world.apply({ type: 'limits', limits: FIRST_LIMITS });
-    const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);
+    const rooms = Array.from({ length: FIRST_LIMITS.roomsPerPerson - 1 }, (_, at) => `r${at}`);
     world.does(ALICE, read('lobby', 1), read('@bob', 1));
     for (const room of rooms) world.does(ALICE, { type: 'join', room }, say(room, 'hi'), read(room, 1));
-    expect(known(fromChunks(chunksOf(world.state)))).toEqual(['lobby', '@bob', ...rooms].map((room) => [room, 1]));
+    expect(known(fromChunks(chunksOf(world.state)))).toEqual(['lobby', ...rooms, '@bob'].map((room) => [room, 1]));
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
-    expect(known(world.state)?.[0]).toEqual(['@bob', 1]);
+    expect(known(world.state)).toEqual([...rooms, '@bob'].map((room) => [room, 1]));
   });
 });

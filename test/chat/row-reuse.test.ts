@@ -3,9 +3,9 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
-import { LISTS } from '../../src/chat/state/snapshot';
+import { TABLES } from '../../src/chat/state/snapshot';
 import { addPasskey } from '../passkey';
-import { fullDigest } from './full-digest';
+import { fullDigest, sumOfRowHashes } from './full-digest';
 import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
 import { batchesOf, type Round } from './snapshot-log';
@@ -80,25 +80,29 @@ function logOf(seed: number): readonly Round[] {
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
     roundOf(1, [addPasskey(1), addPasskey(2)]),
     roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
+    ...[1, 2].map((round) => ({ ms: 1, entries: [{ type: 'backed-up', round } as const] })),
+    roundOf(1, [{ type: 'erase-person', who: 'bob', confirmed: true }]),
     roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
-    { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
+    { ms: 86_400_000, entries: [{ type: 'sweep' }] },
+    { ms: 1, entries: [{ type: 'erase' }] },
   ];
 }
 
 test('after random commands, no table mutates a row in place, and the state matches one restored from a snapshot', () => {
-  const unchanged = new Set(LISTS.map(({ name }) => name));
+  const unchanged = new Set(TABLES.map(({ name }) => name));
   for (let seed = 1; seed <= 8; seed += 1) {
     const [state, watcher] = [new ChatMachine(), new RowWatcher()];
     const references = Array.from({ length: REFERENCES }, () => new ChatMachine());
     for (const [round, batch] of batchesOf(logOf(seed)).entries()) {
       for (const one of [state, ...references]) one.apply(round, batch);
       watcher.check(state);
+      expect([seed, round, state.rowHashes]).toEqual([seed, round, sumOfRowHashes(state.image())]);
       const reference = restored(references[round % REFERENCES] as ChatMachine);
       references[round % REFERENCES] = reference;
       expect([seed, round, fullDigest(state)]).toEqual([seed, round, fullDigest(reference)]);
     }
     for (const name of watcher.changedLists) unchanged.delete(name);
   }
-  // A new table needs commands above that change its rows.
-  expect([...unchanged]).toEqual([]);
+  // A new table needs commands above that change its rows. These two have no field that could change.
+  expect([...unchanged]).toEqual(['endedSessions', 'deletedFiles']);
 });

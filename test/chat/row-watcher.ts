@@ -1,6 +1,6 @@
 /** Snapshots reuse the encoding of a row object that they have seen (ADR 54), so a row that changes in place would be lost. */
 import type { ChatMachine } from '../../src/chat/machine';
-import { LISTS } from '../../src/chat/state/snapshot';
+import { TABLES } from '../../src/chat/state/snapshot';
 import { toRow } from '../../src/lib/schema';
 
 export class RowWatcher {
@@ -12,7 +12,7 @@ export class RowWatcher {
   /** Takes a snapshot. @throws if a row of the previous one has changed in place */
   check(state: ChatMachine): void {
     const { lists } = state.beginSnapshot().image;
-    for (const { name, row: schema } of LISTS) {
+    for (const { name, row: schema } of TABLES) {
       const encode = (row: unknown) => JSON.stringify(toRow(schema, row));
       const rows = new Map(lists[name]?.map((row) => [row, encode(row)]));
       for (const [row, before] of this.seen.get(name) ?? []) {

@@ -4,7 +4,7 @@ import { IdentityProvider, signInRules } from '../../src/chat/access/identity-st
 import { MAX_NAMESAKES } from '../../src/chat/access/sign-in';
 import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
 import { passkeyKey } from '../../src/chat/ids';
-import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people/people';
+import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER, People } from '../../src/chat/people/people';
 import { answerQuery, queryOf } from '../../src/chat/queries';
 import { isMadePassword, newCode } from '../../src/client/session/invitations';
 import { parseToken } from '../../src/config/keys/token';
@@ -88,7 +88,7 @@ test.each(
 
 test('while single sign-on is required, passkeys and recovery codes are not accepted, created or offered', () => {
   const world = prepared();
-  world.state.table(IdentityProvider).update({ rules: { ...signInRules(world.state), isRequired: true } });
+  world.state.table(IdentityProvider).merge({ rules: { ...signInRules(world.state), isRequired: true } });
   const created = world.does(BOB, addPasskey(2), { type: 'add-recovery-code', code: code('new') });
   expect([...tryBoth(world), ...verdicts(created)]).toEqual(new Array(4).fill('not-allowed'));
   expect(methods(world)).toMatchObject({ rows: [] });
@@ -132,9 +132,8 @@ test('a thief who exhausts the device allowance can neither revive a revoked key
 
 test('at the lifetime limit on devices, a recovery still revokes the old ones but admits no new one', () => {
   const world = prepared();
-  world.state.editPerson(keyFor(BOB)).revoked = Array.from({ length: MAX_DEVICES_EVER - 3 }, (_, at) =>
-    passkeyKey(code(`${at}`)),
-  );
+  const revoked = Array.from({ length: MAX_DEVICES_EVER - 3 }, (_, at) => passkeyKey(code(`${at}`)));
+  world.state.table(People).update(keyFor(BOB), { revoked });
   world.does(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
   expect([world.knock(BOB, ''), world.knock(id(1), '', { code: code('link') })]).toEqual([
     'device-removed',

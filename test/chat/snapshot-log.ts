@@ -14,8 +14,8 @@ import {
 } from '../../src/chat/commands';
 import { Locks } from '../../src/chat/features/locks';
 import { Pins } from '../../src/chat/features/pins';
-import { Pushes } from '../../src/chat/features/push';
-import { ReadMarkers } from '../../src/chat/features/read-markers';
+import { Pushes, PushSender } from '../../src/chat/features/push';
+import { ConversationMarkers, ReadMarkers } from '../../src/chat/features/read-markers';
 import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
@@ -23,6 +23,7 @@ import type { Applied } from '../../src/chat/messages/events';
 import { ANONYMOUS_MS } from '../../src/chat/people/people';
 import { OwnBudgets } from '../../src/chat/quotas/budgets';
 import { unpackMarks } from '../../src/chat/rooms/retention';
+import { Rooms } from '../../src/chat/rooms/rooms';
 import { UsedKeys } from '../../src/chat/sessions/exactly-once';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { resolveTexts } from '../../src/server/clients/resolve';
@@ -330,7 +331,7 @@ function nextOf(
 }
 
 /** The results of a round as plain data. */
-export function told(applied: Applied): Applied {
+export function told(applied: Applied) {
   const {
     round,
     time,
@@ -360,34 +361,34 @@ export function told(applied: Applied): Applied {
     opened,
     closed,
     changed,
-    erasure,
+    erasure: erasure?.stored,
     attention,
     newLevels,
     stale,
   };
 }
 
-/** The whole state as plain data, without what differs between servers: editions. */
+/** The whole state as plain data. */
 export function everything(state: ChatMachine) {
   const { logId, position, time, chain, limits, people, sessions, roomsByKey, access } = state;
   return {
     chain,
     head: { logId, position, time, limits, access },
-    people: [...people.values()].map((person) => ({ ...person, edition: 0, rooms: [...person.rooms] })),
+    people: [...people.values()].map((person) => ({ ...person, rooms: [...person.rooms] })),
     sessions: [...sessions.values()].map((session) => ({
       ...session,
-      edition: 0,
       outcomes: [...session.outcomes],
       droppedThrough: session.outcomes.droppedThrough,
     })),
-    rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0, marks: unpackMarks(room.marks) })),
+    rooms: [...roomsByKey.values()].map((room) => ({ ...room, marks: unpackMarks(room.marks) })),
     markers: state.table(ReadMarkers).rows(),
+    conversationMarkers: state.table(ConversationMarkers).rows(),
     locks: state.table(Locks).rows(),
     usedKeys: state.table(UsedKeys).rows(),
     settings: state.table(Settings).rows(),
     ownBudgets: state.table(OwnBudgets).rows(),
     pins: state.table(Pins).rows(),
-    pushes: [state.table(Pushes).sender, state.table(Pushes).size, ...state.table(Pushes).byPerson.values()],
+    pushes: [state.table(PushSender).of(), state.table(Pushes).used, ...state.table(Pushes).byKey.values()],
     ...lookedUp(state),
   };
 }
@@ -400,10 +401,10 @@ export function lookedUp(state: ChatMachine) {
       person: state.personOf(key),
       sessions: state.sessionsOf(key).map(({ id: session }) => session),
       conversations: [...state.conversations(key)],
-      founded: state.foundedBy(key),
+      founded: state.table(Rooms).usedBy(key),
       rights: [state.isAdmin(key), state.isFirstAdmin(key), state.isUnlimited(key)],
       links: state.linksOf(key),
-      locks: state.table(Locks).ofPerson(key),
+      locks: [...state.table(Locks).keys('person', key)].sort(),
       invitees: [...state.inviteesOf(key)].sort(),
       bots: [...state.botsOf(key)].sort(),
     })),
@@ -412,7 +413,7 @@ export function lookedUp(state: ChatMachine) {
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),
-    locksOfRooms: [...state.roomsByKey.keys()].map((key) => state.table(Locks).ofRoom(key)),
+    locksOfRooms: [...state.roomsByKey.keys()].map((key) => [...state.table(Locks).keys('room', key)].sort()),
     counts: [state.nicks.size, state.admins.size, state.table(UsedKeys).size],
     autoJoinRooms: state.autoJoinRooms,
   };

@@ -6,7 +6,7 @@ import { eventsOf } from '../../src/chat/messages/events';
 import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/state/snapshot';
 import { toRow } from '../../src/lib/schema';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
-import { fullDigest } from './full-digest';
+import { fullDigest, sumOfRowHashes } from './full-digest';
 import { brokenPromises } from './promises';
 import { wasIn } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
@@ -87,9 +87,9 @@ test('a snapshot has the state from when it began, and the restored state contin
 });
 
 test('tables reuse the rows that have not changed, and neither mutate a row nor keep a stale one', () => {
-  const rowsOf = (state: ChatMachine) => TABLES.map((Class) => state.table(Class).rows());
+  const rowsOf = (state: ChatMachine) => state.tables.map((table) => table.rows());
   const encoded = (lists: ReturnType<typeof rowsOf>) =>
-    JSON.stringify(TABLES.map(({ format }, at) => lists[at]?.map((row) => toRow(format.row, row))));
+    JSON.stringify(TABLES.map((declared, at) => lists[at]?.map((row) => toRow(declared.row, row))));
   fc.assert(
     fc.property(logs, (log) => {
       const [state, batches] = [new ChatMachine(), batchesOf(log)];
@@ -101,8 +101,9 @@ test('tables reuse the rows that have not changed, and neither mutate a row nor 
       }
       const rows = rowsOf(state);
       expect(encoded(rows)).toBe(encoded(rowsOf(applied(batches))));
+      expect(state.rowHashes).toBe(sumOfRowHashes(state.image()));
       const restored = new ChatMachine();
-      for (const [at, Class] of TABLES.entries()) restored.table(Class).restore(rows[at] ?? [], undefined);
+      for (const [at, table] of restored.tables.entries()) table.restore(rows[at] ?? []);
       const known = new Set(rows.flat());
       expect(
         [state, restored]

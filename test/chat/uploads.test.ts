@@ -2,8 +2,9 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { Files, MIN_BYTES, UPLOAD_MS } from '../../src/chat/features/uploads';
+import { Files, UPLOAD_MS } from '../../src/chat/features/uploads';
 import type { SessionId } from '../../src/chat/ids';
+import { MIN_FILE_BYTES } from '../../src/chat/limits';
 import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/messages/attachments';
 import { utf8Length } from '../../src/chat/messages/text';
 import { fullDigest } from './full-digest';
@@ -131,7 +132,7 @@ test.each<[string, (world: World) => unknown]>([
     world.join(who, 'lobby');
   }
   send(world, BOB, 1);
-  expect(world.state.table(Files).used).toBe(MIN_BYTES);
+  expect(world.state.table(Files).used).toBe(MIN_FILE_BYTES);
   end(world);
   expect([world.state.table(Files).used, world.state.unerased.files.length]).toEqual([0, 1]);
 });

@@ -2,9 +2,8 @@
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, type Entry, type Group, type Open, toGroupCommands } from '../../src/chat/commands';
-import { MIN_BYTES } from '../../src/chat/features/uploads';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
-import type { ChatLimits } from '../../src/chat/limits';
+import { type ChatLimits, MIN_FILE_BYTES } from '../../src/chat/limits';
 import type { Seen } from '../../src/chat/log/epochs';
 import { ChatMachine } from '../../src/chat/machine';
 import { decodeDetails } from '../../src/chat/messages/event-kinds';
@@ -39,8 +38,8 @@ export const LIMITS: ChatLimits = {
   sessionWindow: 16,
   outcomesPerPerson: 8192,
   fileBytes: 1000,
-  fileQuotaPerPerson: 3 * MIN_BYTES,
-  fileQuota: 5 * MIN_BYTES,
+  fileQuotaPerPerson: 3 * MIN_FILE_BYTES,
+  fileQuota: 5 * MIN_FILE_BYTES,
   fileChunkBytes: 64,
   roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 1000,

@@ -1,16 +1,15 @@
 /**
  * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
- * fails here until it has a bound. The tables of features declare theirs (`TableFormat.bounds`).
+ * fails here until it has a bound. The tables of features declare theirs (`TableDeclaration.bounds`).
  * docs/reference/limits.md says whose share each is, and what frees it.
  */
 
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
 import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
-import { MIN_BYTES } from '../../src/chat/features/uploads';
-import { type ChatLimits, MAX_KEYS, MAX_TERMINAL_NAME, MAX_UNERASED } from '../../src/chat/limits';
+import { type ChatLimits, MAX_KEYS, MAX_TERMINAL_NAME } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
-import { maxRoomKeyUnits } from '../../src/chat/rooms/rooms';
-import { ChatFacts, LISTS, TABLES } from '../../src/chat/state/snapshot';
+import { maxRoomKeyUnits, Rooms } from '../../src/chat/rooms/rooms';
+import { ChatFacts, TABLES } from '../../src/chat/state/snapshot';
 import type { Schema } from '../../src/lib/schema';
 
 const KEY = 43;
@@ -19,17 +18,9 @@ const KEY = 43;
 function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
   const roomKey = maxRoomKeyUnits(limits);
-  const files = Math.floor(limits.fileQuota / MIN_BYTES);
   return {
     'head.logId': 16,
     'head.chain': 16,
-    'head.ended': 8192,
-    'head.unerased.messages': MAX_UNERASED,
-    'head.unerased.messages.room': roomKey,
-    'head.unerased.floors': limits.rooms,
-    'head.unerased.floors.room': roomKey,
-    'head.unerased.authors': limits.people,
-    'head.unerased.files': MAX_UNERASED + files,
     'head.epochs': 256,
     'head.epochs.id': 8,
     'head.cluster.used': 65_535,
@@ -53,8 +44,9 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.rooms.room': roomKey,
     'people.past': 256,
     'people.past.room': roomKey,
-    'sessions.assignment': 32,
-    'sessions.outcomes.runs': limits.sessionWindow,
+    'markers.markers.room': roomKey,
+    'locks.claims.room': roomKey,
+    'joinLinks.rooms.room': roomKey,
     'rooms.key': roomKey,
     'rooms.name': roomKey,
     'rooms.topic': limits.topicBytes,
@@ -64,8 +56,11 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.quiet': 64,
     'rooms.invited': 500,
     'rooms.formerNames.name': name,
-    files,
-    ...Object.assign({}, ...TABLES.map(({ format }) => format.bounds?.(limits))),
+    ...Object.fromEntries(
+      TABLES.flatMap(({ name, bounds }) =>
+        Object.entries({ room: roomKey, ...bounds(limits) }).map(([path, max]) => [`${name}.${path}`, max]),
+      ),
+    ),
   };
 }
 
@@ -80,7 +75,7 @@ export function unboundedFields(limits: ChatLimits): readonly string[] {
     if (holds.kind !== 'list') return [];
     return [...(holds.max > MAX_KEYS ? [path] : []), ...fieldsOf(holds.item, itemPath(holds.item, path))];
   };
-  const all = [{ name: 'head', row: ChatFacts }, ...LISTS].flatMap(({ name, row }) => fieldsOf(row, name));
+  const all = [{ name: 'head', row: ChatFacts }, ...TABLES].flatMap(({ name, row }) => fieldsOf(row, name));
   return all.filter((path) => bounds[path] === undefined);
 }
 
@@ -110,10 +105,11 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
   const walk = state.beginSnapshot();
   for (let chunk = walk.next(1000); chunk; chunk = walk.next(1000)) {
     const [number, kind, row] = chunk as [number, string, unknown[]];
-    const list = LISTS.find(({ name }) => name === kind);
+    const list = TABLES.find(({ name }) => name === kind);
     if (number === 0) visit(ChatFacts, row, 0, 'head');
     else if (list) visitAll(list.row, row, kind);
   }
+  for (const { declaration, size } of state.tables) check(`${declaration.name}.rows`, size);
   const { limits } = state;
   for (const { key } of state.people.values()) {
     if (state.isUnlimited(key)) continue;
@@ -122,14 +118,14 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
     check('sessions of a person', sessions.length, limits.sessionsPerPerson);
     // Each session may keep its own share whatever the others keep.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
-    check('rooms that a person has founded', state.foundedBy(key), limits.foundedPerPerson);
+    check('rooms that a person has founded', state.table(Rooms).usedBy(key), limits.foundedPerPerson);
     const claims = state
       .table(Locks)
-      .ofPerson(key)
+      .find('person', key)
       .flatMap((lock) => lock.claims.filter(({ owner }) => owner === key));
     check('claims of a person and their bots', claims.length, MAX_CLAIMS);
   }
-  check('subscriptions', state.table(Pushes).size, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.admins.size);
+  check('subscriptions', state.table(Pushes).used, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.admins.size);
   return [...found];
 }
 

@@ -7,6 +7,7 @@ import { Locks } from '../../src/chat/features/locks';
 import type { PersonKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
+import { Rooms } from '../../src/chat/rooms/rooms';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { openSnapshot, snapshotChunks } from '../../src/store/data-folder/snapshot-file';
@@ -164,7 +165,7 @@ test('after one member has exhausted all their quotas, others can still post, cr
     const firstSeq = (world.state.sessions.get(session)?.lastSeq ?? 0) + 1;
     world.apply(groupOf(session, firstSeq, 0, greed.burst(24, holdingsOf(world.state, keyFor(BOB)))));
   }
-  expect(world.state.foundedBy(keyFor(BOB))).toBe(SMALL.foundedPerPerson);
+  expect(world.state.table(Rooms).usedBy(keyFor(BOB))).toBe(SMALL.foundedPerPerson);
   expect(world.state.inviteesOf(keyFor(BOB)).size).toBeLessThanOrEqual(SMALL.invitationsPerMember);
   const commands: Command[] = [
     say('lobby', 'still here'),

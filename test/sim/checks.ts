@@ -33,7 +33,7 @@ import { Pages } from './pages';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
 import { Starts } from './starts';
-import { firstDifference, imageOf } from './states';
+import { firstDifference } from './states';
 import { Violation } from './trace';
 
 /** The private fields of a server's core, which only the checks read. */
@@ -628,8 +628,8 @@ export class Checks {
     checkReplica(replica);
     this.made += 1 + checkBounds(server);
     if (applier.applied !== this.chosen.length) return;
-    this.referenceImage ??= imageOf(this.reference);
-    const section = firstDifference(this.referenceImage, imageOf(context.chat));
+    this.referenceImage ??= this.reference.image();
+    const section = firstDifference(this.referenceImage, context.chat.image());
     if (section === undefined) return;
     throw new Violation('equal states', `server ${server.id} differs in its ${section} after round ${applier.applied}`);
   }

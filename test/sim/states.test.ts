@@ -3,22 +3,22 @@ import fc from 'fast-check';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Marks, NO_MARK, packMarks } from '../../src/chat/rooms/retention';
 import { newRoom } from '../../src/chat/rooms/rooms';
-import { LISTS } from '../../src/chat/state/snapshot';
+import { TABLES } from '../../src/chat/state/snapshot';
 import { toRow } from '../../src/lib/schema';
 import { batchesOf, logs } from '../chat/snapshot-log';
 import { restored } from '../chat/world';
-import { firstDifference, imageOf } from './states';
+import { firstDifference } from './states';
 
 test('two states differ in a list exactly if that list is encoded differently', () => {
   const property = fc.property(logs, (log) => {
     const state = new ChatMachine();
     for (const [round, batch] of batchesOf(log).entries()) {
-      const before = imageOf(restored(state));
-      expect(firstDifference(before, imageOf(state))).toBeUndefined();
+      const before = restored(state).image();
+      expect(firstDifference(before, state.image())).toBeUndefined();
       state.apply(round, batch);
-      const after = imageOf(state);
+      const after = state.image();
       expect(firstDifference(before, after)).toBe('head');
-      for (const { name, row } of LISTS) {
+      for (const { name, row } of TABLES) {
         const [a, b] = [before, after].map(({ lists }) => JSON.stringify(lists[name]?.map((one) => toRow(row, one))));
         const mixed = { head: before.head, lists: { ...before.lists, [name]: after.lists[name] ?? [] } };
         assert.equal(firstDifference(before, mixed), a === b ? undefined : name);
@@ -29,7 +29,7 @@ test('two states differ in a list exactly if that list is encoded differently', 
 });
 
 test.each(Object.keys(NO_MARK))('two states differ if a retention mark has another %s, packed or not', (field) => {
-  const { head, lists } = imageOf(new ChatMachine());
+  const { head, lists } = new ChatMachine().image();
   const withMarks = (marks: Marks) => ({
     head,
     lists: { ...lists, rooms: [{ ...newRoom('lobby', 'lobby', head), marks }] },

@@ -1,19 +1,13 @@
 /** Compares the whole states of two chats. That is cheaper than comparing their full digests, for which every row is encoded. */
-import type { ChatMachine } from '../../src/chat/machine';
 import { Mark, type Marks, unpackMarks } from '../../src/chat/rooms/retention';
-import { ChatFacts, type ChatImage, LISTS } from '../../src/chat/state/snapshot';
+import { ChatFacts, type ChatImage, TABLES } from '../../src/chat/state/snapshot';
 import { invariant } from '../../src/lib/assert';
 import { type Schema, toRow } from '../../src/lib/schema';
-
-/** A view that is valid until the next round. Unlike `beginSnapshot`, this does not affect which objects the state copies. */
-export function imageOf(state: ChatMachine): ChatImage {
-  return (state as unknown as { image(): ChatImage }).image();
-}
 
 /** The name of the first section in which snapshots of the two states would differ. */
 export function firstDifference(a: ChatImage, b: ChatImage): string | undefined {
   if (!isEncodedAlike(ChatFacts, a.head, b.head)) return 'head';
-  return LISTS.find(({ name, row }) => {
+  return TABLES.find(({ name, row }) => {
     const [left = [], right = []] = [a.lists[name], b.lists[name]];
     return left.length !== right.length || left.some((item, at) => !isEncodedAlike(row, item, right[at]));
   })?.name;
@@ -24,7 +18,7 @@ function isEncodedAlike(schema: Schema<unknown>, a: unknown, b: unknown): boolea
   return isEqual(a, b) || isEqual(toRow(schema, a), toRow(schema, b));
 }
 
-/** Deep equality in which the order of a map or set counts. It ignores `edition`, which only serves copy-on-write. */
+/** Deep equality in which the order of a map or set counts. */
 function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
@@ -41,7 +35,7 @@ function isEqual(a: unknown, b: unknown): boolean {
     const left = a[key as never];
     const right = b[key as never];
     if (left === undefined && !(key in b)) return false;
-    if (left === right || key === 'edition') continue;
+    if (left === right) continue;
     if (!(key === 'marks' && 'retentionMs' in a ? areMarksEqual(left, right) : isEqual(left, right))) return false;
   }
   for (const _ in b) keys -= 1;

@@ -53,7 +53,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const details = run.kind === 'edit' ? {} : { ...decodeDetails(run.kind, run.details) };
         const { root = 0, threadOnly } = replyDetailsIn(run.details);
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
-        const file = attached && chat.table(Files).ofMessage(run.room, index);
+        const file = attached && chat.table(Files).ofMessage({ room: run.room, index })[0];
         if (file) yield* chunksOfFile(file, eventFields, history, backup);
         if (kind)
           yield {
@@ -130,7 +130,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
     const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
-    const until = chat.table(GuestEndDates).of(key);
+    const until = chat.table(GuestEndDates).get(key)?.until ?? 0;
     yield {
       type: 'person',
       nick,
@@ -164,7 +164,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
 
 /** The refresh token is a secret, and is left out. */
 function signOnOf(chat: ChatMachine, key: PersonKey) {
-  const [email, linked] = [chat.table(EmailAddresses).of(key)?.id, chat.table(Identities).of(key)];
+  const [email, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
   if (!linked) return { email };
   const { issuer, id, origin, inAdminGroup, standing } = linked;
   return { email, identity: { issuer, id, origin, inAdminGroup, suspended: standing.isSuspended } };

@@ -26,7 +26,7 @@ interface InvitationOptions {
 /** Adds the one-time codes to the chat. @returns the links as CSV, and the lines that explain them */
 export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc }: InvitationOptions) {
   const me = [...chat.admins].find((key) => key === chat.personOf(device));
-  const emailOf = (key: PersonKey) => chat.table(EmailAddresses).of(key)?.id ?? '';
+  const emailOf = (key: PersonKey) => chat.table(EmailAddresses).get(key)?.id ?? '';
   const isAllowed = (email: string) =>
     oidc?.domains?.some((one) => email.endsWith(`@${one.toLowerCase()}`)) ?? email !== '';
   const signInMethodOf = ({ key, role, state }: Person) => {

@@ -7,12 +7,12 @@
 
 import type { AccessRules } from '../../chat/access/access';
 import { confirmedAt } from '../../chat/access/identity-policy';
-import { EmailAddresses, Identities, UNCHECKED } from '../../chat/access/identity-state';
+import { EmailAddresses, holderOfId, Identities, UNCHECKED } from '../../chat/access/identity-state';
 import { type Application, roomOfKey } from '../../chat/application';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
-import { Profiles } from '../../chat/features/profiles';
-import { ReadMarkers } from '../../chat/features/read-markers';
+import { updateProfile } from '../../chat/features/profiles';
+import { setMarker } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../chat/ids';
@@ -25,6 +25,7 @@ import { isLongerThan, shorten } from '../../chat/messages/text';
 import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
 import { storedDetails } from '../../chat/notifications/notified';
+import { cleanProfileText } from '../../chat/people/display-names';
 import { GuestEndDates } from '../../chat/people/guest-end-dates';
 import { addHostAdmin } from '../../chat/people/host-admin';
 import { Nicks } from '../../chat/people/nick-index';
@@ -46,7 +47,6 @@ import {
   ROOM_OPTIONS,
   type RoomOption,
 } from '../../chat/rooms/rooms';
-import type { ImportedMessage } from '../../chat/state/table';
 import { splitLine } from '../../gateway/irc/text';
 import { formatBytes, hexOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
@@ -69,6 +69,13 @@ export interface NewChatOptions {
   readonly tell: (text: string) => void;
 }
 
+/** `author`: a person's number, or 0 for an author without an account. */
+export interface ImportedMessage {
+  readonly index: number;
+  readonly author: number;
+  /** For a reply: the index of the first message of its thread. */
+  readonly root?: number | undefined;
+}
 export class NewChat {
   private readonly state = new ChatMachine();
   private readonly naming: Naming;
@@ -159,7 +166,7 @@ export class NewChat {
       const place = this.roomOf(room);
       const details = { bot: bot || undefined, file: file && named && attachmentOf(file, named) };
       application.addEvent(place, author, { kind, text: part, ...reply, ...details });
-      if (file) state.table(Files).set({ ...file, room: place.key, messageIndex: place.messages });
+      if (file) state.table(Files).put({ ...file, room: place.key, messageIndex: place.messages });
       file = undefined;
     }
     if (person !== undefined) state.editPerson(person).messages += application.runs.length;
@@ -186,8 +193,8 @@ export class NewChat {
     return application.runs;
   }
 
-  addBranding({ name, icon }: RecordOf<'chat'>): readonly EventRun[] {
-    this.state.table(Branding).set({ name });
+  addBranding({ name = '', icon }: RecordOf<'chat'>): readonly EventRun[] {
+    this.state.table(Branding).merge({ name: cleanProfileText(name) });
     return icon ? this.addPicture(icon) : [];
   }
 
@@ -232,7 +239,8 @@ export class NewChat {
       if (!(name in happening)) Reflect.set(happening, name, typeof value === 'string' ? clean(value) : value);
     const place = this.roomOf(room);
     application.addEvent(place, author, happening as Happening);
-    for (const table of state.tables) table.onEventImported?.({ kind, room: place.key, author: author.number }, target);
+    const message = { room: place.key, index: target.index, author: target.author };
+    state.trigger('eventImported', { kind, author: author.number }, message);
     return application.runs.map((run) => (kind === 'edit' ? this.withMentions(run) : run));
   }
 
@@ -246,7 +254,7 @@ export class NewChat {
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
         const index = state.editRoom(room).messages;
-        if (index > 0) state.table(ReadMarkers).set(person, { room, index });
+        if (index > 0) setMarker(state, person, room, index);
       }
     }
     const checkQuota = (whose: string, used: number, limit: 'fileQuota' | 'fileQuotaPerPerson') => {
@@ -289,16 +297,16 @@ export class NewChat {
     const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
     renewDeviceAllowance(person);
     for (const { key: device, name, since, lastUse = since, origin, publicKey } of devices) {
-      if (origin && publicKey) state.table(Passkeys).add({ key: device, origin, publicKey });
+      if (origin && publicKey) state.table(Passkeys).put({ key: device, origin, publicKey });
       state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
     }
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     const { name, title, timeZone } = record;
-    if (name || title) state.table(Profiles).set(key, { name, title });
-    if (timeZone) state.table(Settings).set(key, { timeZone });
-    if (record.ownBudget && isBot(person)) state.table(OwnBudgets).set(key, true);
-    if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
+    if (name || title) updateProfile(state, key, { name, title });
+    if (timeZone) state.table(Settings).merge({ key, timeZone });
+    if (record.ownBudget && isBot(person)) state.table(OwnBudgets).put({ key });
+    if (role === 'guest' && record.until) state.table(GuestEndDates).put({ key, until: record.until });
     if (record.removed) this.remove(person);
     this.addSignOn(person, record);
     this.people.set(entry, key);
@@ -320,17 +328,17 @@ export class NewChat {
     if (isBot(person)) return;
     const { state } = this;
     const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
-    const other = addresses.holderOf(email ?? '') ?? identities.holderOf(identity?.id ?? '');
+    const other = holderOfId(state, EmailAddresses, email ?? '') ?? holderOfId(state, Identities, identity?.id ?? '');
     if (other)
       throw badInput(
         `the person ${shown(person.nick)}`,
         `has the same email or identity as ${shown(other.nick)}; remove one`,
       );
-    if (email) addresses.set({ person: person.key, id: email });
+    if (email) addresses.put({ person: person.key, id: email });
     if (!identity) return;
     const { suspended: isSuspended, ...linked } = identity;
     const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
-    identities.set({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
+    identities.put({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
   }
 
   private remove(person: EditablePerson): void {
@@ -365,7 +373,7 @@ export class NewChat {
     if (!hasDevice(person, key))
       state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
     state.setRights(person, 'admin');
-    state.table(GuestEndDates).set(me, 0);
+    state.table(GuestEndDates).delete(me);
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {

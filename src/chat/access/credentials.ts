@@ -8,7 +8,7 @@ import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import type { AccessRules } from './access';
 import { refuseOtherSignIn } from './identity-state';
-import { type JoinLink, JoinLinks } from './join-link-table';
+import { type JoinLink, JoinLinks, statusOfLink } from './join-link-table';
 import { ownerOfCredential } from './sign-in';
 
 /**
@@ -57,7 +57,7 @@ function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?
     return isRequestedPerson(state, owner, open)
       ? identify(state, { ...open, code: '' })
       : refuse('other-person', owner.nick);
-  const status = state.table(JoinLinks).statusOf(link);
+  const status = statusOfLink(state, link);
   if (status === 'open') return { kind: 'new', role: 'member' };
   return refuse('join-link-ended', status);
 }

@@ -4,9 +4,8 @@ import { PersonKey } from '../ids';
 import { MAX_SEALED_TOKEN_UNITS } from '../limits';
 import type { Person, Role } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
-import { MapTable } from '../state/keyed-table';
 import type { ChatState } from '../state/state';
-import type { SnapshotCheck, Table, TableFormat } from '../state/table';
+import { singleRow, table } from '../state/table';
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 
@@ -46,136 +45,64 @@ export type LinkedIdentity = Of<typeof LinkedIdentity>;
 /** The field values that stop the periodic checks of a person. */
 export const UNCHECKED = { token: '', dueAt: 0, batch: '' };
 
-const ProviderRow = record({ rules: SignInRules, ...PROVIDER_HEALTH });
-type ProviderRow = Of<typeof ProviderRow>;
-const NO_PROVIDER: ProviderRow = { rules: NO_SIGN_IN, workedAt: 0, suspectedAt: 0 };
-
-/** The configured provider. The table has one row, or none if single sign-on was never set up. */
-export class IdentityProvider implements Table<ProviderRow> {
-  static readonly format: TableFormat<ProviderRow> = {
-    name: 'identityProvider',
-    row: ProviderRow,
-    check: (_, snapshot) => snapshot.once('identity provider', ''),
-  };
-
-  row = NO_PROVIDER;
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly ProviderRow[] {
-    return this.row === NO_PROVIDER ? [] : [this.row];
-  }
-
-  restore([row = NO_PROVIDER]: readonly ProviderRow[]): void {
-    this.row = row;
-  }
-
-  update(change: Partial<ProviderRow>): void {
-    this.row = { ...this.row, ...change };
-    const { rules, workedAt, suspectedAt } = this.row;
-    this.state.note(`provider ${rules.issuer} ${rules.isRequired} ${workedAt} ${suspectedAt}`);
-  }
-}
-
-interface UniqueRow {
-  readonly person: PersonKey;
-  readonly id: string;
-}
-
-/** A table in which each person has at most one row, and no two rows have the same `id`. */
-class UniqueTable<Row extends UniqueRow> extends MapTable<Row> {
-  private readonly byId = new Map<string, Row>();
-
-  protected put(row: Row): void {
-    this.byKey.set(row.person, row);
-    this.byId.set(row.id, row);
-  }
-
-  of(person: PersonKey): Row | undefined {
-    return this.byKey.get(person);
-  }
-
-  holderOf(id: string): Person | undefined {
-    return this.state.people.get(this.byId.get(id)?.person ?? '');
-  }
-
-  set(row: Row): void {
-    this.byId.delete(this.of(row.person)?.id ?? '');
-    this.put(row);
-    this.state.note(`sign-on ${row.person}`);
-  }
-
-  delete(person: PersonKey): void {
-    this.byId.delete(this.of(person)?.id ?? '');
-    if (this.byKey.delete(person)) this.state.note(`no sign-on ${person}`);
-  }
-
-  onPersonForgotten(person: PersonKey): void {
-    this.delete(person);
-  }
-}
-
-function checkUnique(what: string, { person, id }: UniqueRow, snapshot: SnapshotCheck): void {
-  snapshot.once(what, id);
-  snapshot.oncePerPerson(`linked ${what}`, person);
-}
+/** The configured provider, and how well it works. */
+export const IdentityProvider = singleRow('identityProvider', record({ rules: SignInRules, ...PROVIDER_HEALTH }), {
+  rules: NO_SIGN_IN,
+  workedAt: 0,
+  suspectedAt: 0,
+});
 
 /** A removed person keeps their row, so that they cannot sign in as somebody new. */
-export class Identities extends UniqueTable<LinkedIdentity> {
-  static readonly format: TableFormat<LinkedIdentity> = {
-    name: 'identities',
-    row: LinkedIdentity,
-    check: (row, snapshot) => checkUnique('identity', row, snapshot),
-  };
-
-  override set(row: LinkedIdentity): void {
-    super.set(row);
-    const { confirmedAt, refusedAt, graceUntil, isSuspended } = row.standing;
-    this.state.note(`${row.id} ${row.dueAt} ${confirmedAt} ${refusedAt} ${graceUntil} ${isSuspended}`);
-  }
-
-  update(person: PersonKey, change: Partial<LinkedIdentity>): void {
-    const row = this.of(person);
-    if (row) this.set({ ...row, ...change });
-  }
-
-  isSuspended(person: PersonKey): boolean {
-    return this.of(person)?.standing.isSuspended === true;
-  }
-
-  onPersonRemoved({ key }: Person): void {
-    this.update(key, UNCHECKED);
-  }
-
-  /** A recovery lifts no suspension. It resumes the checks of somebody who was removed. */
-  onRecovered(person: PersonKey, now: number): void {
-    const row = this.of(person);
-    if (row?.origin === 'member') this.update(person, { origin: 'unconfirmed' });
-    if (row?.dueAt === 0 && !row.standing.isSuspended) this.update(person, { dueAt: now, standing: confirmedAt(now) });
-  }
-
-  /** A server's key must always make an admin. If the provider refuses them, they are not checked until their next sign-in. */
-  onRescued(person: PersonKey, now: number): void {
-    const { isSuspended, refusedAt, graceUntil } = this.of(person)?.standing ?? {};
-    if (isSuspended || refusedAt || graceUntil) this.update(person, { ...UNCHECKED, standing: confirmedAt(now) });
-  }
-}
+export const Identities = table('identities', {
+  row: LinkedIdentity,
+  key: ({ person }) => person,
+  indexes: { id: ({ id }) => id },
+  unique: ['id'],
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personForgotten: ['key'] },
+});
 
 /** The addresses that admins and imports gave to people. `id` is the address in lower case. */
-export class EmailAddresses extends UniqueTable<UniqueRow> {
-  static readonly format: TableFormat<UniqueRow> = {
-    name: 'emailAddresses',
-    row: record({ person: PersonKey, id: EmailAddress }),
-    check: (row, snapshot) => checkUnique('e-mail address', row, snapshot),
-  };
+export const EmailAddresses = table('emailAddresses', {
+  row: record({ person: PersonKey, id: EmailAddress }),
+  key: ({ person }) => person,
+  indexes: { id: ({ id }) => id },
+  unique: ['id'],
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personForgotten: ['key'], personErased: ['key'] },
+});
 
-  onPersonErased(number: number): void {
-    this.delete(this.state.personNumbered(number)?.key ?? '');
-  }
+/** The person who has this ID in `Identities` or `EmailAddresses`. */
+export function holderOfId(state: ChatState, ids: typeof EmailAddresses, id: string): Person | undefined {
+  return state.people.get(state.table(ids).first('id', id)?.person ?? '');
+}
+
+export function isSuspended(state: ChatState, person: PersonKey): boolean {
+  return state.table(Identities).get(person)?.standing.isSuspended === true;
+}
+
+export function stopChecks(state: ChatState, { key: person }: Person): void {
+  if (state.table(Identities).has(person)) state.table(Identities).merge({ person, ...UNCHECKED });
+}
+
+/** A recovery lifts no suspension. It resumes the checks of somebody who was removed. */
+export function recoverIdentity(state: ChatState, person: PersonKey): void {
+  const [identities, now] = [state.table(Identities), state.monotonicTime];
+  const row = identities.get(person);
+  if (row?.origin === 'member') identities.merge({ person, origin: 'unconfirmed' });
+  if (row?.dueAt === 0 && !row.standing.isSuspended)
+    identities.merge({ person, dueAt: now, standing: confirmedAt(now) });
+}
+
+/** A server's key must always make an admin. If the provider refuses them, they are not checked until their next sign-in. */
+export function exemptFromChecks(state: ChatState, person: PersonKey): void {
+  const { isSuspended, refusedAt, graceUntil } = state.table(Identities).get(person)?.standing ?? {};
+  if (isSuspended || refusedAt || graceUntil)
+    state.table(Identities).merge({ person, ...UNCHECKED, standing: confirmedAt(state.monotonicTime) });
 }
 
 export function signInRules(state: ChatState): SignInRules {
-  return state.table(IdentityProvider).row.rules;
+  return state.table(IdentityProvider).of().rules;
 }
 
 /** Refuses an invitation, a join link, a passkey or a recovery code if people with this role must use single sign-on. */

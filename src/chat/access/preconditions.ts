@@ -7,10 +7,10 @@ import { CODE_HASH, type PersonKey } from '../ids';
 import type { CheckedMessage } from '../messages/events';
 import { fold, isConversation } from '../names';
 import { isBot, type Person } from '../people/people';
-import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf } from '../quotas/budgets';
+import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf, usedByBudget } from '../quotas/budgets';
 import type { Action, Budget } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
-import { type EditableRoom, type Room, shareOf } from '../rooms/rooms';
+import { type EditableRoom, type Room, Rooms, shareOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { JoinLinks } from './join-link-table';
 import { mayRead } from './visibility';
@@ -83,8 +83,7 @@ export function refuseRoom(state: ChatState, key: string, founder: Person): Refu
   const { roomsByKey, limits } = state;
   if (roomsByKey.has(key)) return undefined;
   const share = shareOf(founder, key);
-  const usedBy = (account: PersonKey) => state.foundedBy(account);
-  if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
+  if (usedByBudget(state, Rooms, share) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
     const budget = share === founder.key ? budgetOf(state, share) : ANONYMOUS_BUDGET;
     return refuse('created-too-many-rooms', limits.foundedPerPerson, ...budget);
   }

@@ -68,7 +68,7 @@ export function endSessionsOf(application: Application, person: Person, device: 
 
 /** Whether the person can sign in with single sign-on. */
 export function hasProvider(state: ChatState, { key }: Person): boolean {
-  const identity = state.table(Identities).of(key);
+  const identity = state.table(Identities).get(key);
   return identity?.issuer === signInRules(state).issuer && identity.origin !== 'unconfirmed';
 }
 

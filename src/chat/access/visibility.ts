@@ -11,7 +11,7 @@ import { isBot, type Membership, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
 import { conversationOf, type Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { Identities } from './identity-state';
+import { isSuspended } from './identity-state';
 
 /**
  * Whether a person may read a room now, with its whole history.
@@ -81,7 +81,7 @@ export function visibleAuthor(state: ChatState, viewer: PersonKey, number: numbe
 export function refuseAccess(state: ChatState, person: Person): Refusal | undefined {
   if (person.state === 'removed') return refuse('removed', person.nick);
   const key = person.role === 'bot' ? person.inviter : person.key;
-  if (!state.table(Identities).isSuspended(key)) return undefined;
+  if (!isSuspended(state, key)) return undefined;
   return refuse('suspended', state.nickOf(key));
 }
 

@@ -2,15 +2,15 @@
  * Alerts: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
  * what to say (monitor/announcer.ts). The log records it, so that no later leader says it again.
  */
-import { count, flag, listOf, type Of, optional, record, text, textTo, typed } from '../../lib/schema';
+import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { feature } from '../feature';
 import { ALERT_SENDER, withoutCommand } from '../ids';
 import { shorten } from '../messages/text';
 import { ALERT_SENDER_NICK } from '../names';
 import { conversationKey } from '../rooms/rooms';
-import { KeyedTable } from '../state/keyed-table';
-import type { TableFormat } from '../state/table';
+import type { ChatState } from '../state/state';
+import { singleRow, table } from '../state/table';
 
 /** An alert that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
 export const FORGET_MS = 12 * 3_600_000;
@@ -33,55 +33,30 @@ export const BackedUp = typed('backed-up', { round: count });
 export type BackedUp = Of<typeof BackedUp>;
 
 /** `at`: when the backup ended, on the log's monotonic clock. */
-const LastBackup = record({ round: count, at: count });
-type LastBackup = Of<typeof LastBackup>;
+export const LastBackup = singleRow('lastBackup', record({ round: count, at: count }), { round: 0, at: 0 });
 
-export class Alerts extends KeyedTable<Alert> {
-  static readonly format: TableFormat<Alert> = {
-    name: 'alerts',
-    row: Alert,
-    head: optional(LastBackup),
-    check: ({ key }, snapshot) => snapshot.once('alert', key),
-  };
+/** Only servers add alerts. */
+export const Alerts = table('alerts', { row: Alert, key: ({ key }) => key, bounds: () => ({ rows: 0 }) });
 
-  lastBackup: LastBackup | undefined;
-
-  head(): LastBackup | undefined {
-    return this.lastBackup;
-  }
-
-  override restore(rows: readonly Alert[], head: unknown): void {
-    super.restore(rows);
-    this.lastBackup = head as LastBackup | undefined;
-  }
-
-  onBackup(round: number, at: number): void {
-    if (this.lastBackup && round <= this.lastBackup.round) return;
-    this.lastBackup = { round, at };
-    this.state.note(`backup ${round} ${at}`);
-  }
-
-  /** @param now on the log's monotonic clock */
-  record({ key, announced }: Announce, now: number): void {
-    for (const one of this.rows())
-      if (one.announced.length === 0 && now - one.changedAt >= FORGET_MS) this.byKey.delete(one.key);
-    const { incidents = 0, changedAt = 0, announced: before = [] } = this.get(key) ?? {};
-    const begun = before.length === 0 ? 1 : 0;
-    this.put({ key, announced, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
-    this.state.note(`alert ${key} ${announced.length} ${now}`);
-  }
+export function recordBackup(state: ChatState, round: number): void {
+  const last = state.table(LastBackup);
+  if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime });
 }
 
 export function applyAnnounce(application: Application, entry: Announce): void {
-  const { state } = application;
+  const { state, monotonicTime: now } = application;
+  const { key, after, announced } = entry;
   const table = state.table(Alerts);
-  if (entry.after !== (table.get(entry.key)?.changedAt ?? 0)) return;
-  table.record(entry, application.monotonicTime);
+  if (after !== (table.get(key)?.changedAt ?? 0)) return;
+  table.deleteAll(table.rows().filter((one) => one.announced.length === 0 && now - one.changedAt >= FORGET_MS));
+  const { incidents = 0, changedAt = 0, announced: before = [] } = table.get(key) ?? {};
+  const begun = before.length === 0 ? 1 : 0;
+  table.put({ key, announced, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
   const message = { kind: 'message', text: shorten(entry.text, state.limits.textBytes), bot: true } as const;
   for (const admin of [...state.admins].sort()) {
-    const key = conversationKey(admin, ALERT_SENDER);
-    application.addEvent(roomOfKey(state, key, key), withoutCommand(ALERT_SENDER_NICK), message);
+    const room = conversationKey(admin, ALERT_SENDER);
+    application.addEvent(roomOfKey(state, room, room), withoutCommand(ALERT_SENDER_NICK), message);
   }
 }
 
-export const alerts = feature({ tables: [Alerts] });
+export const alerts = feature({ tables: [Alerts, LastBackup] });

@@ -12,7 +12,7 @@ import { refuseNote, withReason } from '../messages/text';
 import { fold, maskOf, matches } from '../names';
 import { type Person, PersonState } from '../people/people';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
-import { formatProfile, formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';
+import { formatProfile, formatProfiles, namedLike, PROFILE_ROW, profileRow } from './profiles';
 
 /** Sets the away text. An empty text clears the away status. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
@@ -108,9 +108,7 @@ const findProfiles = query('find-profiles', {
 
 function findPeople({ state, person: viewer }: QueryContext, name = ''): readonly Person[] {
   const part = fold(name.slice(0, MAX_NAME_UNITS));
-  const found = state.nicks
-    .holdersWith(part, state.table(Profiles).namedLike(name))
-    .filter(({ key }) => mayList(state, viewer, key));
+  const found = state.nicks.holdersWith(part, namedLike(state, name)).filter(({ key }) => mayList(state, viewer, key));
   return firstOf(
     found,
     DIRECTORY_ROWS,

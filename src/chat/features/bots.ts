@@ -58,7 +58,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
-    if (existing?.state === 'removed') state.table(OwnBudgets).set(key, false);
+    if (existing?.state === 'removed') state.table(OwnBudgets).delete(key);
     const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
@@ -76,7 +76,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   if (hadToken && bot.inviter !== owner.key) announceStopped(application, author, [bot], why);
   lockOut(application, bot, refuse('token-renewed', owner.nick, bot.nick));
   state.trimRevoked(bot, KEPT_TOKENS);
-  state.setInviter(bot, owner.key);
+  state.updatePerson(bot, { inviter: owner.key });
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
   // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
@@ -92,7 +92,7 @@ const takeOver = adminCommand('take-over-bot', { nick: text }, ({ state, person 
   if (!('key' in found)) return found;
   const bot = state.editPerson(found.key);
   if (bot.devices.length === 0 || !hasAccess(state, bot.key)) return refuse('nothing-to-take-over', bot.nick, bot.role);
-  state.setInviter(bot, person.key);
+  state.updatePerson(bot, { inviter: person.key });
   return `took over the ${kindOfBot(bot)} ${bot.nick}`;
 });
 
@@ -103,7 +103,8 @@ const setBudget = adminCommand(
   ({ state }, { nick, own }): AdminResult => {
     const bot = findBot(state, nick);
     if (!('key' in bot)) return bot;
-    state.table(OwnBudgets).set(bot.key, own);
+    if (own) state.table(OwnBudgets).put({ key: bot.key });
+    else state.table(OwnBudgets).delete(bot.key);
     return `gave the ${kindOfBot(bot)} ${bot.nick} ${own ? 'a budget of its own' : 'the budget of its owner'}`;
   },
 );

@@ -3,19 +3,19 @@ import { count, optional, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { ConsumerName, MAX_CONSUMERS } from '../people/people';
 import { refuse } from '../refusals';
-import { setConsumers, UsedKeys } from '../sessions/exactly-once';
+import { releaseKeys, UsedKeys } from '../sessions/exactly-once';
 
 /** Creates a consumer at the end of the log. If it already exists, its position is unchanged. */
 const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
   const { consumers } = person;
   if (consumers.some((one) => one.name === name)) return undefined;
   if (consumers.length >= MAX_CONSUMERS) return refuse('own-list-full', MAX_CONSUMERS, 'consumers');
-  setConsumers(state, person, [...consumers, { name, position: state.position }]);
+  person.consumers = [...consumers, { name, position: state.position }];
 });
 
-const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
+const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ person }, { name }): Result => {
   const others = person.consumers.filter((one) => one.name !== name);
-  setConsumers(state, person, others);
+  person.consumers = others;
   return undefined;
 });
 
@@ -28,4 +28,9 @@ const list = query('consumers', {
   format: (rows) => listed('your consumers', rows, ({ name, position }) => `${name}: at position ${position}`),
 });
 
-export const consumers = feature({ commands: [addConsumer, removeConsumer], queries: [list], tables: [UsedKeys] });
+export const consumers = feature({
+  commands: [addConsumer, removeConsumer],
+  queries: [list],
+  tables: [UsedKeys],
+  triggers: { release: releaseKeys },
+});

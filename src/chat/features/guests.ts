@@ -12,7 +12,7 @@ import { command, feature, internal, listed, query, type Result } from '../featu
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { nickName } from '../names';
 import { ownedBy } from '../people/bot-owners';
-import { GuestEndDates } from '../people/guest-end-dates';
+import { endedGuests, GuestEndDates } from '../people/guest-end-dates';
 import { findPerson } from '../people/nicks';
 import type { Person } from '../people/people';
 import { cancelLinksOf } from '../people/temporary-accounts';
@@ -38,7 +38,7 @@ const inviteGuest = command(
     if (!room) return notInRoom(name);
     const known = state.personNamed(nick);
     const isIn = known?.rooms.has(room.key);
-    const endDate = known && state.table(GuestEndDates).of(known.key);
+    const endDate = known && state.table(GuestEndDates).get(known.key)?.until;
     const refusal =
       refuseEndDate(application, until) ??
       (endDate && until > endDate ? requireAdmin(state, person.key, 'extend-guests') : undefined) ??
@@ -50,7 +50,7 @@ const inviteGuest = command(
       inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);
     if (refusal) return refusal;
     const guest = state.editPerson(state.nicks.holderOf(nickName(nick, state.limits) as string) as string);
-    if (until > 0) state.table(GuestEndDates).set(guest.key, until);
+    if (until > 0) state.table(GuestEndDates).put({ key: guest.key, until });
     if (!isIn) application.enter(guest, room, undefined, author.nick);
   },
 );
@@ -75,7 +75,8 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
     state.setRights(state.editPerson(key), 'guest');
     application.onAttentionChanged(key);
   }
-  state.table(GuestEndDates).set(key, until);
+  if (until > 0) state.table(GuestEndDates).put({ key, until });
+  else state.table(GuestEndDates).delete(key);
   return `made ${nick} a guest${formatEndDate(until)}`;
 });
 
@@ -92,10 +93,10 @@ function formatEndDate(until: number): string {
 export function removeEndedGuests(application: Application): void {
   const { state, monotonicTime, work } = application;
   const author = withoutCommand('end-date');
-  for (const key of state.table(GuestEndDates).passed(monotonicTime)) {
+  for (const key of endedGuests(state, monotonicTime)) {
     if (work.isSpent) return;
     const guest = state.editPerson(key);
-    state.table(GuestEndDates).set(key, 0);
+    state.table(GuestEndDates).delete(key);
     if (guest.state === 'removed') continue;
     application.audit(author, `removed the guest ${guest.nick}`);
     expel(application, guest, 'their guest access has ended', refuse('own-guest-access-ended'));
@@ -113,7 +114,7 @@ const list = query('guests', {
       .filter((one): one is Person => one?.role === 'guest' && one.state !== 'removed')
       .map(({ key, nick, rooms }) => ({
         name: nick,
-        until: state.table(GuestEndDates).of(key),
+        until: state.table(GuestEndDates).get(key)?.until ?? 0,
         rooms: Array.from(rooms.keys(), (room) => state.nameOf(room)),
       }));
   },

@@ -7,15 +7,17 @@ import {
   EMAIL_ADDRESS,
   EmailAddress,
   EmailAddresses,
+  holderOfId,
   Identities,
   IdentityId,
   IdentityProvider,
+  isSuspended,
   type LinkedIdentity,
   MAX_ATTEMPTS,
   RandomId,
   SealedToken,
   signInRules,
-  UNCHECKED,
+  stopChecks,
 } from '../access/identity-state';
 import { refuseNewPerson } from '../access/preconditions';
 import { addSignedInDevice, enterAutoJoinRooms } from '../access/sign-in';
@@ -34,7 +36,7 @@ import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 import { announceOwnerGone, changeRole, lockOut, refuseLastAdmin } from './people';
-import { Profiles } from './profiles';
+import { Profiles, updateProfile } from './profiles';
 
 /** Somebody for whom the provider gave no refresh token is asked to sign in again after this many days. */
 const UNCHECKED_DAYS = 4;
@@ -43,7 +45,7 @@ const MAX_TOLD_ADMINS = 32;
 const AUTHOR = 'single-sign-on';
 
 export function applySignInRules(application: Application, rules: SignInRules): void {
-  application.state.table(IdentityProvider).update({ rules });
+  application.state.table(IdentityProvider).merge({ rules });
   const how = rules.issuer === '' ? 'off' : `${rules.isRequired ? 'required' : 'offered'} with ${rules.issuer}`;
   application.audit(withoutCommand('configuration'), `single sign-on is ${how}`);
 }
@@ -80,10 +82,10 @@ const vouch = gatewayCommand(
       : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
     const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
     const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
-    const before = identities.of(person.key);
+    const before = identities.get(person.key);
     if (isNew || vouched.consent === person.code) state.endCode(person);
     if (!hasDevice(person, key)) addSignedInDevice(application, person, key, vouched.device);
-    identities.set({
+    identities.put({
       ...{ person: person.key, id, issuer, token, batch: '', standing: confirmedAt(now) },
       origin: isNew || (before?.id === id && before.origin === 'provider') ? 'provider' : 'member',
       attempts: [...(before?.attempts ?? []), attempt].slice(-MAX_ATTEMPTS),
@@ -92,9 +94,9 @@ const vouch = gatewayCommand(
       // A person can delete `offline_access` from the provider's URL, which must not end their checks.
       ...(token === '' && before?.id === id && workingCheckOf(before)),
     });
-    state.table(IdentityProvider).update({ workedAt: now });
+    state.table(IdentityProvider).merge({ workedAt: now });
     if (before?.id !== id) {
-      if (profiles.of(person.key).name === '') profiles.set(person.key, { name: vouched.name });
+      if (profiles.of(person.key).name === '') updateProfile(state, person.key, { name: vouched.name });
       application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
     } else if (before.standing.isSuspended)
       application.audit(author, 'has signed in again, and is no longer suspended');
@@ -113,25 +115,25 @@ function workingCheckOf({ token, batch, dueAt, standing }: LinkedIdentity): Part
 function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Person | Refusal | undefined {
   const { issuer, id, attempt, key, consent, email } = vouched;
   const identities = state.table(Identities);
-  const [known, owner] = [identities.holderOf(id), state.people.get(state.personOf(key))];
+  const [known, owner] = [holderOfId(state, Identities, id), state.people.get(state.personOf(key))];
   const refusal = refuseAttempt(state, key, attempt, issuer);
   if (refusal) return refusal;
   if (known) {
     if (known.state === 'removed') return refuseAccess(state, known);
     if (owner && owner !== known) return refuse('identity-taken', known.nick, owner.nick);
     if (owner) return known;
-    if (identities.of(known.key)?.origin !== 'unconfirmed') return refuseNewKey(known) ?? known;
-    return refuse(identities.isSuspended(known.key) ? 'recovered-and-suspended' : 'recovered-not-linked', known.nick);
+    if (identities.get(known.key)?.origin !== 'unconfirmed') return refuseNewKey(known) ?? known;
+    return refuse(isSuspended(state, known.key) ? 'recovered-and-suspended' : 'recovered-not-linked', known.nick);
   }
   if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');
   if (owner) {
-    const linked = identities.of(owner.key);
+    const linked = identities.get(owner.key);
     if (linked?.issuer === issuer && linked.origin !== 'unconfirmed')
       return refuse('browser-has-other-identity', owner.nick);
     const hasAgreed = owner.code === consent && owner.codeBy === owner.key && owner.codeUntil >= monotonicTime;
     return hasAgreed ? owner : refuse('browser-not-linked', owner.nick);
   }
-  const addressed = state.table(EmailAddresses).holderOf(email);
+  const addressed = holderOfId(state, EmailAddresses, email);
   if (!addressed) return refuseNewPerson(state, false);
   if (addressed.state === 'invited') return addressed;
   if (addressed.state === 'removed') return refuseAccess(state, addressed);
@@ -144,7 +146,7 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
   // The servers have no proof of the key, so a gateway must not register one that carries rights of its own.
   if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key)) return refuse('reserved-key');
   if (owner && !hasDevice(owner, key)) return refuse('sign-in-with-revoked-key');
-  const isUsed = owner && state.table(Identities).of(owner.key)?.attempts.includes(attempt);
+  const isUsed = owner && state.table(Identities).get(owner.key)?.attempts.includes(attempt);
   return isUsed ? refuse('sign-in-replayed') : undefined;
 }
 
@@ -165,9 +167,9 @@ const mayVouch = query('may-vouch', {
 function followAdminGroup(application: Application, person: Person, inAdminGroup: boolean): void {
   const { state } = application;
   const identities = state.table(Identities);
-  if (!signInRules(state).hasAdminGroup || identities.of(person.key)?.inAdminGroup === inAdminGroup) return;
+  if (!signInRules(state).hasAdminGroup || identities.get(person.key)?.inAdminGroup === inAdminGroup) return;
   if (!inAdminGroup && refuseLastAdmin(state, person)) return;
-  identities.update(person.key, { inAdminGroup });
+  identities.merge({ person: person.key, inAdminGroup });
   if (person.role !== (inAdminGroup ? 'member' : 'admin')) return;
   const author = withoutCommand(AUTHOR);
   application.audit(author, changeRole(application, author, person, inAdminGroup ? 'admin' : 'member'));
@@ -192,7 +194,7 @@ const claimChecks = gatewayCommand(
     for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
       // A gateway that never reported may have died just after the provider replaced the token.
       const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
-      state.table(Identities).set({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
+      state.table(Identities).put({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
     }
     return undefined;
   },
@@ -215,18 +217,18 @@ const reportCheck = gatewayCommand(
   (application, { id, batch, result, token, inAdminGroup }): Result => {
     const { state, monotonicTime: now } = application;
     const [identities, provider] = [state.table(Identities), state.table(IdentityProvider)];
-    const { issuer, checkIntervalMs } = provider.row.rules;
-    const person = identities.holderOf(id);
-    const row = person && identities.of(person.key);
+    const { issuer, checkIntervalMs } = provider.of().rules;
+    const person = holderOfId(state, Identities, id);
+    const row = person && identities.get(person.key);
     if (!person || !row || batch === '' || row.batch !== batch || row.issuer !== issuer) return;
-    const verdict = judge(row.standing, result, now, provider.row, () =>
+    const verdict = judge(row.standing, result, now, provider.of(), () =>
       checkedIdentities(state).map((one) => one.standing),
     );
     const standing = verdict === 'suspect-provider' ? row.standing : verdict;
     const dueAt = result === 'failed' || result === 'lost' ? now : now + checkIntervalMs;
-    identities.set({ ...row, batch: '', token: token || row.token, standing, dueAt });
+    identities.put({ ...row, batch: '', token: token || row.token, standing, dueAt });
     if (result === 'confirmed') {
-      provider.update({ workedAt: now });
+      provider.merge({ workedAt: now });
       if (inAdminGroup !== undefined) followAdminGroup(application, person, inAdminGroup);
     } else if (verdict === 'suspect-provider') suspectProvider(application);
     else if (standing.isSuspended) suspend(application, person);
@@ -242,7 +244,7 @@ const reportCheck = gatewayCommand(
 /** Ends the sessions of a person and their bots. The devices stay registered, and `refuseAccess` keeps them out. */
 function suspend(application: Application, person: Person): void {
   const { state } = application;
-  state.table(Identities).update(person.key, UNCHECKED);
+  stopChecks(state, person);
   const bots = workingBotsOf(state, person.key).filter(({ role }) => role === 'bot');
   for (const { id } of [person, ...bots].flatMap(({ key }) => state.sessionsOf(key)))
     application.end(state.edit(id), refuseAccess(state, person));
@@ -254,7 +256,7 @@ function suspend(application: Application, person: Person): void {
 
 function suspectProvider(application: Application): void {
   const { state, monotonicTime } = application;
-  state.table(IdentityProvider).update({ suspectedAt: monotonicTime });
+  state.table(IdentityProvider).merge({ suspectedAt: monotonicTime });
   const text = `The identity provider refuses most people at once, so they are not suspended, but asked to sign in again within ${GRACE_DAYS} days. Check the provider. If they have really left, remove them.`;
   application.audit(withoutCommand(AUTHOR), text);
   for (const admin of [...state.admins].sort().slice(0, MAX_TOLD_ADMINS)) tell(application, admin, text);
@@ -273,10 +275,10 @@ const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state 
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return refuse('no-such-person', who);
   if (email !== '' && !EMAIL_ADDRESS.test(email)) return refuse('bad-email');
-  const holder = addresses.holderOf(id) ?? person;
+  const holder = holderOfId(state, EmailAddresses, id) ?? person;
   if (holder !== person) return refuse('email-taken', holder.nick);
   if (email === '') addresses.delete(person.key);
-  else addresses.set({ person: person.key, id });
+  else addresses.put({ person: person.key, id });
   return `${email === '' ? 'deleted' : 'set'} the e-mail address of ${person.nick}`;
 });
 
@@ -285,7 +287,7 @@ const unlink = adminCommand('unlink-identity', { who: text }, (request, { who })
   const { application, state, author } = request;
   const person = findPerson(state, who);
   if (!person) return refuse('no-such-person', who);
-  const refusal = state.table(Identities).isSuspended(person.key) && refuseAccess(state, person);
+  const refusal = isSuspended(state, person.key) && refuseAccess(state, person);
   if (refusal) {
     announceOwnerGone(application, author, person, 'was suspended and unlinked');
     lockOut(application, state.editPerson(person.key), refusal);
@@ -323,13 +325,13 @@ const signOn = query('sign-on', {
 });
 
 function signOnRow(state: ChatState, { key, nick: name }: Person) {
-  const [{ issuer }, row] = [signInRules(state), state.table(Identities).of(key)];
+  const [{ issuer }, row] = [signInRules(state), state.table(Identities).get(key)];
   const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({
     name,
     issuer,
     status,
     until,
-    email: state.table(EmailAddresses).of(key)?.id ?? '',
+    email: state.table(EmailAddresses).get(key)?.id ?? '',
   });
   if (row?.standing.isSuspended) return shown('suspended');
   if (row?.issuer !== issuer) return shown('not linked');
@@ -342,4 +344,5 @@ export const identities = feature({
   commands: [vouch, claimChecks, reportCheck, setEmail, unlink],
   queries: [signOn, mayVouch, claimedChecks],
   tables: [IdentityProvider, Identities, EmailAddresses],
+  triggers: { personRemoved: stopChecks },
 });

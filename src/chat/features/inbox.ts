@@ -1,6 +1,5 @@
 /** Each person's inbox: a bounded list of the messages that notified them. `@channel` is stored once, with its room (ADR 51). */
 
-import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
 import { mayRead } from '../access/visibility';
 import { feature, listed, query } from '../feature';
@@ -9,13 +8,11 @@ import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { ONGOING, type Person } from '../people/people';
 import { evictFairly } from '../quotas/fair-share';
-import type { Mark } from '../rooms/retention';
-import { maxRoomKeyUnits } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import type { Table, TableFormat } from '../state/table';
-import { ReadMarkers } from './read-markers';
+import { type MessageId, messageKey, table } from '../state/table';
+import { markerOf } from './read-markers';
 import { Settings } from './settings';
-import { Threads, unreadReplies } from './threads';
+import { readerOf, threadsOf, unreadReplies } from './threads';
 
 /** The maximum number of messages in a person's inbox, and of those with `@channel` that a room remembers. */
 export const MAX_INBOX = 512;
@@ -24,12 +21,16 @@ export const MAX_CHANNEL_MENTIONS = 128;
 const MAX_READ = 50;
 /** An inbox is trimmed in steps of this many messages, so that adding one is cheap on average. */
 const TRIM_STEP = 32;
+/** A message with more recipients has several rows, so that removing one recipient stays cheap. */
+const RECIPIENTS_PER_ROW = 32;
 /** The recipient that stands for all members of the room. */
 export const WHOLE_ROOM = 0;
 
-const StoredItem = record({
+const Item = record({
   room: text,
   index: count,
+  /** Numbers the rows of one message. */
+  part: count,
   position: count,
   author: count,
   isOfBot: flag,
@@ -38,154 +39,83 @@ const StoredItem = record({
   root: count,
   threadOnly: flag,
   /** The numbers of the people in whose inboxes the message is. */
-  to: listOf(count),
+  to: listOf(count, RECIPIENTS_PER_ROW),
   /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
-  late: listOf(count),
+  late: listOf(count, RECIPIENTS_PER_ROW),
   /** For a reply that stays in its thread: those whom it names or answers. The other recipients only follow the thread. */
-  addressed: listOf(count),
+  addressed: listOf(count, RECIPIENTS_PER_ROW),
 });
-type StoredItem = Of<typeof StoredItem>;
-type Item = Omit<StoredItem, 'to' | 'late'>;
+type Item = Of<typeof Item>;
 
-/** A message in the inboxes of its recipients. It keeps its snapshot row, so that an unchanged row is not encoded again. */
-interface Entry {
-  row: StoredItem;
-  /** The recipients, if the entry has changed since the last snapshot. Then `to` and `late` of `row` are out of date. */
-  to: Set<number> | undefined;
-  readonly late: Set<number> | undefined;
+export const Inbox = table('inbox', {
+  row: Item,
+  key: (item) => `${item.part} ${messageKey(item)}`,
+  indexes: {
+    /** By person number, or by room key for `@channel`. */
+    recipient: ({ to, room }) => to.map((person) => person || room),
+    late: ({ late }) => late,
+    author: ({ author }) => author,
+  },
+  bounds: (limits) => ({ rows: MAX_INBOX * limits.people + MAX_CHANNEL_MENTIONS * limits.rooms }),
+  message: (item) => item,
+  deleteOn: { personErased: ['author'] },
+});
+
+/** Adds a message to the inboxes of `to`, and removes it from all others. */
+export function setRecipients(state: ChatState, item: Omit<Item, 'part'>): void {
+  const inbox = state.table(Inbox);
+  const [allLate, allAddressed] = [new Set(item.late), new Set(item.addressed)];
+  inbox.deleteAll(inbox.ofMessage(item));
+  for (let part = 0; part * RECIPIENTS_PER_ROW < item.to.length; part += 1) {
+    const to = item.to.slice(part * RECIPIENTS_PER_ROW, (part + 1) * RECIPIENTS_PER_ROW);
+    const [late, addressed] = [to.filter((one) => allLate.has(one)), to.filter((one) => allAddressed.has(one))];
+    inbox.put({ part, ...item, to, late, addressed });
+  }
+  for (const person of item.to)
+    if (inbox.count('recipient', person || item.room) % TRIM_STEP === 0) trim(state, person, item.room);
 }
 
-export class Inbox implements Table<StoredItem> {
-  static readonly format: TableFormat<StoredItem> = {
-    name: 'inbox',
-    row: StoredItem,
-    check: ({ room, index }, snapshot) => snapshot.once('message in the inboxes', `${room} ${index}`),
-    bounds: (limits) => ({
-      'inbox.room': maxRoomKeyUnits(limits),
-      'inbox.to': limits.people,
-      'inbox.late': limits.people,
-      'inbox.addressed': limits.people,
-    }),
-  };
-
-  private readonly byRoom = new Map<string, Map<number, Entry>>();
-  /** By person number, or by room key for `@channel`. The order of the sets differs after a restore. */
-  private readonly byRecipient = new Map<number | string, Set<Entry>>();
-
-  constructor(private readonly state: ChatState) {}
-
-  restore(rows: readonly StoredItem[]): void {
-    for (const row of rows) this.insert(row);
+function removeRecipient(state: ChatState, recipient: number, items: readonly Item[]): void {
+  for (const item of items) {
+    const [to, late] = [item.to.filter((one) => one !== recipient), item.late.filter((one) => one !== recipient)];
+    if (to.length > 0) state.table(Inbox).put({ ...item, to, late });
+    else state.table(Inbox).delete(Inbox.key(item));
   }
+}
 
-  rows(): readonly StoredItem[] {
-    return this.all().map((entry) => {
-      const { row, to, late = [] } = entry;
-      if (to) entry.row = { ...row, to: [...to], late: [...late] };
-      entry.to = undefined;
-      return entry.row;
-    });
-  }
+/** The rows that list a person, in one room or in all. */
+function ownItems(state: ChatState, { number }: Person, room?: string): Item[] {
+  const items = state.table(Inbox).find('recipient', number);
+  return room === undefined ? items : items.filter((item) => item.room === room);
+}
 
-  get(room: string, index: number): Entry | undefined {
-    return this.byRoom.get(room)?.get(index);
-  }
+function clearInbox(state: ChatState, person: Person, room?: string): void {
+  removeRecipient(state, person.number, ownItems(state, person, room));
+}
 
-  /** Adds a message to the inboxes of `to`, and removes it from all others. */
-  set(row: StoredItem): void {
-    this.onMessageDeleted(row.room, row.index);
-    if (row.to.length === 0) return;
-    this.insert(row);
-    this.state.note(`inbox ${row.position} ${row.to.length}`);
-    for (const person of row.to)
-      if (this.entriesOf(person || row.room).size % TRIM_STEP === 0) this.trim(person, row.room);
-  }
+/** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
+function inboxOf(state: ChatState, person: Person, room?: string): readonly Item[] {
+  const { key, number, rooms } = person;
+  const found = ownItems(state, person, room);
+  const own = new Set(found.map(({ position }) => position));
+  for (const one of room === undefined ? rooms.keys() : [room])
+    for (const item of state.table(Inbox).find('recipient', one))
+      if (item.position > (rooms.get(one) ?? ONGOING) && item.author !== number && !own.has(item.position))
+        found.push(item);
+  const { ignored } = state.table(Settings).of(key);
+  return found.filter(({ author }) => !ignored.includes(author));
+}
 
-  /** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
-  of({ key, number, rooms }: Person, room?: string): readonly Item[] {
-    const own = this.entriesOf(number);
-    const found = [...own].map(({ row }) => row).filter((item) => room === undefined || item.room === room);
-    for (const one of room === undefined ? rooms.keys() : [room])
-      for (const entry of this.entriesOf(one))
-        if (entry.row.position > (rooms.get(one) ?? ONGOING) && entry.row.author !== number && !own.has(entry))
-          found.push(entry.row);
-    const { ignored } = this.state.table(Settings).of(key);
-    return found.filter(({ author }) => !ignored.includes(author));
-  }
-
-  onRoomRead({ number }: Person, room: string, index: number): void {
-    for (const entry of this.entriesOf(number)) {
-      const { row, late } = entry;
-      if (!late || row.room !== room || row.index > index || !late.delete(number)) continue;
-      entry.to ??= new Set(row.to);
-      this.state.note(`inbox read ${row.position} ${number}`);
-    }
-  }
-
-  onRoomLeft(key: PersonKey, room: string): void {
-    const { number } = this.state.people.get(key) as Person;
-    for (const entry of this.entriesOf(number)) if (entry.row.room === room) this.remove(entry, [number]);
-  }
-
-  onPersonRemoved({ number }: Person): void {
-    for (const entry of this.entriesOf(number)) this.remove(entry, [number]);
-  }
-
-  onPersonErased(author: number): void {
-    for (const entry of this.all()) if (entry.row.author === author) this.remove(entry);
-  }
-
-  onMessageDeleted(room: string, index: number): void {
-    const entry = this.get(room, index);
-    if (entry) this.remove(entry);
-  }
-
-  onFloorMoved(room: string, floor: Pick<Mark, 'index'>): void {
-    for (const entry of this.byRoom.get(room)?.values() ?? []) if (entry.row.index <= floor.index) this.remove(entry);
-  }
-
-  onRoomRemoved(room: string): void {
-    this.onFloorMoved(room, { index: Number.POSITIVE_INFINITY });
-  }
-
-  private all(): readonly Entry[] {
-    return [...this.byRoom.values()].flatMap((entries) => [...entries.values()]);
-  }
-
-  private entriesOf(recipient: number | string): ReadonlySet<Entry> {
-    return this.byRecipient.get(recipient) ?? new Set();
-  }
-
-  private insert(row: StoredItem): void {
-    const entry = { row, to: undefined, late: row.late.length > 0 ? new Set(row.late) : undefined };
-    this.byRoom.set(row.room, (this.byRoom.get(row.room) ?? new Map()).set(row.index, entry));
-    for (const person of row.to) addTo(this.byRecipient, person || row.room, entry);
-  }
-
-  /** Drops old read messages. A full inbox also loses unread ones. */
-  private trim(recipient: number, room: string): void {
-    const person = this.state.personNumbered(recipient);
-    const items = [...this.entriesOf(recipient || room)].map(({ row }) => row).sort((a, b) => a.position - b.position);
-    const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
-    const old = [...read].slice(0, -MAX_READ);
-    const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_CHANNEL_MENTIONS);
-    const evicted = chooseToEvict(
-      items.filter((item) => !read.has(item)),
-      excess,
-    );
-    for (const item of [...old, ...evicted]) this.remove(this.get(item.room, item.index) as Entry, [recipient]);
-  }
-
-  private remove(entry: Entry, recipients?: readonly number[]): void {
-    entry.to ??= new Set(entry.row.to);
-    const [{ room, index }, to] = [entry.row, entry.to];
-    for (const person of recipients ?? to) {
-      to.delete(person);
-      removeFrom(this.byRecipient, person || room, entry);
-    }
-    if (to.size === 0) this.byRoom.get(room)?.delete(index);
-    if (this.byRoom.get(room)?.size === 0) this.byRoom.delete(room);
-  }
+/** Drops old read messages. A full inbox also loses unread ones. */
+function trim(state: ChatState, recipient: number, room: string): void {
+  const person = state.personNumbered(recipient);
+  const items = state.table(Inbox).find('recipient', recipient || room);
+  items.sort((a, b) => a.position - b.position);
+  const read = new Set(items.filter((item) => person && isRead(state, person, item)));
+  const unread = items.filter((item) => !read.has(item));
+  const old = [...read].slice(0, -MAX_READ);
+  const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_CHANNEL_MENTIONS);
+  removeRecipient(state, recipient, [...old, ...chooseToEvict(unread, excess)]);
 }
 
 /**
@@ -203,17 +133,19 @@ function chooseToEvict(oldestFirst: readonly Item[], count: number): readonly It
   return chosen;
 }
 
-/** Whether a person has read a message. Reading a room does not read the replies that stay in a thread which they follow. */
-export function hasRead(
-  state: ChatState,
-  { key, number }: Person,
-  { room, index }: Pick<Item, 'room' | 'index'>,
-): boolean {
-  const entry = state.table(Inbox).get(room, index);
-  if (entry?.late?.has(number)) return false;
-  const reader = entry && state.table(Threads).get(room, entry.row.root)?.readers.get(number);
-  if (reader && entry.row.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
-  return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
+/** Reading a room does not read the replies that stay in a thread which the person follows. */
+function isRead(state: ChatState, { key, number }: Person, item: Item): boolean {
+  if (item.late.includes(number)) return false;
+  const reader = item.threadOnly && readerOf(state, item, number);
+  if (reader && (reader.on || item.index <= reader.read)) return item.index <= reader.read;
+  return item.index <= (markerOf(state, key, item.room) ?? 0);
+}
+
+/** Whether a person has read a message, which need not be in their inbox. */
+export function hasRead(state: ChatState, person: Person, message: MessageId): boolean {
+  const rows = state.table(Inbox).ofMessage(message);
+  const item = rows.find(({ late }) => late.includes(person.number)) ?? rows[0];
+  return item ? isRead(state, person, item) : message.index <= (markerOf(state, person.key, message.room) ?? 0);
 }
 
 /** The counts of a person's `SidebarRow` that come from the inbox and the followed threads. */
@@ -225,22 +157,20 @@ export function attentionIn(
   const person = state.people.get(key);
   if (!person) return { mentions: 0, replyMentions: 0, otherMentions: 0, replies: 0 };
   const { ignored } = state.table(Settings).of(key);
-  const threads = state.table(Threads).of(person.number, room);
-  const followed = new Set(threads.filter(({ readers }) => readers.get(person.number)?.on).map(({ root }) => root));
-  const unread = state
-    .table(Inbox)
-    .of(person, room)
-    .filter((item) => !hasRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)));
-  const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
+  const threads = threadsOf(state, person.number, room);
+  const followed = new Set(threads.filter(({ on }) => on).map(({ root }) => root));
+  const unread = inboxOf(state, person, room).filter(
+    (item) => !isRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)),
+  );
+  const marker = markerOf(state, key, room) ?? 0;
   const readWithRoom = unread.filter(
-    ({ threadOnly, root, index }) =>
-      !threadOnly || !followed.has(root) || state.table(Inbox).get(room, index)?.late?.has(person.number),
+    ({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late.includes(person.number),
   );
   return {
     mentions: unread.length,
     replyMentions: unread.length - readWithRoom.length,
     otherMentions: readWithRoom.filter(({ threadOnly, index }) => threadOnly || index <= marker).length,
-    replies: threads.reduce((sum, thread) => sum + unreadReplies(thread, person.number, ignored), 0),
+    replies: threads.reduce((sum, thread) => sum + unreadReplies(state, thread, ignored), 0),
   };
 }
 
@@ -250,12 +180,10 @@ const notifications = query('notifications', {
   answer: ({ state, person: key }) => {
     const person = state.people.get(key);
     if (!person) return [];
-    const items = state
-      .table(Inbox)
-      .of(person)
+    const items = inboxOf(state, person)
       .filter(({ room }) => levelOf(person, room) !== 'muted' && mayRead(state, key, room))
       .sort((a, b) => a.position - b.position);
-    const read = new Set(items.filter((item) => hasRead(state, person, item)));
+    const read = new Set(items.filter((item) => isRead(state, person, item)));
     const unread = items.filter((item) => !read.has(item));
     // The `@channel` messages of many rooms can be more than an inbox holds. The rest is listed once these are read.
     const hidden = new Set([...[...read].slice(0, -MAX_READ), ...chooseToEvict(unread, unread.length - MAX_INBOX)]);
@@ -272,4 +200,17 @@ const notifications = query('notifications', {
     ),
 });
 
-export const inbox = feature({ queries: [notifications], tables: [Inbox] });
+export const inbox = feature({
+  queries: [notifications],
+  tables: [Inbox],
+  triggers: {
+    roomLeft: clearInbox,
+    personRemoved: clearInbox,
+    personForgotten: clearInbox,
+    roomRead(state, { number }, { room, index }) {
+      for (const item of state.table(Inbox).find('late', number))
+        if (item.room === room && item.index <= index)
+          state.table(Inbox).put({ ...item, late: item.late.filter((one) => one !== number) });
+    },
+  },
+});

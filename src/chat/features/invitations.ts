@@ -54,7 +54,7 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   if (!known && !state.isAdmin(inviter.key)) person.allowance = 0;
   // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
-  state.setInviter(person, inviter.key);
+  state.updatePerson(person, { inviter: inviter.key });
   state.setCode(person, code, until, inviter.key);
   application.audit(author, `invited ${person.nick}${detail}`);
 }
@@ -80,7 +80,6 @@ const setInvitations = adminCommand(
     if (!('key' in found)) return found;
     if (found.role !== 'member') return refuse('allowance-for-members', found.nick);
     state.editPerson(found.key).allowance = spentInvitations(state, found) + count;
-    state.onPersonChanged(found);
     return `gave ${found.nick} ${counted(count, 'invitation')}`;
   },
 );

@@ -2,11 +2,12 @@
 import { counted } from '../../lib/format';
 import { count, listOf, oneOf, text } from '../../lib/schema';
 import { refuseOtherSignIn } from '../access/identity-state';
-import { JoinLinks } from '../access/join-link-table';
+import { JoinLinks, roomsOfLink, statusOfLink } from '../access/join-link-table';
 import { refuseCode } from '../access/preconditions';
 import { feature, internal, listed, query } from '../feature';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
 import { refuse } from '../refusals';
+import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 
 const add = adminCommand(
@@ -20,15 +21,15 @@ const add = adminCommand(
     const table = state.table(JoinLinks);
     const links = table.rows();
     if (links.length >= JOIN_LINKS.maxLinks) {
-      const ended = links.find((link) => table.statusOf(link) !== 'open');
+      const ended = links.find((link) => statusOfLink(state, link) !== 'open');
       if (!ended) return refuse('too-many-join-links', links.length);
-      table.delete(ended);
+      table.delete(ended.code);
     }
     const found = [...new Set(names.flatMap((name) => state.roomNamed(name) ?? []))];
     const rooms = found.map(({ key, options }) => ({ room: key, wasPrivate: options.includes('invite-only') }));
     const number = (links.at(-1)?.number ?? 0) + 1;
     const until = application.monotonicTime + days * DAY_MS;
-    table.set({ number, code, by: person.key, until, isRevoked: false, maxUses: uses, rooms, joined: [] });
+    table.put({ number, code, by: person.key, until, isRevoked: false, maxUses: uses, rooms, joined: [] });
     const terms = [counted(uses, 'use'), counted(days, 'day'), ...found.map(({ name }) => `#${name}`)];
     return `created join link ${number}: ${terms.join(', ')}`;
   },
@@ -38,7 +39,7 @@ const revoke = adminCommand('revoke-join-link', { number: count }, ({ state }, {
   const table = state.table(JoinLinks);
   const link = table.rows().find((one) => one.number === number);
   if (!link) return refuse('no-such-join-link', number);
-  table.set({ ...link, isRevoked: true });
+  table.put({ ...link, isRevoked: true });
   return `revoked join link ${number}`;
 });
 
@@ -61,11 +62,11 @@ const list = query('join-links', {
       .toReversed()
       .map((link) => ({
         number: link.number,
-        status: table.statusOf(link),
+        status: statusOfLink(state, link),
         by: state.nickOf(link.by),
         until: Math.max(0, state.time + link.until - state.monotonicTime),
         maxUses: link.maxUses,
-        rooms: table.roomsOf(link).map((room) => state.nameOf(room)),
+        rooms: roomsOfLink(state, link).map((room) => state.nameOf(room)),
         joined: link.joined.flatMap((number) => state.personNumbered(number)?.nick ?? []),
       }));
   },
@@ -76,8 +77,16 @@ const list = query('join-links', {
     ]),
 });
 
+function dropRoom(state: ChatState, key: string): void {
+  for (const link of state.table(JoinLinks).rows()) {
+    const rooms = link.rooms.filter(({ room }) => room !== key);
+    if (rooms.length < link.rooms.length) state.table(JoinLinks).put({ ...link, rooms });
+  }
+}
+
 export const joinLinks = feature({
   commands: [internal(add), revoke],
   queries: [list],
   tables: [JoinLinks],
+  triggers: { roomDeleted: dropRoom, roomRemoved: dropRoom },
 });

@@ -3,7 +3,6 @@
  * claim lasts until it is released. A program's claim is a lease, which the leader expires unless it is renewed in time
  * (server/leases.ts).
  */
-import { addTo, removeFrom } from '../../lib/multimap';
 import {
   count,
   countTo,
@@ -16,13 +15,12 @@ import {
   SchemaError,
   text,
   textLike,
-  toRow,
   typed,
   withDefault,
 } from '../../lib/schema';
 import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import type { Application, Releasing, Request } from '../application';
+import type { Application, Request } from '../application';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
@@ -32,10 +30,9 @@ import { findPerson } from '../people/nicks';
 import { isBot, type Person } from '../people/people';
 import { payerOf } from '../quotas/budgets';
 import { refuse } from '../refusals';
-import { maxRoomKeyUnits, type Room } from '../rooms/rooms';
-import { MapTable } from '../state/keyed-table';
+import type { Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
+import { table } from '../state/table';
 
 /** How many locks a person and their bots may together hold or wait for. */
 export const MAX_CLAIMS = 100;
@@ -86,74 +83,25 @@ export const Lock = record({ name: LockName, claims: listOf(Claim, MAX_QUEUE) })
 export type Lock = Of<typeof Lock>;
 
 /** All locks, by name, in the order in which they were taken. */
-export class Locks extends MapTable<Lock> implements Releasing {
-  static readonly format: TableFormat<Lock> = {
-    name: 'locks',
-    row: Lock,
-    check({ name, claims }, snapshot) {
-      snapshot.once('lock', name);
-      if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} in the snapshot has no holder`);
-    },
-    bounds: (limits) => ({ 'locks.claims.room': maxRoomKeyUnits(limits), 'locks.claims.why': limits.topicBytes }),
-  };
+export const Locks = table('locks', {
+  row: Lock,
+  key: ({ name }) => name,
+  indexes: {
+    /** Whoever has a claim, or pays for one. */
+    person: ({ claims }) => [...new Set(claims.flatMap(({ person, owner }) => [person, owner]))],
+    room: ({ claims }) => [...new Set(claims.map(({ room }) => room))],
+  },
+  bounds: (limits) => ({ rows: MAX_LOCKS, 'claims.why': limits.topicBytes }),
+  check({ name, claims }) {
+    if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} in the snapshot has no holder`);
+  },
+});
 
-  readonly byName: ReadonlyMap<string, Lock> = this.byKey;
-  /** Indexes of lock names: by the person or bot owner who has a claim, and by the room of a claim. */
-  private readonly byPerson = new Map<PersonKey, Set<string>>();
-  private readonly byRoom = new Map<string, Set<string>>();
-
-  /** Adds or replaces a lock. A lock without claims is removed. */
-  set(lock: Lock): void {
-    const { name, claims } = lock;
-    const before = new Set(this.byKey.get(name)?.claims);
-    this.put(lock);
-    this.state.note(`lock ${name} ${claims.length}`);
-    for (const claim of claims) if (!before.has(claim)) this.state.note(toRow(Claim, { ...claim, why: '' }).join(' '));
-  }
-
-  release({ application }: Request, accounts: ReadonlySet<PersonKey>): void {
-    endClaimsOf(application, accounts);
-  }
-
-  /** Locks outlive the room where they were requested. Clears their reason and room key, since a new room may reuse the key. */
-  onRoomRemoved(room: string): void {
-    for (const { name, claims } of this.ofRoom(room))
-      this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
-  }
-
-  onRoomDeleted(room: string): void {
-    this.onRoomRemoved(room);
-  }
-
-  protected put(lock: Lock): void {
-    const { name, claims } = lock;
-    this.index(name, this.byKey.get(name)?.claims ?? [], removeFrom);
-    this.index(name, claims, addTo);
-    if (claims.length > 0) this.byKey.set(name, lock);
-    else this.byKey.delete(name);
-  }
-
-  /** The locks on which this person, or one of their bots, has a claim. */
-  ofPerson(key: PersonKey): readonly Lock[] {
-    return this.named(this.byPerson.get(key));
-  }
-
-  ofRoom(key: string): readonly Lock[] {
-    return this.named(this.byRoom.get(key));
-  }
-
-  private index(name: string, claims: readonly Claim[], change: typeof addTo): void {
-    for (const { person, owner, room } of claims) {
-      change(this.byPerson, person, name);
-      change(this.byPerson, owner, name);
-      change(this.byRoom, room, name);
-    }
-  }
-
-  /** Sorted, so that the order is the same on every server. */
-  private named(names: Iterable<string> = []): readonly Lock[] {
-    return [...names].sort().map((name) => this.byKey.get(name) as Lock);
-  }
+/** Locks outlive the room where they were requested. Clears their reason and room key, since a new room may reuse the key. */
+function clearRoom(state: ChatState, room: string): void {
+  const locks = state.table(Locks);
+  for (const { name, claims } of locks.find('room', room))
+    locks.put({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
 }
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -281,11 +229,12 @@ function revokeAll(
   by: string,
 ): number {
   const { state } = application;
-  const locks = new Set(keys.flatMap((key) => state.table(Locks).ofPerson(key)));
+  // Sorted, so that the order is the same on every server.
+  const names = new Set(keys.flatMap((key) => [...state.table(Locks).keys('person', key)].sort()));
   // Revoke from the back of each queue, so that no claim is granted the lock just before it is revoked.
-  const matching = [...locks].flatMap(({ name, claims }) =>
-    claims
-      .filter(matches)
+  const matching = [...names].flatMap((name) =>
+    lockNamed(state, name)
+      .claims.filter(matches)
       .reverse()
       .map((claim) => ({ name, claim })),
   );
@@ -295,11 +244,11 @@ function revokeAll(
 
 function lockNamed(state: ChatState, requested: string): Lock {
   const name = requested.toLowerCase();
-  return state.table(Locks).byName.get(name) ?? { name, claims: [] };
+  return state.table(Locks).get(name) ?? { name, claims: [] };
 }
 
 function renewClaim({ state, round }: Application, { name, claims }: Lock, claim: Claim): undefined {
-  state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? { ...one, round } : one)) });
+  state.table(Locks).put({ name, claims: claims.map((one) => (one === claim ? { ...one, round } : one)) });
 }
 
 function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: string): Claim | undefined {
@@ -319,7 +268,7 @@ function revoke(application: Application, { name, claims }: Lock, claim: Claim, 
   announce(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
   // Clear the user-written reason now: its author's data may have to be erased before the lease expires.
   const revoked = { ...claim, why: '', isRevoked: true };
-  application.state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
+  application.state.table(Locks).put({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
 }
 
 function drop(
@@ -337,10 +286,10 @@ function drop(
 /** Stores a lock. If nobody holds it, it is granted to the first claim in the queue. */
 function settle(application: Application, { name, claims: [first, ...others] }: Lock): void {
   const { state, time: since } = application;
-  if (!first) return state.table(Locks).set({ name, claims: [] });
+  if (!first) return state.table(Locks).delete(name);
   const holder = first.fence > 0 ? first : { ...first, since, fence: state.newNumber() };
   const next = { name, claims: [holder, ...others] };
-  state.table(Locks).set(next);
+  state.table(Locks).put(next);
   if (holder !== first) announce(application, next, holder, { kind: 'locked', lock: name, fence: holder.fence });
 }
 
@@ -381,9 +330,9 @@ function refuseClaim({ state, person }: Request, { name, claims }: Lock): Result
   const budget = [owner === key ? 'with-bots' : 'owner', state.nickOf(owner)] as const;
   if (countIn(claims) >= SHARE_OF_QUEUE) return refuse('too-many-places', name, SHARE_OF_QUEUE, ...budget);
   const locks = state.table(Locks);
-  if (locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
+  if (locks.find('person', owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
     return refuse('too-many-claims', MAX_CLAIMS, ...budget);
-  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isAdmin(key))
+  if (claims.length === 0 && locks.size >= MAX_LOCKS && !state.isAdmin(key))
     return refuse('cluster-full-of-locks', MAX_LOCKS);
 }
 
@@ -480,4 +429,5 @@ export const locks = feature({
   ],
   queries: [list],
   tables: [Locks],
+  triggers: { roomDeleted: clearRoom, roomRemoved: clearRoom },
 });

@@ -11,7 +11,6 @@ import {
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
-import type { PersonKey } from '../ids';
 import {
   MAX_EDIT_BYTES,
   MAX_EDIT_BYTES_OF_ONE,
@@ -19,44 +18,17 @@ import {
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
 } from '../limits';
-import { bytesOfEdit, ReplacedText, stretchOf } from '../messages/erasure';
+import { bytesOfEdit, DeletedMessages, ReplacedTexts, stretchOf } from '../messages/erasure';
 import type { CheckedMessage, EventRun } from '../messages/events';
 import { formatReplyCount, REPLY_DETAILS, THREAD_SUMMARY, type ThreadSummary, withReply } from '../messages/replies';
 import { refuseText } from '../messages/text';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { MENTION_DETAILS } from '../notifications/notified';
-import { accountsOf, totalOf } from '../quotas/budgets';
+import { accountsOf, usedByBudget } from '../quotas/budgets';
 import { refuse } from '../refusals';
-import { maxRoomKeyUnits } from '../rooms/rooms';
-import type { ChatState } from '../state/state';
-import type { Table, TableFormat } from '../state/table';
 
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
-
-/** Stores the replaced texts of `state.unerased` in snapshots. */
-class ReplacedTexts implements Table<ReplacedText> {
-  static readonly format: TableFormat<ReplacedText> = {
-    name: 'replaced',
-    row: ReplacedText,
-    check: ({ room, index }, snapshot) => snapshot.once('replaced text', `${index} ${room}`),
-    bounds: (limits) => ({
-      'replaced.room': maxRoomKeyUnits(limits),
-      'replaced.text': limits.textBytes,
-      'replaced.details': limits.people,
-    }),
-  };
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly ReplacedText[] {
-    return this.state.unerased.replaced;
-  }
-
-  restore(rows: readonly ReplacedText[]): void {
-    for (const row of rows) this.state.unerased.addReplaced(row);
-  }
-}
 
 /** Replaces the text of the sender's own message at `index`. The earlier text is erased. */
 const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
@@ -89,15 +61,14 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
   const { unerased, people } = state;
-  const numberOf = (account: PersonKey) => people.get(account)?.number ?? 0;
-  const usedBy = (account: PersonKey) => unerased.bytesByEditor.get(numberOf(account)) ?? 0;
-  const accounts = accountsOf(state, person.key);
-  const stretches = new Set(accounts.flatMap((one) => [...(unerased.stretchesByEditor.get(numberOf(one)) ?? [])]));
+  const edits = state.table(ReplacedTexts);
+  const own = accountsOf(state, person.key).flatMap((one) => edits.find('editor', people.get(one)?.number ?? -1));
+  const stretches = new Set(own.map(({ position }) => stretchOf(position)));
   const needed = bytesOfEdit({ text, details: '' }) - bytesOfEdit(unerased.replacedAt(message.room, message.index));
   const fits =
     stretches.add(stretchOf(message.position)).size <= MAX_EDITED_STRETCHES &&
-    unerased.editBytes + needed <= MAX_EDIT_BYTES &&
-    totalOf(accounts, usedBy) + needed <= MAX_EDIT_BYTES_OF_ONE;
+    edits.used + needed <= MAX_EDIT_BYTES &&
+    usedByBudget(state, ReplacedTexts, person.key) + needed <= MAX_EDIT_BYTES_OF_ONE;
   return fits ? undefined : refuse('too-many-edits');
 }
 
@@ -114,16 +85,17 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
     if (refusal) return refusal;
   }
   if (!hasCapacityToDelete(request)) return refuse('too-many-deletions');
-  state.unerased.addMessage({ room: room.key, index: found.index, position: found.position, by: person.number });
-  for (const table of state.tables) table.onMessageDeleted?.(room.key, found.index);
+  state.table(DeletedMessages).put({ room: room.key, index: found.index, position: found.position, by: person.number });
+  state.trigger('messageDeleted', found);
   return request.emit(room, { kind: 'delete', target: found.index });
 });
 
 /** Whether the limits on deleted messages that await erasure from disk allow this person one more deletion. */
 function hasCapacityToDelete({ state, person }: Request): boolean {
-  const { unerased, people } = state;
-  const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
-  return unerased.messageCount < MAX_UNERASED && totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE;
+  return (
+    state.table(DeletedMessages).size < MAX_UNERASED &&
+    usedByBudget(state, DeletedMessages, person.key) < MAX_UNERASED_OF_ONE
+  );
 }
 
 type Deleted = { readonly deleted?: true };
@@ -147,7 +119,6 @@ export const DELETED = {
 
 export const messageChanges = feature({
   commands: [aboutMessage(edit), aboutMessage(deleteMessage)],
-  tables: [ReplacedTexts],
   events: [
     event('edit', {
       details: MENTION_DETAILS,

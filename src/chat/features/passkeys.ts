@@ -7,9 +7,8 @@ import { command, feature, internal, query, type Result } from '../feature';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
 import { type Device, freeDeviceName, isBot, type Person, refuseDevice, refuseNewKey } from '../people/people';
 import { refuse } from '../refusals';
-import { KeyedTable } from '../state/keyed-table';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
+import { table } from '../state/table';
 
 export const MAX_PASSKEYS = 16;
 export const MAX_ORIGIN_UNITS = 270;
@@ -22,22 +21,12 @@ const PUBLIC_PART = { origin: textTo(MAX_ORIGIN_UNITS), publicKey: textTo(MAX_PU
 const Passkey = record({ key: PersonKey, ...PUBLIC_PART });
 export type Passkey = Of<typeof Passkey>;
 
-export class Passkeys extends KeyedTable<Passkey> {
-  static readonly format: TableFormat<Passkey> = {
-    name: 'passkeys',
-    row: Passkey,
-    check: ({ key }, snapshot) => snapshot.once('passkey', key),
-  };
-
-  add(passkey: Passkey): void {
-    this.byKey.set(passkey.key, passkey);
-    this.state.note(`passkey ${passkey.key} ${passkey.origin} ${passkey.publicKey}`);
-  }
-
-  onDevicesRevoked(_: PersonKey, devices: readonly PersonKey[]): void {
-    for (const key of devices) if (this.byKey.delete(key)) this.state.note(`no passkey ${key}`);
-  }
-}
+export const Passkeys = table('passkeys', {
+  row: Passkey,
+  key: ({ key }) => key,
+  bounds: (limits) => ({ rows: MAX_PASSKEYS * limits.people }),
+  deleteOn: { deviceRevoked: ['key'] },
+});
 
 /** Whether a key is that of a passkey which works at the chat's URL. Browsers bind a passkey to the host name where it was created. */
 function isUsablePasskey(state: ChatState, key: PersonKey): boolean {
@@ -66,7 +55,7 @@ const addPasskey = command(
     if (person.devices.filter((one) => isPasskey(one.key)).length >= MAX_PASSKEYS)
       return refuse('too-many-devices', MAX_PASSKEYS, 'passkeys');
     state.addDevice(person, { key, name: freeDeviceName(person, name), since: application.time, lastUse: 0 });
-    state.table(Passkeys).add({ key, origin, publicKey });
+    state.table(Passkeys).put({ key, origin, publicKey });
   },
 );
 

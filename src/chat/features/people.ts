@@ -15,10 +15,10 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
-import { Identities } from '../access/identity-state';
+import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
 import { refuseCode } from '../access/preconditions';
 import { hasAccess } from '../access/visibility';
-import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
+import { type Application, type Author, type Request, roomOfKey } from '../application';
 import { event, feature, internal, listed, type QueryContext, query } from '../feature';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
@@ -49,10 +49,10 @@ import { invitationsLeft } from '../quotas/allowances';
 import { OwnBudgets } from '../quotas/budgets';
 import { explain, type Refusal, refuse } from '../refusals';
 import { conversationKey } from '../rooms/rooms';
-import { setConsumers } from '../sessions/exactly-once';
 import type { ChatState } from '../state/state';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
+import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
@@ -80,7 +80,7 @@ export function changeRole(application: Application, author: Author, found: Pers
   const announceMuted = watchForMuting(application, bots);
   state.setRights(state.editPerson(found.key), role);
   application.onAttentionChanged(found.key);
-  state.table(GuestEndDates).set(found.key, 0);
+  state.table(GuestEndDates).delete(found.key);
   announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
   if (role === 'admin') state.editPerson(found.key).muted = '';
   else removeStrayBots(application, roomsOfAll(bots));
@@ -118,7 +118,8 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
   const accounts = new Set([person.key, ...bots]);
-  for (const table of state.tables as readonly Releasing[]) table.release?.(request, accounts);
+  state.trigger('release', accounts);
+  endClaimsOf(application, accounts);
   expel(application, person, `was removed by ${author.nick}`, { ...refuse('removed-by', author.nick), note: text });
   return `removed ${person.nick}`;
 }
@@ -130,13 +131,13 @@ export function expel(application: Application, person: EditablePerson, why: str
   lockOut(application, person, refusal);
   person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
   person.away = '';
-  setConsumers(state, person, []);
+  person.consumers = [];
   application.removeEverywhere(person, why);
   state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
-  for (const table of state.tables) table.onPersonRemoved?.(person);
+  state.trigger('personRemoved', person);
   if (!isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
-  if (state.isAdmin(person.inviter)) state.table(OwnBudgets).set(person.key, true);
+  if (state.isAdmin(person.inviter)) state.table(OwnBudgets).put({ key: person.key });
 }
 
 /**
@@ -172,7 +173,7 @@ const erasePerson = adminCommand(
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
     if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
-    for (const table of state.tables) table.onPersonErased?.(number);
+    state.trigger('personErased', found);
     const unnotified = rooms.size - MAX_NOTIFIED_ROOMS;
     const warning = `; in ${unnotified} of their conversations, an open window may show them until it is reloaded`;
     return `erased ${nick} with ${counted(written, 'message')}${unnotified > 0 ? warning : ''}`;
@@ -197,7 +198,7 @@ export type Rescue = Of<typeof Rescue>;
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
   if (nick === HOST_ADMIN_NICK) return refuseCode(state, code);
   const found = findPerson(state, nick);
-  if (isFirst && state.admins.size > 0) return refuse('has-admin');
+  if (isFirst && state.hasAdmin) return refuse('has-admin');
   if (isFirst && found && found.state !== 'invited') return refuse('nick-in-use', found.nick);
   return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
 }
@@ -222,9 +223,9 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
     });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
-  state.table(Identities).onRescued(key, monotonicTime);
+  exemptFromChecks(state, key);
   state.setRights(person, 'admin');
-  state.table(GuestEndDates).set(key, 0);
+  state.table(GuestEndDates).delete(key);
   person.muted = '';
   application.audit(author, `${done} as an admin`);
 }
@@ -244,12 +245,12 @@ function recoverPerson(
   lockOut(application, person, refuse('account-recovered', nick, by?.nick ?? ''));
   // A thief may have used up the allowance.
   renewDeviceAllowance(person);
-  state.table(Identities).onRecovered(key, monotonicTime);
+  recoverIdentity(state, key);
   state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
     // Replace the recorded inviter, who could otherwise issue another login link and take over this account.
-    state.setInviter(person, by?.key ?? '');
+    state.updatePerson(person, { inviter: by?.key ?? '' });
     return `invited ${nick}`;
   }
   state.setRights(person, person.role, 'active');

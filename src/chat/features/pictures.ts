@@ -12,9 +12,9 @@ import { cleanProfileText, MAX_PROFILE_UNITS } from '../people/display-names';
 import { findPerson } from '../people/nicks';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
-import type { Table, TableFormat } from '../state/table';
+import { singleRow } from '../state/table';
 import { type AdminResult, adminCommand } from './moderation';
-import { Profiles } from './profiles';
+import { Profiles, updateProfile } from './profiles';
 import { Files, isWhole, type StoredFile, uploadOf } from './uploads';
 
 export const PictureUse = oneOf(['photo', 'chat-icon']);
@@ -32,37 +32,7 @@ export type BrandingRow = Of<typeof BrandingRow>;
 export const NO_BRANDING: BrandingRow = { name: '', icon: '' };
 
 /** The chat's name and icon. They are public, because the signed-out page shows them. */
-export class Branding implements Table<BrandingRow> {
-  static readonly format: TableFormat<BrandingRow> = {
-    name: 'branding',
-    row: BrandingRow,
-    check: (_, snapshot) => snapshot.once('row', 'branding'),
-  };
-
-  current = NO_BRANDING;
-  /** Whether the last round changed the row. Not part of the replicated state. */
-  hasChanged = false;
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly BrandingRow[] {
-    return this.current === NO_BRANDING ? [] : [this.current];
-  }
-
-  restore([row = NO_BRANDING]: readonly BrandingRow[]): void {
-    this.current = row;
-  }
-
-  set({ name = this.current.name, icon = this.current.icon }): void {
-    this.current = { name: cleanProfileText(name), icon };
-    this.hasChanged = true;
-    this.state.note(`branding ${icon} ${this.current.name}`);
-  }
-
-  onRoundStart(): void {
-    this.hasChanged = false;
-  }
-}
+export const Branding = singleRow('branding', BrandingRow, NO_BRANDING);
 
 export function refusePicture({ type, bytes }: Pick<StoredFile, 'type' | 'bytes'>): Result {
   if (!/^image\/(png|jpeg|webp)$/.test(type)) return refuse('not-a-picture');
@@ -71,17 +41,17 @@ export function refusePicture({ type, bytes }: Pick<StoredFile, 'type' | 'bytes'
 
 /** The file of a person's photo, or without `owner` that of the chat's icon. */
 export function pictureOf(state: ChatState, owner?: PersonKey): StoredFile | undefined {
-  return state.table(Files).get(owner ? state.table(Profiles).of(owner).photo : state.table(Branding).current.icon);
+  return state.table(Files).get(owner ? state.table(Profiles).of(owner).photo : state.table(Branding).of().icon);
 }
 
 /** Replaces or removes a person's photo, or without `owner` the chat's icon, and deletes the previous file. */
 export function replacePicture(state: ChatState, file: StoredFile | undefined, owner?: PersonKey): undefined {
   const previous = pictureOf(state, owner);
-  if (previous) state.table(Files).drop([previous]);
+  if (previous) state.table(Files).delete(previous.id);
   // The icon has no author, so that it stays if the admin who chose it is erased.
-  if (file) state.table(Files).set(owner ? { ...file, room: PHOTOS } : { ...file, room: CHAT_ICON, author: 0 });
-  if (owner) state.table(Profiles).set(owner, { photo: file?.id ?? '' });
-  else state.table(Branding).set({ icon: file?.id ?? '' });
+  if (file) state.table(Files).put(owner ? { ...file, room: PHOTOS } : { ...file, room: CHAT_ICON, author: 0 });
+  if (owner) updateProfile(state, owner, { photo: file?.id ?? '' });
+  else state.table(Branding).merge({ icon: file?.id ?? '' });
 }
 
 const setPicture = command(
@@ -118,8 +88,8 @@ const removePhoto = command(
 
 const setChatName = adminCommand('set-chat-name', { name: text }, ({ state }, { name }): AdminResult => {
   if (name.length > MAX_PROFILE_UNITS) return refuse('chat-name-too-long', MAX_PROFILE_UNITS);
-  state.table(Branding).set({ name });
-  return `named the chat ${state.table(Branding).current.name || 'Synod'}`;
+  state.table(Branding).merge({ name: cleanProfileText(name) });
+  return `named the chat ${state.table(Branding).of().name || 'Synod'}`;
 });
 
 const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminResult => {
@@ -131,7 +101,7 @@ const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminRe
 const branding = query('branding', {
   summary: "the chat's name and icon",
   row: BRANDING,
-  answer: ({ state }) => [state.table(Branding).current],
+  answer: ({ state }) => [state.table(Branding).of()],
   format: (rows) => rows.map(({ name }) => `this chat is called ${name || 'Synod'}`),
 });
 

@@ -24,13 +24,11 @@ import { MAX_PROFILE_NICKS } from '../limits';
 import { skeletonsOf } from '../names';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../people/display-names';
 import { findPresent } from '../people/nicks';
-import type { Person } from '../people/people';
+import { People, type Person } from '../people/people';
 import { mayInvite } from '../quotas/allowances';
 import { refuse } from '../refusals';
-import { KeyedTable } from '../state/keyed-table';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
-import { Pushes } from './push';
+import { table } from '../state/table';
 import { refuseTimeZone, Settings, TimeZone } from './settings';
 
 /** A field is '' if it is not set. The time zone is stored in `Settings`, because quiet hours use it too. */
@@ -41,8 +39,6 @@ const StoredProfile = record({
   photo: textTo(64),
 });
 type StoredProfile = Of<typeof StoredProfile>;
-type ProfileFields = Omit<StoredProfile, 'key'>;
-const EMPTY: ProfileFields = { name: '', title: '', photo: '' };
 
 interface NameForms {
   /** For searching. */
@@ -53,104 +49,96 @@ interface NameForms {
   readonly asNicks: readonly string[];
 }
 
-export class Profiles extends KeyedTable<StoredProfile> {
-  static readonly format: TableFormat<StoredProfile> = {
-    name: 'profiles',
-    row: StoredProfile,
-    check: ({ key }, snapshot) => snapshot.oncePerPerson('profile', key),
-  };
+export const Profiles = table('profiles', {
+  row: StoredProfile,
+  key: ({ key }) => key,
+  customIndex: () => new NameIndex(),
+  defaults: { key: '', name: '', title: '', photo: '' },
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personForgotten: ['key'], personErased: ['key'] },
+});
 
-  /** The people whose `profileRow` may have changed in the last round. Not part of the replicated state. */
-  readonly changed = new Set<PersonKey>();
-  // Two indexes of the names. Applying a round must not use them, as they depend on the Unicode version.
-  private readonly forms = new Map<PersonKey, NameForms>();
-  private readonly bySkeleton = new Map<string, Set<PersonKey>>();
+/** Applying a round must not use this index, as it depends on the Unicode version. */
+class NameIndex {
+  readonly forms = new Map<PersonKey, NameForms>();
+  readonly bySkeleton = new Map<string, Set<PersonKey>>();
 
-  override restore(rows: readonly StoredProfile[]): void {
-    super.restore(rows);
-    for (const row of rows) this.index(row.key, row.name);
+  update(before: StoredProfile | undefined, after: StoredProfile | undefined): void {
+    if (before?.name === after?.name) return;
+    const { key } = (after ?? before) as StoredProfile;
+    for (const one of this.forms.get(key)?.skeletons ?? []) removeFrom(this.bySkeleton, one, key);
+    this.forms.delete(key);
+    if (!after?.name) return;
+    const forms = formsOf(after.name);
+    for (const one of forms.skeletons) addTo(this.bySkeleton, one, key);
+    this.forms.set(key, forms);
   }
+}
 
-  of(key: PersonKey): ProfileFields {
-    return this.byKey.get(key) ?? EMPTY;
-  }
+function formsOf(name: string): NameForms {
+  const spellings = skeletonsOfName(name);
+  const joinedBy = (separator: string) => spellings.map((words) => words.join(separator));
+  return { simple: simplify(name), skeletons: joinedBy(''), asNicks: ['', '-', '_', '.'].flatMap(joinedBy) };
+}
 
-  /** Changes the given fields. It accepts any text, such as an identity provider's: a name is cut off at its first `@`. */
-  set(key: PersonKey, change: { readonly [Field in keyof ProfileFields]?: string | undefined }): void {
-    const before = this.of(key);
-    const name = cleanProfileText((change.name ?? before.name).split(AT_SIGN, 1).join());
-    const row = {
-      key,
-      name,
-      title: cleanProfileText(change.title ?? before.title),
-      photo: change.photo ?? before.photo,
-    };
-    if (row.name || row.title || row.photo) this.byKey.set(key, row);
-    else this.byKey.delete(key);
-    if (name !== before.name) this.index(key, name);
-    this.changed.add(key);
-    this.state.note(`profile ${JSON.stringify(row)}`);
-  }
+/** Changes the given fields. It accepts any text, such as an identity provider's: a name is cut off at its first `@`. */
+export function updateProfile(
+  state: ChatState,
+  key: PersonKey,
+  change: Partial<Record<'name' | 'title' | 'photo', string | undefined>>,
+): void {
+  const profiles = state.table(Profiles);
+  const before = profiles.of(key);
+  const name = cleanProfileText((change.name ?? before.name).split(AT_SIGN, 1).join());
+  const [title, photo] = [cleanProfileText(change.title ?? before.title), change.photo ?? before.photo];
+  if (name || title || photo) profiles.put({ key, name, title, photo });
+  else profiles.delete(key);
+}
 
-  /**
-   * The name to show for a person; '' if they have none. It ends with the nick, as in `Bob Okafor (@bob)`, if it could be taken for
-   * somebody else's name or nick. For non-members it always does, or they could find out who is in the chat by trying names.
-   */
-  displayNameOf({ key, nick, role }: Person): string {
-    const { skeletons, asNicks = [] } = this.forms.get(key) ?? {};
-    if (!skeletons) return '';
-    const isOwn = (one: string) => this.bySkeleton.get(one)?.size === 1;
-    const isDistinct =
-      (role === 'member' || role === 'admin') &&
-      skeletons.length > 0 &&
-      skeletons.every(isOwn) &&
-      !asNicks.some((one) => this.state.nicks.hasOtherLike(one, key));
-    return this.of(key).name + (isDistinct ? '' : ` (@${nick})`);
-  }
+/**
+ * The name to show for a person; '' if they have none. It ends with the nick, as in `Bob Okafor (@bob)`, if it could be taken for
+ * somebody else's name or nick. For non-members it always does, or they could find out who is in the chat by trying names.
+ */
+export function displayNameOf(state: ChatState, { key, nick, role }: Person): string {
+  const { forms, bySkeleton } = state.table(Profiles).customIndex;
+  const { skeletons, asNicks = [] } = forms.get(key) ?? {};
+  if (!skeletons) return '';
+  const isDistinct =
+    (role === 'member' || role === 'admin') &&
+    skeletons.length > 0 &&
+    skeletons.every((one) => bySkeleton.get(one)?.size === 1) &&
+    !asNicks.some((one) => state.nicks.hasOtherLike(one, key));
+  return state.table(Profiles).of(key).name + (isDistinct ? '' : ` (@${nick})`);
+}
 
-  /** The people whose name contains each word of a text, ignoring case and accents. */
-  namedLike(text: string): ReadonlySet<PersonKey> {
-    const words = [...new Set(simplify(text.slice(0, MAX_PROFILE_UNITS)).split(/[ -]/))];
-    const found = new Set<PersonKey>();
-    for (const [key, { simple }] of this.forms) if (words.every((word) => simple.includes(word))) found.add(key);
-    return found;
-  }
+/** The people whose name contains each word of a text, ignoring case and accents. */
+export function namedLike(state: ChatState, text: string): ReadonlySet<PersonKey> {
+  const words = [...new Set(simplify(text.slice(0, MAX_PROFILE_UNITS)).split(/[ -]/))];
+  const found = new Set<PersonKey>();
+  for (const [key, { simple }] of state.table(Profiles).customIndex.forms)
+    if (words.every((word) => simple.includes(word))) found.add(key);
+  return found;
+}
 
-  private index(key: PersonKey, name: string): void {
-    const [before, spellings] = [this.forms.get(key)?.skeletons ?? [], skeletonsOfName(name)];
-    const joinedBy = (separator: string) => spellings.map((words) => words.join(separator));
-    const skeletons = joinedBy('');
-    for (const one of before) removeFrom(this.bySkeleton, one, key);
-    this.touchNamesakes([...before, ...skeletons]);
-    for (const one of skeletons) addTo(this.bySkeleton, one, key);
-    if (name === '') this.forms.delete(key);
-    else this.forms.set(key, { simple: simplify(name), skeletons, asNicks: ['', '-', '_', '.'].flatMap(joinedBy) });
-  }
-
-  /** Reports the people who gain or lose their only lookalike. Names that several people share are shown with nicks anyway. */
-  private touchNamesakes(skeletons: readonly string[]): void {
-    for (const keys of skeletons.map((one) => this.bySkeleton.get(one)))
-      if (keys?.size === 1) for (const key of keys) this.changed.add(key);
-  }
-
-  onRoundStart(): void {
-    if (this.changed.size > 0) this.changed.clear();
-  }
-
-  onPersonChanged({ key, nick, formerNicks }: Person): void {
-    this.changed.add(key);
-    if (this.forms.size > 0)
-      this.touchNamesakes([nick, ...formerNicks.slice(-1)].flatMap((one) => skeletonsOf(one.replace(/[_.-]/g, ''))));
-  }
-
-  onPersonErased(number: number): void {
-    this.onPersonForgotten(this.state.personNumbered(number)?.key ?? '');
-  }
-
-  onPersonForgotten(key: PersonKey): void {
-    if (this.byKey.has(key)) this.set(key, EMPTY);
-    this.changed.add(key);
-  }
+/** The people whose `profileRow` may have changed in the last round. */
+export function changedProfiles(state: ChatState): ReadonlySet<PersonKey> {
+  const { changes, customIndex } = state.table(Profiles);
+  const people = state.table(People).changesOf('nick', 'role', 'state', 'allowance');
+  const changed = new Set(
+    [...changes, ...people, ...state.table(Settings).changesOf('timeZone')].map(({ key }) => key),
+  );
+  // An invitee who joins may have used their inviter's last invitation.
+  for (const { before } of people) if (before?.until && before.inviter) changed.add(before.inviter);
+  const names = changes.flatMap(({ before, after }) => [before?.name ?? '', after?.name ?? '']);
+  const nicks = people.flatMap(({ before, after }) => [before?.nick ?? '', after?.nick ?? '']);
+  const skeletons = [
+    ...names.flatMap((name) => formsOf(name).skeletons),
+    ...nicks.flatMap((nick) => skeletonsOf(nick.replace(/[_.-]/g, ''))),
+  ];
+  // Somebody may have gained or lost their only lookalike. Names that more people share are shown with nicks anyway.
+  for (const keys of new Set(skeletons.map((one) => customIndex.bySkeleton.get(one))))
+    if (keys && keys.size <= 1 + changes.length) for (const key of keys) changed.add(key);
+  return changed;
 }
 
 /**
@@ -178,10 +166,9 @@ const setProfile = command(
     if (timeZone !== undefined && timeZone !== settings.of(found.key).timeZone) {
       const refusal = refuseTimeZone(timeZone, settings.of(found.key).quietHours !== undefined);
       if (refusal) return refusal;
-      settings.set(found.key, { timeZone });
-      state.table(Pushes).touch(found.key);
+      settings.merge({ key: found.key, timeZone });
     }
-    state.table(Profiles).set(found.key, { name, title });
+    updateProfile(state, found.key, { name, title });
     // The audit room is never erased, so it must not quote the profile.
     if (!isOwn) application.audit(author, `changed the profile of ${found.nick}`);
   },
@@ -204,7 +191,7 @@ export type Profile = ValuesOf<typeof PROFILE_ROW>;
 export function profileRow(state: ChatState, person: Person): Profile {
   const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
   const [{ name, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
-  const displayName = profiles.displayNameOf(person);
+  const displayName = displayNameOf(state, person);
   return {
     nick,
     person: number,

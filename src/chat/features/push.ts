@@ -3,16 +3,16 @@
  * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
  * notify whom is computed outside the state machine (server/push).
  */
-import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../lib/schema';
-import type { Application, Request } from '../application';
+import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed } from '../../lib/schema';
+import type { Application } from '../application';
 import { command, feature, internal, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
-import { isBot } from '../people/people';
+import { isBot, People } from '../people/people';
 import { refuse } from '../refusals';
 import type { Session } from '../sessions/sessions';
-import { MapTable } from '../state/keyed-table';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
+import { singleRow, table } from '../state/table';
+import { Settings } from './settings';
 
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
@@ -77,167 +77,90 @@ export type Subscription = Of<typeof Subscription>;
 export const Subscriber = record({
   person: PersonKey,
   /** On which device and when (log time) the person was last active. `on`: false once they have put that device away. */
-  active: record({ session: text, device: text, at: count, on: flag }),
+  active: record({ session: textTo(16), device: textTo(43), at: count, on: flag }),
   subscriptions: listOf(Subscription, MAX_SUBSCRIPTIONS_OF_ONE),
 });
 export type Subscriber = Of<typeof Subscriber>;
 
 /** The gateway that sends pushes. `vapid`: its public signing key. Notifications were added for all messages up to `position`. */
-export const PushSender = record({ session: text, vapid: text, position: count });
-export type PushSender = Of<typeof PushSender>;
+export const PushSender = singleRow('pushSender', record({ session: textTo(16), vapid: textTo(87), position: count }), {
+  session: '',
+  vapid: '',
+  position: 0,
+});
 
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
-/** Subscribers are replaced, never changed in place. */
-export class Pushes extends MapTable<Subscriber> {
-  static readonly format: TableFormat<Subscriber> = {
-    name: 'subscribers',
-    row: Subscriber,
-    head: PushSender,
-    check({ person, subscriptions }, snapshot) {
-      snapshot.oncePerPerson('push subscriber', person);
-      for (const { number } of subscriptions) snapshot.once('subscription', String(number));
-    },
-    bounds: () => ({
-      'head.subscribers.session': 16,
-      'head.subscribers.vapid': 87,
-      'subscribers.active.session': 16,
-      'subscribers.active.device': 43,
-    }),
-  };
+/** The people who have at least one subscription. */
+export const Pushes = table('subscribers', {
+  row: Subscriber,
+  key: ({ person }) => person,
+  indexes: { subscription: ({ subscriptions }) => subscriptions.map(({ number }) => number) },
+  unique: ['subscription'],
+  cost: ({ subscriptions }) => subscriptions.length,
+  bounds: () => ({ rows: MAX_SUBSCRIPTIONS }),
+  deleteOn: { personForgotten: ['key'] },
+});
 
-  /** The people for whom a push may have become due in the last round. Not part of the replicated state. */
-  readonly touched = new Set<PersonKey>();
-  /** The owner of each subscription, by subscription number. */
-  private readonly owners = new Map<number, PersonKey>();
-  readonly byPerson: ReadonlyMap<PersonKey, Subscriber> = this.byKey;
+/** Returns the updated subscription, or undefined to remove it. */
+type Update = (subscription: Subscription) => Subscription | undefined;
 
-  sender: PushSender = { session: '', vapid: '', position: 0 };
+function updateSubscriptions(state: ChatState, person: PersonKey, update: Update): undefined {
+  const pushes = state.table(Pushes);
+  const subscriptions = pushes.get(person)?.subscriptions.flatMap((one) => update(one) ?? []) ?? [];
+  return subscriptions.length > 0 ? pushes.merge({ person, subscriptions }) : pushes.delete(person);
+}
 
-  head(): PushSender {
-    return this.sender;
-  }
+/** Does nothing if the subscription no longer exists. */
+function updateSubscription(state: ChatState, number: number, update: Update): void {
+  const { person = '' } = state.table(Pushes).first('subscription', number) ?? {};
+  updateSubscriptions(state, person, (one) => (one.number === number ? update(one) : one));
+}
 
-  override restore(subscribers: readonly Subscriber[], sender: PushSender): void {
-    this.sender = sender;
-    super.restore(subscribers);
-  }
-
-  onRoundStart(): void {
-    if (this.touched.size > 0) this.touched.clear();
-  }
-
-  onSessionOffline(person: PersonKey): void {
-    this.touch(person);
-  }
-
-  onRoomLeft(person: PersonKey): void {
-    this.touch(person);
-  }
-
-  onDevicesRevoked(person: PersonKey, devices: readonly PersonKey[]): void {
-    this.end(person, ({ device }) => devices.includes(device));
-  }
-
-  onPersonForgotten(person: PersonKey): void {
-    this.end(person, () => true);
-  }
-
-  /** The number of push subscriptions in the cluster. */
-  get size(): number {
-    return this.owners.size;
-  }
-
-  touch(person: PersonKey): void {
-    if (this.byKey.has(person)) this.touched.add(person);
-  }
-
-  /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
-  subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof SUBSCRIBE_FIELDS>): Result {
-    const { endpoint, p256dh, auth, form, vapid } = wanted;
-    if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
-    if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
-    if (vapid === '' || vapid !== this.sender.vapid) return refuse('unknown-push-key');
-    const { device } = state.sessions.get(author.session) as Session;
-    const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.get(person.key) ?? {};
-    const same = before.find((one) => one.endpoint === endpoint);
-    const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
-    const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
-    if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
-      return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
-    if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
-    const kept = same ?? {
-      number: state.newNumber(),
-      through: state.position,
-      failures: 0,
-      retryAt: 0,
-      notifications: [],
-    };
-    const subscription = { ...kept, device, endpoint, p256dh, auth, form };
-    this.set({ person: person.key, active, subscriptions: [...others, subscription] });
-  }
-
-  /** Removes the person's subscriptions for which `isEnded` returns true. */
-  end(person: PersonKey, isEnded: (subscription: Subscription) => boolean): void {
-    const known = this.get(person);
-    if (known) this.set({ ...known, subscriptions: known.subscriptions.filter((one) => !isEnded(one)) });
-  }
-
-  /**
-   * Records that the person used a device (`on`) or stopped using it. A stop is ignored unless this session was recently active:
-   * otherwise a screen that turns off long after its last use would update the time of the person's last activity.
-   */
-  setActive({ id: session, person, device }: Session, on: boolean, at: number): void {
-    const known = this.get(person);
-    const wasHere = known?.active.on && known.active.session === session && at - known.active.at < ACTIVE_MS;
-    if (known && (on || wasHere)) this.set({ ...known, active: { session, device, at, on } });
-  }
-
-  /** A new VAPID key ends all subscriptions, because a push service accepts only the key for which it created the endpoint. */
-  setSender(sender: PushSender): void {
-    if (sender.vapid !== this.sender.vapid) for (const person of [...this.byKey.keys()]) this.end(person, () => true);
-    this.sender = sender;
-    this.state.note(`sender ${sender.session} ${sender.position}`);
-  }
-
-  /** @param change returns the updated subscription, or undefined to remove it. Not called if the subscription no longer exists */
-  change(number: number, change: (subscription: Subscription) => Subscription | undefined): void {
-    const known = this.get(this.owners.get(number) ?? '');
-    if (!known) return;
-    const subscriptions = known.subscriptions.flatMap((one) => (one.number === number ? (change(one) ?? []) : one));
-    this.set({ ...known, subscriptions });
-  }
-
-  private set(subscriber: Subscriber): void {
-    const { person, active, subscriptions } = subscriber;
-    const facts = subscriptions.map((one) => [one.number, one.through, one.retryAt, one.notifications.length]);
-    this.put(subscriber);
-    this.touch(person);
-    this.state.note(`pushes ${person} ${active.at} ${facts}`);
-  }
-
-  protected put(subscriber: Subscriber): void {
-    const { person, subscriptions } = subscriber;
-    for (const { number } of this.get(person)?.subscriptions ?? []) this.owners.delete(number);
-    for (const { number } of subscriptions) this.owners.set(number, person);
-    if (subscriptions.length > 0) this.byKey.set(person, subscriber);
-    else this.byKey.delete(person);
-  }
+/**
+ * The subscribers for whom a push may have become due in the last round. A person's row is written when they go offline, leave a
+ * room, or send any command but a post.
+ */
+export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
+  const pushes = state.table(Pushes);
+  const changes = [...pushes.changes, ...state.table(People).changes, ...state.table(Settings).changes];
+  return changes.map(({ key }) => key).filter((key) => pushes.has(key));
 }
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-/** A subscription request. `vapid`: the public key for which the push service created the endpoint. */
-const SUBSCRIBE_FIELDS = { ...DESTINATION, vapid: textTo(87) };
-const subscribe = command(
-  'subscribe',
-  SUBSCRIBE_FIELDS,
-  (request, wanted): Result => request.state.table(Pushes).subscribe(request, wanted),
-);
+/**
+ * Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. `vapid`: the
+ * public key for which the push service created the endpoint.
+ */
+const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (request, wanted): Result => {
+  const { state, person, author } = request;
+  const [pushes, sender] = [state.table(Pushes), state.table(PushSender)];
+  const { endpoint, p256dh, auth, form, vapid } = wanted;
+  if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
+  if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
+  if (vapid === '' || vapid !== sender.of().vapid) return refuse('unknown-push-key');
+  const { device } = state.sessions.get(author.session) as Session;
+  const { active = NEVER_ACTIVE, subscriptions: before = [] } = pushes.get(person.key) ?? {};
+  const same = before.find((one) => one.endpoint === endpoint);
+  const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
+  const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
+  if (others.length === before.length && pushes.used >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
+    return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
+  if (pushes.used === 0) sender.merge({ position: state.position });
+  const kept = same ?? {
+    number: state.newNumber(),
+    through: state.position,
+    failures: 0,
+    retryAt: 0,
+    notifications: [],
+  };
+  const subscription = { ...kept, device, endpoint, p256dh, auth, form };
+  pushes.put({ person: person.key, active, subscriptions: [...others, subscription] });
+});
 
 const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, ({ state, person }, one): Result => {
-  state.table(Pushes).end(person.key, ({ endpoint }) => endpoint === one.endpoint);
-  return undefined;
+  return updateSubscriptions(state, person.key, (known) => (known.endpoint === one.endpoint ? undefined : known));
 });
 
 /** Refuses a push-delivery command sent by a user. Only gateways may send these, and `applySenderCommand` handles theirs. */
@@ -268,10 +191,16 @@ const pushed = command(
 export const Active = typed('active', { session: SessionId, on: flag });
 export type Active = Of<typeof Active>;
 
-export function applyActive({ state, work, time }: Application, { session: id, on }: Active): void {
-  const session = state.sessions.get(id);
+/**
+ * A stop is ignored unless this session was recently active: otherwise a screen that turns off long after its last use would
+ * update the time of the person's last activity.
+ */
+export function applyActive({ state, work, time: at }: Application, { session, on }: Active): void {
   work.addOutcomes(1);
-  if (session) state.table(Pushes).setActive(session, on, time);
+  const { person = '', device = '' } = state.sessions.get(session) ?? {};
+  const active = state.table(Pushes).get(person)?.active;
+  const wasHere = active?.on && active.session === session && at - active.at < ACTIVE_MS;
+  if (active && (on || wasHere)) state.table(Pushes).merge({ person, active: { session, device, at, on } });
 }
 
 const ownPush = query('push', {
@@ -279,7 +208,7 @@ const ownPush = query('push', {
   row: { vapid: text, subscribed: flag },
   answer: ({ state, person, device }) => {
     const pushes = state.table(Pushes);
-    const { vapid } = pushes.sender;
+    const { vapid } = state.table(PushSender).of();
     const subscribed = pushes.get(person)?.subscriptions.some((one) => one.device === device) ?? false;
     return vapid === '' ? [] : [{ vapid, subscribed }];
   },
@@ -295,7 +224,11 @@ export const push = feature({
     internal(pushed),
   ],
   queries: [ownPush],
-  tables: [Pushes],
+  tables: [Pushes, PushSender],
+  triggers: {
+    deviceRevoked: (state, { key }, device) =>
+      updateSubscriptions(state, key, (one) => (one.device === device ? undefined : one)),
+  },
 });
 
 // ---- The sender ---------------------------------------------------------------------------------------------------
@@ -314,7 +247,7 @@ export function maySend({ sessions, people, access }: ChatState, id: SessionId):
 
 /** The session of the gateway that currently sends pushes; '' if there is none, or if it is offline. */
 export function presentSender(state: ChatState): SessionId {
-  const { session } = state.table(Pushes).sender;
+  const { session } = state.table(PushSender).of();
   return state.sessions.get(session)?.online && maySend(state, session) ? session : '';
 }
 
@@ -324,12 +257,15 @@ export function applySenderCommand(application: Application, session: SessionId,
   const sender = presentSender(state) || (command.type === 'send-pushes' && maySend(state, session) && session);
   if (sender !== session) return refuse('not-push-sender');
   if (command.type === 'send-pushes') {
-    const position = Math.max(pushes.sender.position, Math.min(command.position, state.position));
-    pushes.setSender({ session, vapid: command.vapid, position });
+    const before = state.table(PushSender).of();
+    // A push service accepts only the key for which it created the endpoint.
+    if (command.vapid !== before.vapid) pushes.deleteAll(pushes.rows());
+    const position = Math.max(before.position, Math.min(command.position, state.position));
+    state.table(PushSender).put({ session, vapid: command.vapid, position });
   } else if (command.type === 'add-notification') {
     work.addOutcomes(command.to.length);
-    for (const number of command.to) pushes.change(number, (one) => withNotification(one, command));
-  } else pushes.change(command.subscription, (one) => afterPush(one, command, time));
+    for (const number of command.to) updateSubscription(state, number, (one) => withNotification(one, command));
+  } else updateSubscription(state, command.subscription, (one) => afterPush(one, command, time));
   return undefined;
 }
 

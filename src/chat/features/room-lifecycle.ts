@@ -59,11 +59,11 @@ const deleteRoom = command(
     request.emit(room, { kind: 'room-deleted' });
     for (const key of room.members) {
       endMembership(state.editPerson(key), room.key, state.position);
-      for (const table of state.tables) table.onRoomLeft?.(key, room.key);
+      state.trigger('roomLeft', state.editPerson(key), room.key);
     }
     const nobody = { members: [], moderators: [], invited: [], quiet: [] };
     state.markDeleted(room);
-    Object.assign(room, { ...nobody, topic: '', options: [] });
+    Object.assign(room, { ...nobody, topic: '' });
     application.audit(author, `deleted ${what}`);
   },
 );

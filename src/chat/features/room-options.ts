@@ -45,7 +45,7 @@ import {
 } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
-import { Settings } from './settings';
+import { ignores } from './settings';
 
 /** The maximum length of each of a room's lists: moderators and muted people. */
 const MAX_LISTED = 64;
@@ -63,14 +63,14 @@ const on = withDefault(flag, true);
  * The commands that edit a room's lists of moderators and muted people. `name` and `what` describe the list and the
  * action in error messages. `kinds` are the events emitted when a person is added and removed.
  */
-const LISTS = {
+const TABLES = {
   'set-moderator': { list: 'moderators', what: 'set-moderators', kinds: ['moderator', 'no-moderator'] },
   silence: { list: 'quiet', what: 'mute', kinds: ['mute', 'unmute'] },
 } as const;
 
 /** Declares a command that adds a person to a room's moderators or muted people, or with `on: false` removes them. */
-function changeList<Type extends keyof typeof LISTS>(type: Type) {
-  const { list, what, kinds } = LISTS[type];
+function changeList<Type extends keyof typeof TABLES>(type: Type) {
+  const { list, what, kinds } = TABLES[type];
   return command(type, { room: text, who: text, on }, (request, change): Result => {
     const { application, state, author } = request;
     const found = findIn(request, change, what);
@@ -208,7 +208,7 @@ export function refuseAdding(state: ChatState, by: Person, person: Person, room:
     rooms.size + past.length < state.limits.roomsPerPerson / 2 &&
     founded.length < MAX_ADDED_BY_FOUNDER &&
     (role === 'guest' || !past.some((one) => one.room === room.key)) &&
-    !state.table(Settings).ignores(key, by.number);
+    !ignores(state, key, by.number);
   if (isWelcome || state.isAdmin(by.key)) return undefined;
   return refuse('cannot-add', nick, room.name);
 }

@@ -27,10 +27,8 @@ import { KeywordIndex } from '../notifications/keywords';
 import { isBot } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
 import { conversationOf, maxRoomKeyUnits } from '../rooms/rooms';
-import { KeyedTable } from '../state/keyed-table';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
-import { Pushes } from './push';
+import { table } from '../state/table';
 
 export const MAX_FAVOURITES = 64;
 export const MAX_KEYWORDS = 20;
@@ -72,66 +70,25 @@ export const DEFAULT_SETTINGS = {
   timeZone: '',
 } as const;
 
-export class Settings extends KeyedTable<PersonalSettings> {
-  static readonly format: TableFormat<PersonalSettings> = {
-    name: 'settings',
-    row: PersonalSettings,
-    check: ({ key }, snapshot) => snapshot.oncePerPerson('row of settings', key),
-    bounds: (limits) => ({ 'settings.favourites[]': maxRoomKeyUnits(limits) }),
-  };
+export const Settings = table('settings', {
+  row: PersonalSettings,
+  key: ({ key }) => key,
+  // For the server that receives a message. Applying a round must not use it, as it depends on the Unicode version.
+  customIndex: () => new KeywordIndex<PersonKey>(),
+  defaults: { key: '', ...DEFAULT_SETTINGS },
+  bounds: (limits) => ({ rows: limits.people, 'favourites[]': maxRoomKeyUnits(limits) }),
+  deleteOn: { personForgotten: ['key'], personErased: ['key'] },
+});
 
-  /** The people whose settings changed in the last round. Not part of the replicated state. */
-  readonly changed = new Set<PersonKey>();
-  /** An index for the server that receives a message. Applying a round must not use it, as it depends on the Unicode version. */
-  readonly keywords = new KeywordIndex<PersonKey>();
-  /** Everybody who has ever changed a setting. A row stays after a reset, so that devices that were offline learn of the reset. */
-  readonly byPerson: ReadonlyMap<PersonKey, PersonalSettings> = this.byKey;
+/** @param author a person's number */
+export function ignores(state: ChatState, key: PersonKey, author: number): boolean {
+  return state.table(Settings).of(key).ignored.includes(author);
+}
 
-  override restore(rows: readonly PersonalSettings[]): void {
-    super.restore(rows);
-    for (const row of rows) this.keywords.set(row.key, row.keywords);
-  }
-
-  of(key: PersonKey): Omit<PersonalSettings, 'key'> {
-    return this.byKey.get(key) ?? DEFAULT_SETTINGS;
-  }
-
-  /** @param author a person's number */
-  ignores(key: PersonKey, author: number): boolean {
-    return this.of(key).ignored.includes(author);
-  }
-
-  set(key: PersonKey, change: Partial<PersonalSettings>): void {
-    this.byKey.set(key, { ...this.of(key), ...change, key });
-    if (change.keywords) this.keywords.set(key, change.keywords);
-    this.changed.add(key);
-    this.state.note(`settings ${key} ${JSON.stringify(Object.entries(change))}`);
-  }
-
-  onRoundStart(): void {
-    if (this.changed.size > 0) this.changed.clear();
-  }
-
-  /** Drops the favourites that the person is no longer in. */
-  onRoomLeft(key: PersonKey): void {
-    const { roomsByKey, people } = this.state;
-    const before = this.of(key).favourites;
-    const favourites = before.filter((room) => (isConversation(room) ? roomsByKey : people.get(key)?.rooms)?.has(room));
-    if (favourites.length < before.length) this.set(key, { favourites });
-  }
-
-  onRoomRemoved(room: string): void {
-    if (isConversation(room)) for (const key of conversationOf(room)) this.onRoomLeft(key);
-  }
-
-  onPersonErased(number: number): void {
-    this.onPersonForgotten(this.state.personNumbered(number)?.key ?? '');
-  }
-
-  onPersonForgotten(key: PersonKey): void {
-    this.byKey.delete(key);
-    this.keywords.set(key, []);
-  }
+function dropFavourite(state: ChatState, key: PersonKey, room: string): void {
+  const { favourites } = state.table(Settings).of(key);
+  if (favourites.includes(room))
+    state.table(Settings).merge({ key, favourites: favourites.filter((one) => one !== room) });
 }
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -139,9 +96,8 @@ export class Settings extends KeyedTable<PersonalSettings> {
 /** Stores a change. Bots have no settings, because one member could multiply their keywords with them. */
 function save({ application, state, person }: Request, change: Partial<PersonalSettings>): Result {
   if (isBot(person)) return refuse('bot-settings');
-  state.table(Settings).set(person.key, change);
+  state.table(Settings).merge({ ...change, key: person.key });
   if (change.ignored) application.onAttentionChanged(person.key);
-  state.table(Pushes).touch(person.key);
   // Each of the person's devices is sent all settings again.
   const { favourites, keywords, ignored } = state.table(Settings).of(person.key);
   const items = favourites.length + keywords.length + ignored.length;
@@ -208,9 +164,7 @@ const quietHours = command(
   (request, { from, to, timeZone }): Result => {
     if (from === '' && to === '') return save(request, { quietHours: undefined });
     if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to) return refuse('bad-quiet-hours');
-    const before = request.state.table(Settings).of(request.person.key).timeZone;
-    const zone = timeZone || before;
-    if (zone !== before) request.state.onPersonChanged(request.person);
+    const zone = timeZone || request.state.table(Settings).of(request.person.key).timeZone;
     return refuseTimeZone(zone, true) ?? save(request, { quietHours: { from, to }, timeZone: zone });
   },
 );
@@ -264,4 +218,10 @@ export const settings = feature({
   commands: [favourite, keyword, ignore, pause, quietHours],
   queries: [list],
   tables: [Settings],
+  triggers: {
+    roomLeft: (state, { key }, room) => dropFavourite(state, key, room),
+    roomRemoved(state, room) {
+      if (isConversation(room)) for (const key of conversationOf(room)) dropFavourite(state, key, room);
+    },
+  },
 });

@@ -1,23 +1,18 @@
 /** Who follows a thread, and how far they have read it. A thread is a root message and its replies (ADR 51). */
 
 import { lowest } from '../../lib/binary-search';
-import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { notInRoom, roomOrConversation } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import { command, feature, listed, query, type Result } from '../feature';
-import type { PersonKey } from '../ids';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { isBot, type Person } from '../people/people';
 import { evictFairly } from '../quotas/fair-share';
 import { refuse } from '../refusals';
-import type { Mark } from '../rooms/retention';
-import { maxRoomKeyUnits } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import type { Table, TableFormat } from '../state/table';
-import { Pushes } from './push';
+import { type Tables, table } from '../state/table';
 import { changeMarker } from './read-markers';
 import { Settings } from './settings';
 
@@ -28,183 +23,113 @@ const DAY_MS = 24 * 3600 * 1000;
 export const QUIET_MS = 90 * DAY_MS;
 export const UNREAD_QUIET_MS = 365 * DAY_MS;
 
-/** A person's state in a thread. `on`: whether they follow it. `read`: the last reply read. `by`: who made them follow it; 0 for a bot. */
-const Reader = record({ person: count, on: flag, read: count, by: count });
-type Reader = Of<typeof Reader>;
-
-const StoredThread = record({
+const Thread = record({
   room: text,
   root: count,
   /** When the thread last got a reply or a follower, on the log's monotonic clock. */
   time: count,
-  readers: listOf(Reader),
   /** The replies that are not shown in the room, from the first that a follower has not read. */
   replies: listOf(record({ index: count, author: count }), MAX_UNREAD_REPLIES),
 });
-type StoredThread = Of<typeof StoredThread>;
+type Thread = Of<typeof Thread>;
+type ThreadId = Pick<Thread, 'room' | 'root'>;
+type Reply = Thread['replies'][number];
 
-export interface Thread extends Pick<StoredThread, 'room' | 'root'> {
-  time: number;
-  replies: StoredThread['replies'];
-  readonly readers: Map<number, Reader>;
-  /** The thread's row in the last snapshot; undefined if the thread has changed since. */
-  row: StoredThread | undefined;
+/** A person's state in a thread. `on`: whether they follow it. `read`: the last reply read. `by`: who made them follow it; 0 for a bot. */
+const Reader = record({ room: text, root: count, person: count, on: flag, read: count, by: count });
+type Reader = Of<typeof Reader>;
+
+export const threadKey = ({ room, root }: ThreadId): string => `${root} ${room}`;
+const readerKey = (thread: ThreadId, person: number) => `${person} ${threadKey(thread)}`;
+
+/** The threads that have at least one reader. */
+export const Threads = table('threads', {
+  row: Thread,
+  key: threadKey,
+  indexes: { room: ({ room }) => room },
+  defaults: { room: '', root: 0, time: 0, replies: [] },
+  bounds: (limits) => ({ rows: MAX_THREADS_OF_ONE * limits.people }),
+  expiresAt: ({ time, replies }) => time + (replies.length > 0 ? UNREAD_QUIET_MS : QUIET_MS),
+  sweepDelayMs: () => DAY_MS,
+  deleteOn: { roomRemoved: ['room'] },
+  onDelete: (thread, state): void => state.table(ThreadReaders).deleteAll(readersOf(state, thread)),
+});
+
+export const ThreadReaders = table('threadReaders', {
+  row: Reader,
+  key: (reader) => readerKey(reader, reader.person),
+  indexes: { thread: threadKey, person: ({ person }) => person },
+  bounds: (limits) => ({ rows: MAX_THREADS_OF_ONE * limits.people }),
+  deleteOn: { personRemoved: ['person'], personForgotten: ['person'] },
+  onDelete(reader, state): void {
+    const key = threadKey(reader);
+    if (state.table(ThreadReaders).count('thread', key) === 0) state.table(Threads).delete(key);
+  },
+});
+
+export function readerOf(state: ChatState, thread: ThreadId, person: number): Reader | undefined {
+  return state.table(ThreadReaders).get(readerKey(thread, person));
 }
 
-export class Threads implements Table<StoredThread> {
-  static readonly format: TableFormat<StoredThread> = {
-    name: 'threads',
-    row: StoredThread,
-    check: ({ room, root }, snapshot) => snapshot.once('thread', `${room} ${root}`),
-    bounds: (limits) => ({ 'threads.room': maxRoomKeyUnits(limits), 'threads.readers': limits.people }),
-  };
+export function readersOf(state: Tables, thread: ThreadId): readonly Reader[] {
+  return state.table(ThreadReaders).find('thread', threadKey(thread));
+}
 
-  private readonly byRoom = new Map<string, Map<number, Thread>>();
-  /** The order of these sets differs after a restore, so nothing replicated may depend on it. */
-  private readonly byPerson = new Map<number, Set<Thread>>();
+/** A person's state in each thread that they follow or have unfollowed, the most recently active last. */
+export function threadsOf(state: ChatState, person: number, room?: string): readonly Reader[] {
+  return state
+    .table(ThreadReaders)
+    .find('person', person)
+    .filter((reader) => room === undefined || reader.room === room)
+    .map((reader) => ({ reader, time: state.table(Threads).of(threadKey(reader)).time }))
+    .sort((a, b) => a.time - b.time)
+    .map(({ reader }) => reader);
+}
 
-  constructor(private readonly state: ChatState) {}
+/** Adds a thread if necessary, and marks it as active. */
+export function touchThread(state: ChatState, { room, root }: ThreadId): void {
+  state.table(Threads).merge({ room, root, time: state.monotonicTime });
+}
 
-  restore(rows: readonly StoredThread[]): void {
-    for (const row of rows) {
-      const { room, root, time, readers, replies } = row;
-      const thread = Object.assign(this.open(room, root), { time, replies });
-      for (const reader of readers) this.setReader(thread, reader);
-      thread.row = row;
-    }
-  }
-
-  rows(): readonly StoredThread[] {
-    return this.all().map((thread) => {
-      const { room, root, time, readers, replies } = thread;
-      thread.row ??= { room, root, time, readers: [...readers.values()], replies };
-      return thread.row;
-    });
-  }
-
-  get(room: string, root: number): Thread | undefined {
-    return this.byRoom.get(room)?.get(root);
-  }
-
-  /** The threads that a person follows or has unfollowed, the most recently active last. */
-  of(person: number, room?: string): readonly Thread[] {
-    return [...(this.byPerson.get(person) ?? [])]
-      .filter((thread) => room === undefined || thread.room === room)
-      .sort((a, b) => a.time - b.time || a.root - b.root || (a.room < b.room ? -1 : 1));
-  }
-
-  /** Finds or adds a thread, and marks it as active. */
-  open(room: string, root: number): Thread {
-    const thread = this.get(room, root) ?? { room, root, time: 0, replies: [], readers: new Map(), row: undefined };
-    this.byRoom.set(room, (this.byRoom.get(room) ?? new Map()).set(root, thread));
-    thread.time = this.state.monotonicTime;
-    thread.row = undefined;
-    return thread;
-  }
-
-  setReader(thread: Thread, reader: Reader): void {
-    const { person, on, read } = reader;
-    if (!thread.readers.has(person) && this.byPerson.get(person)?.size === MAX_THREADS_OF_ONE) this.trim(person);
-    thread.readers.set(person, reader);
-    thread.row = undefined;
-    addTo(this.byPerson, person, thread);
-    this.state.note(`thread ${thread.room} ${thread.root} ${person} ${on} ${read}`);
-  }
-
-  /** Stores a thread's replies, without the leading ones that all followers have read. Bots seldom read, and do not count. */
-  setReplies(thread: Thread, replies = thread.replies): void {
-    // A reply is unread if the slowest follower other than its author has not read it.
-    const slowest = [...thread.readers.values()]
-      .filter(({ on, person }) => on && !isBot(this.state.personNumbered(person) ?? { role: 'member' }))
-      .sort((a, b) => a.read - b.read)
-      .slice(0, 2);
-    const first = replies.findIndex(({ index, author }) =>
-      slowest.some(({ person, read }) => read < index && person !== author),
-    );
-    thread.replies = first < 0 ? [] : replies.slice(Math.max(first, replies.length - MAX_UNREAD_REPLIES));
-    thread.row = undefined;
-  }
-
-  onRoomLeft(key: PersonKey, room: string): void {
-    const { number } = this.state.people.get(key) as Person;
-    for (const thread of this.of(number, room)) this.removeReader(thread, number);
-  }
-
-  onPersonRemoved({ number }: Person): void {
-    for (const thread of this.of(number)) this.removeReader(thread, number);
-  }
-
-  onPersonErased(author: number): void {
-    for (const thread of this.all()) keepReplies(thread, (reply) => reply.author !== author);
-  }
-
-  onMessageDeleted(room: string, index: number): void {
-    for (const thread of this.byRoom.get(room)?.values() ?? []) {
-      const { replies } = thread;
-      const at = lowest(replies.length, (one) => (replies[one]?.index ?? 0) >= index);
-      if (replies[at]?.index === index) keepReplies(thread, (reply) => reply.index !== index);
-    }
-  }
-
-  onFloorMoved(room: string, floor: Mark): void {
-    for (const thread of this.byRoom.get(room)?.values() ?? []) keepReplies(thread, ({ index }) => index > floor.index);
-  }
-
-  onRoomRemoved(room: string): void {
-    for (const thread of this.byRoom.get(room)?.values() ?? []) this.remove(thread);
-  }
-
-  isSweepDue(monotonicTime: number): boolean {
-    // The extra day makes one clean-up a day enough.
-    return this.all().some((thread) => isQuiet(thread, monotonicTime - DAY_MS));
-  }
-
-  onSweep(monotonicTime: number): void {
-    for (const thread of this.all()) if (isQuiet(thread, monotonicTime)) this.remove(thread);
-  }
-
-  private all(): readonly Thread[] {
-    return [...this.byRoom.values()].flatMap((threads) => [...threads.values()]);
-  }
-
-  private trim(person: number): void {
-    const hasUnread = (thread: Thread) => Number(unreadReplies(thread, person) > 0);
-    const threads = this.of(person).toSorted((a, b) => hasUnread(a) - hasUnread(b));
+export function setReader(state: ChatState, reader: Reader): void {
+  const [readers, { person }] = [state.table(ThreadReaders), reader];
+  if (!readerOf(state, reader, person) && readers.count('person', person) >= MAX_THREADS_OF_ONE) {
+    const all = threadsOf(state, person);
+    const unread = new Set(all.filter((one) => unreadReplies(state, one) > 0));
+    const readFirst = [...all.filter((one) => !unread.has(one)), ...unread];
     // Threads that others made the person follow count as the person's own once they are read.
-    const causeOf = (thread: Thread) => (hasUnread(thread) ? (thread.readers.get(person) as Reader).by : person);
-    for (const thread of evictFairly(threads, MAX_THREADS_OF_ONE / 8, causeOf)) this.removeReader(thread, person);
+    readers.deleteAll(evictFairly(readFirst, MAX_THREADS_OF_ONE / 8, (one) => (unread.has(one) ? one.by : person)));
   }
-
-  private remove(thread: Thread): void {
-    for (const person of thread.readers.keys()) this.removeReader(thread, person);
-  }
-
-  private removeReader(thread: Thread, person: number): void {
-    const { room, root, readers } = thread;
-    readers.delete(person);
-    thread.row = undefined;
-    removeFrom(this.byPerson, person, thread);
-    this.state.note(`no thread ${room} ${root} ${person}`);
-    if (readers.size === 0) this.byRoom.get(room)?.delete(root);
-    if (this.byRoom.get(room)?.size === 0) this.byRoom.delete(room);
-  }
+  readers.put(reader);
 }
 
-function keepReplies(thread: Thread, isKept: (reply: Thread['replies'][number]) => boolean): void {
-  if (thread.replies.every(isKept)) return;
-  thread.replies = thread.replies.filter(isKept);
-  thread.row = undefined;
+/** Adds replies to a thread, and drops the leading ones that all followers have read. Bots seldom read, and do not count. */
+export function updateReplies(state: ChatState, id: ThreadId, ...added: readonly Reply[]): void {
+  const thread = state.table(Threads).of(threadKey(id));
+  const all = [...thread.replies, ...added];
+  // A reply is unread if the slowest follower other than its author has not read it.
+  const slowest = readersOf(state, id)
+    .filter(({ on, person }) => on && !isBot(state.personNumbered(person) ?? { role: 'member' }))
+    .sort((a, b) => a.read - b.read)
+    .slice(0, 2);
+  const first = all.findIndex(({ index, author }) =>
+    slowest.some(({ person, read }) => read < index && person !== author),
+  );
+  if (first === 0 && added.length === 0) return;
+  const replies = first < 0 ? [] : all.slice(Math.max(first, all.length - MAX_UNREAD_REPLIES));
+  state.table(Threads).put({ ...thread, replies });
 }
 
-function isQuiet({ time, replies }: Thread, monotonicTime: number): boolean {
-  return monotonicTime - time > (replies.length > 0 ? UNREAD_QUIET_MS : QUIET_MS);
+function keepReplies(state: ChatState, threads: readonly Thread[], isKept: (reply: Reply) => boolean): void {
+  for (const thread of threads)
+    if (!thread.replies.every(isKept)) state.table(Threads).put({ ...thread, replies: thread.replies.filter(isKept) });
 }
 
 /** How many replies that stay in the thread a person has not read; 0 unless they follow it. */
-export function unreadReplies({ readers, replies }: Thread, person: number, ignored: readonly number[] = []): number {
-  const reader = readers.get(person);
-  if (!reader?.on) return 0;
-  const skipped = new Set(ignored).add(person);
+export function unreadReplies(state: ChatState, reader: Reader, ignored: readonly number[] = []): number {
+  if (!reader.on) return 0;
+  const { replies } = state.table(Threads).of(threadKey(reader));
+  const skipped = new Set(ignored).add(reader.person);
   return replies.filter(({ index, author }) => index > reader.read && !skipped.has(author)).length;
 }
 
@@ -217,11 +142,11 @@ const follow = command(
     const room = roomOrConversation(state, person, name);
     if (!room) return notInRoom(name);
     if (index === 0 || index > room.messages) return refuse('no-such-message', name, room.messages, index);
-    const threads = state.table(Threads);
-    const thread = threads.open(room.key, resolved[0]?.thread?.root ?? index);
-    const known = thread.readers.get(person.number);
+    const thread = { room: room.key, root: resolved[0]?.thread?.root ?? index };
+    touchThread(state, thread);
+    const known = readerOf(state, thread, person.number);
     const read = on && known?.on ? known.read : room.messages;
-    threads.setReader(thread, { person: person.number, on, read, by: person.number });
+    setReader(state, { room: room.key, root: thread.root, person: person.number, on, read, by: person.number });
     application.onAttentionChanged(person.key, room.key);
   },
 );
@@ -230,15 +155,13 @@ const follow = command(
 const readThread = command('read-thread', { room: text, root: count, index: count }, (request, sent): Result => {
   const { application, state, person } = request;
   return changeMarker(request, sent, ({ room, index }) => {
-    const threads = state.table(Threads);
-    for (const thread of sent.root === 0 ? threads.of(person.number, room) : [threads.get(room, sent.root)]) {
-      const reader = thread?.readers.get(person.number);
-      if (!thread || !reader || index <= reader.read) continue;
-      threads.setReader(thread, { ...reader, read: index });
-      threads.setReplies(thread);
-      application.work.chargeScan(person.key, thread.readers.size);
+    const [{ root }, { number }, readers] = [sent, person, state.table(ThreadReaders)];
+    for (const reader of root === 0 ? threadsOf(state, number, room) : [readerOf(state, { room, root }, number)]) {
+      if (!reader || index <= reader.read) continue;
+      readers.put({ ...reader, read: index });
+      updateReplies(state, reader);
+      application.work.chargeScan(person.key, readers.count('thread', threadKey(reader)));
     }
-    state.table(Pushes).touch(person.key);
   });
 });
 
@@ -247,12 +170,10 @@ const followed = query('threads', {
   row: { room: text, root: count, read: count, unread: count, muted: flag },
   answer: ({ state, person }) => {
     const number = state.people.get(person)?.number ?? 0;
-    return state
-      .table(Threads)
-      .of(number)
+    return threadsOf(state, number)
       .toReversed()
       .flatMap((thread) => {
-        const { on, read } = thread.readers.get(number) as Reader;
+        const { on, read } = thread;
         if (!on || !mayRead(state, person, thread.room)) return [];
         const muted = levelOf(state.people.get(person) as Person, thread.room) === 'muted';
         return {
@@ -260,7 +181,7 @@ const followed = query('threads', {
           root: thread.root,
           read,
           muted,
-          unread: unreadReplies(thread, number, state.table(Settings).of(person).ignored),
+          unread: unreadReplies(state, thread, state.table(Settings).of(person).ignored),
         };
       });
   },
@@ -275,5 +196,17 @@ const followed = query('threads', {
 export const threads = feature({
   commands: [follow, readThread],
   queries: [followed],
-  tables: [Threads],
+  tables: [Threads, ThreadReaders],
+  triggers: {
+    roomLeft: (state, { number }, room) => state.table(ThreadReaders).deleteAll(threadsOf(state, number, room)),
+    personErased: (state, { number }) =>
+      keepReplies(state, state.table(Threads).rows(), ({ author }) => author !== number),
+    historyDeleted: (state, last) =>
+      keepReplies(state, state.table(Threads).find('room', last.room), ({ index }) => index > last.index),
+    messageDeleted(state, { room, index }) {
+      const hasReply = ({ replies }: Thread) =>
+        replies[lowest(replies.length, (at) => (replies[at] as Reply).index >= index)]?.index === index;
+      keepReplies(state, state.table(Threads).find('room', room).filter(hasReply), (reply) => reply.index !== index);
+    },
+  },
 });

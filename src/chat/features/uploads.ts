@@ -4,20 +4,7 @@
  * much of it has arrived, and which message it is attached to. The bytes are in the history.
  */
 
-import { addCount } from '../../lib/multimap';
-import {
-  bytes,
-  count,
-  countFrom,
-  flag,
-  type Of,
-  optional,
-  record,
-  SchemaError,
-  text,
-  textTo,
-  typed,
-} from '../../lib/schema';
+import { bytes, count, countFrom, flag, type Of, optional, record, text, textTo, typed } from '../../lib/schema';
 import {
   ANONYMOUS_BUDGET,
   budgetOf,
@@ -28,31 +15,27 @@ import {
   refuseRoom,
   roomOf,
 } from '../access/preconditions';
-import { type Application, type Releasing, type Request, roomOfKey } from '../application';
+import { type Application, type Request, roomOfKey } from '../application';
 import { command, feature, internal, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { MAX_NAME_UNITS } from '../limits';
+import { MAX_NAME_UNITS, MIN_FILE_BYTES } from '../limits';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../messages/attachments';
+import { DeletedFiles } from '../messages/erasure';
 import { REPLY_FIELDS } from '../messages/replies';
 import { refuseText } from '../messages/text';
 import { isConversation } from '../names';
 import type { Person } from '../people/people';
-import { accountsOf, isExempt, totalOf } from '../quotas/budgets';
+import { isExempt, usedByBudget } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
-import type { Mark } from '../rooms/retention';
-import { ANONYMOUS_SHARE, maxRoomKeyUnits } from '../rooms/rooms';
-import { MapTable } from '../state/keyed-table';
+import { ANONYMOUS_SHARE } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
+import { table } from '../state/table';
 import { conversationFor, refuseTarget } from './messages';
 
 /** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
 
 // ---- State --------------------------------------------------------------------------------------------------------
-
-/** The minimum quota charged per file, so that the quotas also bound the number of files. */
-export const MIN_BYTES = 128 * 1024;
 
 export const StoredFile = record({
   id: FileId,
@@ -97,117 +80,28 @@ export function isWhole(file: StoredFile): boolean {
 
 /** The bytes that a file counts against a quota. */
 export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'previewBytes'>): number {
-  return Math.max(MIN_BYTES, bytes + previewBytes);
+  return Math.max(MIN_FILE_BYTES, bytes + previewBytes);
 }
 
-/** The metadata of all files. Rows are immutable, so snapshots can share them. Lists are oldest first, also after a restore. */
-export class Files extends MapTable<StoredFile> implements Releasing {
-  static readonly format: TableFormat<StoredFile> = {
-    name: 'files',
-    row: StoredFile,
-    check({ id, room, messageIndex }, snapshot) {
-      snapshot.once('file', id);
-      if (messageIndex > snapshot.messagesOf(room))
-        throw new SchemaError(`the snapshot has a file attached to a message that room ${room} does not have`);
-    },
-    bounds: (limits) => ({ 'files.share': 43, 'files.type': 32, 'files.room': maxRoomKeyUnits(limits) }),
-  };
+/** A deleted file can no longer be downloaded, and the next erasure removes its chunks from disk. */
+export const Files = table('files', {
+  row: StoredFile,
+  key: ({ id }) => id,
+  indexes: { author: ({ author }) => author, uploading: ({ room, share }) => (room === '' ? share : undefined) },
+  owner: ({ share }) => share,
+  cost: chargeOf,
+  bounds: (limits) => ({ rows: limits.fileQuota / MIN_FILE_BYTES, share: 43, type: 32 }),
+  expiresAt: ({ room, until }) => (room === '' ? until : undefined),
+  message: ({ room, messageIndex: index }) => (index > 0 ? { room, index } : undefined),
+  deleteOn: { personErased: ['author'] },
+  onDelete({ chunks, number, after }, state) {
+    if (chunks > 0) state.table(DeletedFiles).put({ number, after });
+  },
+});
 
-  /** The bytes that all files count against the cluster's quota. */
-  used = 0;
-  /** Files by room key. Files that have not been posted are under ''. */
-  private readonly byRoom = new Map<string, Map<number, StoredFile>>();
-  private readonly usedByShare = new Map<string, number>();
-
-  get size(): number {
-    return this.byKey.size;
-  }
-
-  ofMessage(room: string, messageIndex: number): StoredFile | undefined {
-    return this.byRoom.get(room)?.get(messageIndex);
-  }
-
-  /** @param room a room key; '' for the files that have not been posted */
-  inRoom(room: string, matches: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
-    return [...(this.byRoom.get(room)?.values() ?? [])].filter(matches).sort((a, b) => a.number - b.number);
-  }
-
-  usedBy(share: string): number {
-    return this.usedByShare.get(share) ?? 0;
-  }
-
-  /** Adds a file, or replaces the one with its id. */
-  set(file: StoredFile): void {
-    this.put(file);
-    this.state.note(`file ${file.number} ${file.chunks} ${file.room} ${file.messageIndex}`);
-  }
-
-  protected put(file: StoredFile): void {
-    const before = this.byKey.get(file.id);
-    if (before) this.unindex(before);
-    this.byKey.set(file.id, file);
-    this.byRoom.set(file.room, (this.byRoom.get(file.room) ?? new Map()).set(file.messageIndex || file.number, file));
-    this.charge(file.share, chargeOf(file));
-  }
-
-  /** Deletes these files: they can no longer be downloaded, and the next erasure removes their chunks from disk. */
-  drop(files: readonly StoredFile[]): void {
-    for (const file of files) {
-      this.byKey.delete(file.id);
-      this.unindex(file);
-      if (file.chunks > 0) this.state.unerased.addFile(file);
-      this.state.note(`no file ${file.number}`);
-    }
-  }
-
-  /** Drops the unfinished uploads of these accounts. */
-  release({ application, person }: Request, accounts: ReadonlySet<PersonKey>): void {
-    if (![...accounts].some((key) => this.usedBy(key) > 0)) return;
-    application.work.chargeScan(person.key, this.size);
-    this.drop(this.inRoom('', ({ share }) => accounts.has(share)));
-  }
-
-  onPersonErased(author: number): void {
-    this.drop(this.rows().filter((file) => file.author === author));
-  }
-
-  onMessageDeleted(room: string, index: number): void {
-    const file = this.ofMessage(room, index);
-    if (file) this.drop([file]);
-  }
-
-  onFloorMoved(room: string, floor: Mark): void {
-    this.drop(this.inRoom(room, ({ messageIndex }) => messageIndex <= floor.index));
-  }
-
-  onRoomRemoved(room: string): void {
-    this.drop(this.inRoom(room));
-  }
-
-  isSweepDue(monotonicTime: number): boolean {
-    return this.overdue(monotonicTime).length > 0;
-  }
-
-  onSweep(monotonicTime: number): void {
-    this.drop(this.overdue(monotonicTime));
-  }
-
-  /** The uploads that timed out without being posted. */
-  private overdue(monotonicTime: number): readonly StoredFile[] {
-    return this.inRoom('', ({ until }) => until < monotonicTime);
-  }
-
-  private unindex(file: StoredFile): void {
-    const others = this.byRoom.get(file.room);
-    others?.delete(file.messageIndex || file.number);
-    if (others?.size === 0) this.byRoom.delete(file.room);
-    this.charge(file.share, -chargeOf(file));
-  }
-
-  private charge(share: string, bytes: number): void {
-    this.used += bytes;
-    addCount(this.usedByShare, share, bytes);
-  }
+function releaseUploads(state: ChatState, accounts: ReadonlySet<PersonKey>): void {
+  const files = state.table(Files);
+  for (const account of accounts) files.deleteAll(files.find('uploading', account));
 }
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -232,7 +126,7 @@ const upload = command(
 
 const cancelUpload = command('cancel-upload', { file: FileId }, ({ state, person }, { file: id }): Result => {
   const file = uploadOf(state, person, id);
-  if (file) state.table(Files).drop([file]);
+  if (file) state.table(Files).delete(file.id);
   return undefined;
 });
 
@@ -276,7 +170,7 @@ const share = command(
       threadOnly,
       file: file && attachmentOf(file, sent),
     });
-    if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });
+    if (file) state.table(Files).put({ ...file, room: key, messageIndex: room.messages });
   },
 );
 
@@ -285,6 +179,7 @@ export const uploads = feature({
   // The event kind under which the history stores a file chunk. It is never delivered to clients as an event.
   events: [{ ...messageKind('chunk', 'written', {}), isBinary: true }],
   tables: [Files],
+  triggers: { release: releaseUploads },
 });
 
 /** Adds a file that has no chunks yet. @param sender undefined for an imported file whose sender has no account */
@@ -302,7 +197,7 @@ export function beginFile(
     messageIndex: 0,
     until: monotonicTime + UPLOAD_MS,
   };
-  state.table(Files).set({ ...file, ...whose, ...empty });
+  state.table(Files).put({ ...file, ...whose, ...empty });
 }
 
 /** The log entry for one chunk of a file; `index` starts at 1. The proposing server has already checked the sender. */
@@ -320,7 +215,7 @@ export function applyChunk(
   if (file?.number !== number) state.unerased.hasCopies = true;
   else if (index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index)) {
     const type = index === 1 ? typeOf(bytes) : file.type;
-    state.table(Files).set({ ...file, chunks: index, type, until: monotonicTime + UPLOAD_MS });
+    state.table(Files).put({ ...file, chunks: index, type, until: monotonicTime + UPLOAD_MS });
     application.addChunk(file, index, bytes);
   }
 }
@@ -362,8 +257,7 @@ function refuseSize({ state, person }: Request, size: Pick<StoredFile, 'bytes' |
   if (size.bytes === 0) return refuse('empty-file');
   if (limits.fileBytes === 0) return refuse('uploads-off');
   if (size.bytes > limits.fileBytes) return refuse('file-too-large', size.bytes, limits.fileBytes);
-  const usedBy = (account: string) => files.usedBy(account);
-  const own = isExempt(state, person.key) ? 0 : totalOf(accountsOf(state, shareOf(person)), usedBy);
+  const own = isExempt(state, person.key) ? 0 : usedByBudget(state, Files, shareOf(person));
   if (own + chargeOf(size) > limits.fileQuotaPerPerson) {
     const budget = person.role === 'anonymous' ? ANONYMOUS_BUDGET : budgetOf(state, person.key);
     return refuse('over-quota', own, limits.fileQuotaPerPerson, person.nick, ...budget);

@@ -39,17 +39,11 @@ export type Tip = Of<typeof Tip>;
 const MAX_EPOCHS = 256;
 
 export class Epochs {
-  constructor(private list: readonly Epoch[] = []) {}
+  constructor(public list: readonly Epoch[] = []) {}
 
-  [Symbol.iterator](): Iterator<Epoch> {
-    return this.list[Symbol.iterator]();
-  }
-
-  /** @returns whether the epoch is new */
-  begin(epoch: Epoch): boolean {
-    if (this.list.some(({ id }) => id === epoch.id)) return false;
-    this.list = [...this.list, epoch].slice(-MAX_EPOCHS);
-    return true;
+  /** Adds an epoch, unless it has begun already. */
+  begin(epoch: Epoch): void {
+    if (!this.list.some(({ id }) => id === epoch.id)) this.list = [...this.list, epoch].slice(-MAX_EPOCHS);
   }
 
   /** The ID of the epoch that contains this position; '' if unknown. */

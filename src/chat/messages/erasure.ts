@@ -3,9 +3,9 @@
  * hands it all to the history, which hides the data from readers until the affected segments are rewritten.
  */
 
-import { addCount, addTo } from '../../lib/multimap';
 import { converted, count, flag, listOf, type Of, record, text, textTo } from '../../lib/schema';
-import { EDIT_BYTES, MAX_UNERASED, STRETCH_EVENTS } from '../limits';
+import { EDIT_BYTES, MAX_EDIT_BYTES, MAX_UNERASED, MIN_FILE_BYTES, STRETCH_EVENTS } from '../limits';
+import { messageKey, Table, type Tables, table } from '../state/table';
 import { keyOfFile } from './attachments';
 import { utf8Length } from './text';
 
@@ -22,6 +22,9 @@ export type MovedFloor = Of<typeof MovedFloor>;
 /** A deleted file. All its chunks are after the log position `after`, so earlier history need not be searched. */
 const DeletedFile = record({ number: count, after: count });
 type DeletedFile = Of<typeof DeletedFile>;
+
+/** A person whose content is erased entirely, up to the position `through`. */
+const ErasedAuthor = record({ author: count, through: count });
 
 /** The `index` that stands for a room's topic in `ReplacedText`. */
 export const TOPIC = 0;
@@ -62,8 +65,7 @@ const ANY_NUMBER = Number.POSITIVE_INFINITY;
 export const StoredErasure = record({
   messages: listOf(DeletedMessage, ANY_NUMBER),
   floors: listOf(MovedFloor, ANY_NUMBER),
-  /** People whose content is erased entirely, each up to the position `through`. */
-  authors: listOf(record({ author: count, through: count }), ANY_NUMBER),
+  authors: listOf(ErasedAuthor, ANY_NUMBER),
   files: listOf(DeletedFile, ANY_NUMBER),
   hasCopies: flag,
 });
@@ -82,60 +84,102 @@ export const LastErasure = record({
 export type LastErasure = Of<typeof LastErasure>;
 export const NEVER_ERASED: LastErasure = { round: 0, position: 0, monotonicTime: 0 };
 
+export const DeletedMessages = table('deletedMessages', {
+  row: DeletedMessage,
+  key: messageKey,
+  indexes: { room: ({ room }) => room },
+  owner: ({ by }) => by,
+  bounds: () => ({ rows: MAX_UNERASED }),
+});
+
+export const ReplacedTexts = table('replacedTexts', {
+  row: ReplacedText,
+  key: messageKey,
+  indexes: { room: ({ room }) => room, editor: ({ by }) => by },
+  owner: ({ by }) => by,
+  cost: (row) => (row.index === TOPIC ? 0 : bytesOfEdit(row)),
+  bounds: ({ rooms, textBytes, people }) => ({
+    rows: rooms + MAX_EDIT_BYTES / EDIT_BYTES,
+    text: textBytes,
+    details: people,
+  }),
+});
+
+const MovedFloors = table('movedFloors', {
+  row: MovedFloor,
+  key: ({ room }) => room,
+  bounds: (limits) => ({ rows: limits.rooms }),
+});
+
+const ErasedAuthors = table('erasedAuthors', {
+  row: ErasedAuthor,
+  key: ({ author }) => String(author),
+  bounds: (limits) => ({ rows: limits.people }),
+});
+
+export const DeletedFiles = table('deletedFiles', {
+  row: DeletedFile,
+  key: ({ number }) => keyOfFile(number),
+  bounds: (limits) => ({ rows: MAX_UNERASED + limits.fileQuota / MIN_FILE_BYTES }),
+});
+
+export const ERASURE_TABLES = [DeletedMessages, ReplacedTexts, MovedFloors, ErasedAuthors, DeletedFiles];
+
 export class Erasure {
-  /** The deleted messages, by room key and index. */
-  private readonly messagesByRoom = new Map<string, Map<number, DeletedMessage>>();
-  private readonly countsByDeleter = new Map<number, number>();
-  messageCount = 0;
-  /** The replaced texts, by room key and index. */
-  private readonly replacedByRoom = new Map<string, Map<number, ReplacedText>>();
-  readonly bytesByEditor = new Map<number, number>();
-  readonly stretchesByEditor = new Map<number, Set<number>>();
-  editBytes = 0;
-  private readonly floorsByRoom = new Map<string, MovedFloor>();
-  private readonly authors = new Map<number, number>();
-  private readonly filesByKey = new Map<string, DeletedFile>();
+  private readonly tables;
   /** Whether a late retry or edit may have written already erased text to the log again, so that another erasure is needed. */
   hasCopies = false;
 
-  constructor(stored?: StoredErasure) {
-    for (const message of stored?.messages ?? []) this.addMessage(message);
-    for (const floor of stored?.floors ?? []) this.addFloor(floor);
-    for (const { author, through } of stored?.authors ?? []) this.addAuthor(author, through);
-    for (const file of stored?.files ?? []) this.addFile(file);
-    for (const one of stored?.replaced ?? []) this.addReplaced(one);
+  /** @param state is given for the erasure that the state still collects, whose tables are replicated */
+  constructor(stored?: StoredErasure, state: Tables = { table: (declaration) => new Table(declaration) }) {
+    this.tables = {
+      messages: state.table(DeletedMessages),
+      replaced: state.table(ReplacedTexts),
+      floors: state.table(MovedFloors),
+      authors: state.table(ErasedAuthors),
+      files: state.table(DeletedFiles),
+    };
+    for (const [name, table] of Object.entries<Table>(this.tables))
+      table.restore(stored?.[name as keyof typeof this.tables] ?? []);
     this.hasCopies = stored?.hasCopies ?? false;
   }
 
   /** A copy for snapshots, which later changes do not affect. */
   get stored(): StoredErasure {
-    const authors = Array.from(this.authors, ([author, through]) => ({ author, through }));
     const { messages, floors, files, hasCopies, replaced } = this;
-    return { messages, floors, authors, files, hasCopies, replaced };
+    return { messages, floors, authors: this.tables.authors.rows(), files, hasCopies, replaced };
+  }
+
+  /** Moves everything into a new erasure. */
+  take(): Erasure {
+    const taken = new Erasure(this.stored);
+    for (const table of Object.values<Table>(this.tables)) for (const key of table.byKey.keys()) table.delete(key);
+    this.hasCopies = false;
+    return taken;
   }
 
   get replaced(): readonly ReplacedText[] {
-    return [...this.replacedByRoom.values()].flatMap((texts) => [...texts.values()]);
+    return this.tables.replaced.rows();
   }
 
   get messages(): readonly DeletedMessage[] {
-    return [...this.messagesByRoom.values()].flatMap((messages) => [...messages.values()]);
+    return this.tables.messages.rows();
   }
 
   get floors(): readonly MovedFloor[] {
-    return [...this.floorsByRoom.values()];
+    return this.tables.floors.rows();
   }
 
   get files(): readonly DeletedFile[] {
-    return [...this.filesByKey.values()];
+    return this.tables.files.rows();
   }
 
   get hasCapacityForFile(): boolean {
-    return this.filesByKey.size < MAX_UNERASED;
+    return this.tables.files.size < MAX_UNERASED;
   }
 
   get hasAuthors(): boolean {
-    return this.authors.size > 0;
+    return this.tables.authors.size > 0;
   }
 
   get isEmpty(): boolean {
@@ -143,84 +187,61 @@ export class Erasure {
   }
 
   get hasReplaced(): boolean {
-    return this.replacedByRoom.size > 0;
+    return this.tables.replaced.size > 0;
   }
 
   get hasDeletions(): boolean {
-    return this.messageCount + this.floorsByRoom.size + this.filesByKey.size > 0 || this.hasAuthors;
-  }
-
-  /** How many of the pending message deletions a person made. @param by the person's numeric ID */
-  countOf(by: number): number {
-    return this.countsByDeleter.get(by) ?? 0;
-  }
-
-  addMessage(message: DeletedMessage): void {
-    const { room, index, by } = message;
-    this.messagesByRoom.set(room, (this.messagesByRoom.get(room) ?? new Map()).set(index, message));
-    addCount(this.countsByDeleter, by, 1);
-    this.messageCount += 1;
+    const { messages, floors, files } = this.tables;
+    return messages.size + floors.size + files.size > 0 || this.hasAuthors;
   }
 
   addReplaced(replaced: ReplacedText): void {
-    const { room, index, by } = replaced;
-    const before = this.replacedAt(room, index);
-    const { position } = before ?? replaced;
-    const row = before ? { ...replaced, position } : replaced;
-    this.replacedByRoom.set(room, (this.replacedByRoom.get(room) ?? new Map()).set(index, row));
-    if (index === TOPIC) return;
-    const added = bytesOfEdit(replaced) - bytesOfEdit(before);
-    this.editBytes += added;
-    addCount(this.bytesByEditor, by, added);
-    addTo(this.stretchesByEditor, by, stretchOf(position));
+    const { position } = this.replacedAt(replaced.room, replaced.index) ?? replaced;
+    this.tables.replaced.put({ ...replaced, position });
   }
 
   replacedAt(room: string, index: number): ReplacedText | undefined {
-    return this.replacedByRoom.get(room)?.get(index);
+    return this.hasReplaced ? this.tables.replaced.get(messageKey({ room, index })) : undefined;
   }
 
   /** Forgets the edits that a later erasure has superseded. If this one is finished after it, they would bring old texts back. */
   dropSuperseded(later: Erasure): void {
-    for (const { room, index } of [...later.replaced, ...later.messages])
-      if (index !== TOPIC) this.replacedByRoom.get(room)?.delete(index);
+    for (const message of [...later.replaced, ...later.messages])
+      if (message.index !== TOPIC) this.tables.replaced.delete(messageKey(message));
   }
 
   addFloor({ room, from, to }: MovedFloor): void {
     const bare = ({ position, index }: Floor) => ({ position, index });
-    this.floorsByRoom.set(room, { room, from: this.floorsByRoom.get(room)?.from ?? bare(from), to: bare(to) });
+    this.tables.floors.put({ room, from: this.tables.floors.get(room)?.from ?? bare(from), to: bare(to) });
   }
 
   addAuthor(author: number, through: number): void {
-    this.authors.set(author, through);
-  }
-
-  addFile({ number, after }: DeletedFile): void {
-    this.filesByKey.set(keyOfFile(number), { number, after });
+    this.tables.authors.put({ author, through });
   }
 
   /** @param key the key under which the history stores the file's chunks (`keyOfFile`) */
   hasFile(key: string): boolean {
-    return this.filesByKey.has(key);
+    return this.tables.files.has(key);
   }
 
   hasMessage(room: string, index: number): boolean {
-    return this.messagesByRoom.get(room)?.has(index) ?? false;
+    const { messages } = this.tables;
+    return messages.count('room', room) > 0 && messages.has(messageKey({ room, index }));
   }
 
   /** Whether this erasure may affect any event of the room. */
   concerns(room: string): boolean {
-    return (
-      this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room) || this.replacedByRoom.has(room)
-    );
+    const { messages, replaced, floors } = this.tables;
+    return this.hasAuthors || floors.has(room) || messages.count('room', room) + replaced.count('room', room) > 0;
   }
 
   /** The point up to which this erasure deletes the room's oldest history; undefined if it does not truncate this room. */
   floorOf(room: string): Floor | undefined {
-    return this.floorsByRoom.get(room)?.to;
+    return this.tables.floors.get(room)?.to;
   }
 
   /** The position up to which everything by this author is erased; 0 if nothing is. */
   erasedThrough(author: number): number {
-    return this.authors.get(author) ?? 0;
+    return (this.hasAuthors && this.tables.authors.get(String(author))?.through) || 0;
   }
 }

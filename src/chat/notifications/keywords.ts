@@ -36,6 +36,11 @@ export class KeywordIndex<Owner> {
   private readonly byKeyword = new Map<Prefix | undefined, Set<Owner>>();
   private readonly links = new Map<Prefix, Links>();
 
+  update(...[before, after]: ({ readonly key: Owner; readonly keywords: readonly string[] } | undefined)[]): void {
+    const row = after ?? before;
+    if (row && before?.keywords !== after?.keywords) this.set(row.key, after?.keywords ?? []);
+  }
+
   set(owner: Owner, keywords: readonly string[]): void {
     const before = this.owners.get(owner) ?? new Set();
     const after = new Set(keywords.map(comparable));

@@ -3,8 +3,8 @@
 import { mayStartMessages } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Application } from '../application';
-import { Inbox, WHOLE_ROOM } from '../features/inbox';
-import { Threads } from '../features/threads';
+import { Inbox, setRecipients, WHOLE_ROOM } from '../features/inbox';
+import { readerOf, readersOf, setReader, touchThread, updateReplies } from '../features/threads';
 import type { PersonKey } from '../ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../messages/event-kinds';
 import type { EventRun } from '../messages/events';
@@ -56,8 +56,8 @@ export function notify(application: Application, sender: Person, resolution: Res
   const others = (people: Iterable<number>) => [...new Set(people)].filter((one) => one !== author && canReach(one));
   const listeners = listenersOf(state.roomsByKey.get(room) as Room);
   const numbersOf = (keys: readonly string[]) => keys.map((key) => state.people.get(key)?.number ?? 0);
-  const earlier = state.table(Inbox).get(room, index);
-  const inInboxOf = new Set(earlier?.to ?? earlier?.row.to);
+  const earlier = state.table(Inbox).ofMessage({ room, index });
+  const inInboxOf = new Set(earlier.flatMap(({ to }) => to));
 
   const mentions = resolution.mentions.filter(({ person }) =>
     person === WHOLE_ROOM ? mayNotifyAll : canReach(person),
@@ -75,21 +75,21 @@ export function notify(application: Application, sender: Person, resolution: Res
   const newlyNamed = [...mention, ...keyword].filter(isNew);
   let reply = others(edited?.reply ?? []);
   if (root > 0 && (!edited || newlyNamed.length > 0)) {
-    const threads = state.table(Threads);
-    const open = threads.open(room, root);
+    const open = { room, root };
+    touchThread(state, open);
     const follow = (person: number) => {
       const by = isBot(sender) ? 0 : author;
-      if (!open.readers.get(person)?.on)
-        threads.setReader(open, { person, on: true, read: edited ? run.index : index - 1, by });
+      if (!readerOf(state, open, person)?.on)
+        setReader(state, { room, root, person, on: true, read: edited ? run.index : index - 1, by });
     };
     // Those who have unfollowed the thread follow it again only if the reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
-    for (const person of others(implied)) if (!open.readers.has(person)) follow(person);
+    for (const person of others(implied)) if (!readerOf(state, open, person)) follow(person);
     for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)])) follow(person);
     if (!edited) {
       follow(author);
-      if (threadOnly) threads.setReplies(open, [...open.replies, { index, author }]);
-      reply = others([...open.readers.values()].filter(({ on }) => on).map(({ person }) => person));
+      if (threadOnly) updateReplies(state, open, { index, author });
+      reply = others(readersOf(state, open).flatMap(({ on, person }) => (on ? person : [])));
     }
   }
 
@@ -101,11 +101,11 @@ export function notify(application: Application, sender: Person, resolution: Res
   // A direct message is listed in the inbox with its conversation, unless it stays in a thread.
   if (threadOnly || !isConversation(room)) {
     const facts = { author, isOfBot: isBot(sender), hasMentions: mentions.length > 0, root, threadOnly };
-    const wasLate = (person: number) => earlier?.late?.has(person);
-    const late = edited ? others(to).filter((person) => isNew(person) || wasLate(person)) : [];
-    const answered = new Set(earlier?.row.addressed ?? [thread?.answered]);
+    const wasLate = new Set(earlier.flatMap(({ late }) => late));
+    const late = edited ? others(to).filter((person) => isNew(person) || wasLate.has(person)) : [];
+    const answered = new Set(earlier.length > 0 ? earlier.flatMap(({ addressed }) => addressed) : [thread?.answered]);
     const addressed = threadOnly ? others([...named, ...reply.filter((person) => answered.has(person))]) : [];
-    state.table(Inbox).set({ room, index, position, ...facts, to, late, addressed });
+    setRecipients(state, { room, index, position, ...facts, to, late, addressed });
   }
 
   const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };

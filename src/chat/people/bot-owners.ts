@@ -136,7 +136,7 @@ function removeBots(
     // End the memberships only after the last leave event, because each departing member is sent the others' leave events too.
     for (const member of leaving) {
       endMembership(state.editPerson(member.key), key, state.position);
-      for (const table of state.tables) table.onRoomLeft?.(member.key, key);
+      state.trigger('roomLeft', state.editPerson(member.key), key);
     }
     if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
   }

@@ -1,10 +1,9 @@
 /** An index of the people by their nicks. */
 import { addTo, removeFrom } from '../../lib/multimap';
-import type { PersonKey } from '../ids';
+import { HOST_ADMIN, type PersonKey } from '../ids';
 import { fold, skeletonsOf } from '../names';
-import type { Person } from './people';
 
-type Holder = Pick<Person, 'nick' | 'key'>;
+type Holder = { readonly nick: string; readonly key: PersonKey };
 
 /** Finds who has a nick, or one that looks like it. */
 export class Nicks {
@@ -45,6 +44,12 @@ export class Nicks {
     return false;
   }
 
+  update(before: Holder | undefined, after: Holder | undefined): void {
+    if (before?.nick === after?.nick || after?.key === HOST_ADMIN) return;
+    if (before) this.remove(before.nick);
+    if (after) this.add(after);
+  }
+
   add({ nick, key }: Holder): void {
     const folded = fold(nick);
     this.holders.set(folded, { nick, key });
@@ -52,7 +57,7 @@ export class Nicks {
   }
 
   /** @param nick with the same capitalization as when it was added */
-  remove(nick: string): void {
+  private remove(nick: string): void {
     const folded = fold(nick);
     this.holders.delete(folded);
     for (const skeleton of skeletonsOf(nick)) removeFrom(this.bySkeleton, skeleton, folded);

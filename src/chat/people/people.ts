@@ -14,15 +14,17 @@ import {
   type Of,
   oneOf,
   optional,
+  rebuilt,
   record,
   text,
   textLike,
 } from '../../lib/schema';
-import { PersonKey } from '../ids';
+import { HOST_ADMIN, PersonKey } from '../ids';
 import { clipped } from '../messages/text';
 import { Level } from '../notifications/notification-levels';
 import { type Refusal, refuse } from '../refusals';
-import type { Editable } from '../state/editable';
+import { type Editable, table } from '../state/table';
+import { Nicks } from './nick-index';
 
 /** The kind of account. An anonymous user's account is deleted a minute after they leave. See also features/bots.ts and guests.ts. */
 export const Role = oneOf(['admin', 'member', 'anonymous', 'bot', 'webhook', 'guest']);
@@ -56,7 +58,7 @@ export type Membership = Of<typeof Membership>;
 export const MAX_CONSUMERS = 16;
 export const ConsumerName = textLike(/^[\w.-]{1,64}$/, 'a name of up to 64 letters, digits, _, . and -');
 
-const facts = {
+const PersonFields = record({
   key: PersonKey,
   nick: text,
   role: Role,
@@ -87,13 +89,6 @@ const facts = {
   messages: count,
   /** The most keys that `devices` and `revoked` may have together. A recovery raises it. */
   keyLimit: count,
-};
-
-/** The fields of a person that are not lists. */
-export const PersonFacts = record(facts);
-
-const PersonFields = record({
-  ...facts,
   // These lists are replaced, never changed in place.
   /** The person's devices, in the order in which they were added. */
   devices: listOf(Device),
@@ -117,16 +112,31 @@ const PersonFields = record({
   consumers: listOf(record({ name: ConsumerName, position: count }), MAX_CONSUMERS),
 });
 export type Person = Of<typeof PersonFields>;
-export const Person = converted(
-  PersonFields,
-  (person): Person => editablePerson(person, 0, person.rooms as Map<string, number>),
-  (person) => person,
-);
+export const Person = rebuilt(PersonFields, (person) => copyPerson(person, person.rooms));
 
 /** A person that may be changed. `ChatState.editPerson` returns it. */
-export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
+export interface EditablePerson
+  extends Editable<Person, 'key' | 'number' | 'nick' | 'role' | 'state' | 'code' | 'codeBy' | 'inviter' | 'revoked'> {
   rooms: Map<string, number>;
 }
+
+export const People = table('people', {
+  row: Person,
+  key: ({ key }) => key,
+  indexes: {
+    number: ({ number }) => number,
+    device: ({ revoked, devices }) => revoked.concat(devices.map(({ key }) => key)),
+    code: ({ code }) => code || undefined,
+    codeBy: ({ code, codeBy }) => (code === '' ? undefined : codeBy),
+    inviter: (person) => (!isBot(person) && person.inviter) || undefined,
+    botOwner: (person) => (isBot(person) && person.inviter) || undefined,
+    adminState: ({ key, role, state }) => (role === 'admin' && key !== HOST_ADMIN ? state : undefined),
+  },
+  unique: ['number', 'device', 'code'],
+  customIndex: () => new Nicks(),
+  copy: (person) => copyPerson(person, new Map(person.rooms)),
+  bounds: (limits) => ({ rows: limits.people }),
+});
 
 /** The value of `to` in a membership that has not ended. */
 export const ONGOING = Number.MAX_SAFE_INTEGER;
@@ -165,8 +175,8 @@ export function newPerson(key: PersonKey, nick: string): Person {
   return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...unset, ...lists, consumers: [] };
 }
 
-/** A copy that can be changed. Copied field by field, which is much faster than spreading. */
-export function editablePerson(person: Person, edition: number, rooms = new Map(person.rooms)): EditablePerson {
+/** Copies field by field, which is much faster than spreading. */
+export function copyPerson(person: Person, rooms: Person['rooms']): Person {
   const { key, number, nick, role, state, until, away, muted, code, codeUntil, codeBy, inviter, cameAs } = person;
   const { devices, revoked, past, formerNicks, formerRooms } = person;
   return {
@@ -194,7 +204,6 @@ export function editablePerson(person: Person, edition: number, rooms = new Map(
     formerRooms,
     levels: person.levels,
     consumers: person.consumers,
-    edition,
   };
 }
 

@@ -3,7 +3,7 @@
  * never to members. Both kinds have a generated key that is never reused, so nobody can inherit their leftover data.
  */
 
-import { JoinLinks } from '../access/join-link-table';
+import { revokeJoinLinks } from '../access/join-link-table';
 import type { Application } from '../application';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../ids';
 import type { Refusal } from '../refusals';
@@ -48,7 +48,7 @@ export function cancelLink(application: Application, person: EditablePerson): vo
 export function cancelLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
   for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
-  state.table(JoinLinks).revokeAll(maker);
+  revokeJoinLinks(state, maker);
 }
 
 /** Cancels unused admin invitation links made with a server's key. `synod run` prints such a link, so others may have seen it. */

@@ -8,13 +8,12 @@
  * a claim to a lock stays with the payer that it had when it was made.
  */
 
-import { type Of, record } from '../../lib/schema';
+import { record } from '../../lib/schema';
 import { PersonKey } from '../ids';
 import { isBot } from '../people/people';
 import type { Session } from '../sessions/sessions';
-import { KeyedTable } from '../state/keyed-table';
 import type { ChatState } from '../state/state';
-import type { TableFormat } from '../state/table';
+import { type TableDeclaration, table } from '../state/table';
 
 /** All bots of one owner share a limit on joined rooms. It is this multiple of the limit for one person. */
 export const BOTS_FACTOR = 4;
@@ -22,31 +21,13 @@ export const BOTS_FACTOR = 4;
 /** Returns how much of a resource one account uses, such as its number of rooms or its bytes of files. */
 type UsedBy = (account: PersonKey) => number;
 
-const OwnBudget = record({ key: PersonKey });
-type OwnBudget = Of<typeof OwnBudget>;
-
 /** The bots and webhooks that have their own budget. By default they share their owner's. */
-export class OwnBudgets extends KeyedTable<OwnBudget> {
-  static readonly format: TableFormat<OwnBudget> = {
-    name: 'ownBudgets',
-    row: OwnBudget,
-    check: ({ key }, snapshot) => snapshot.oncePerPerson('budget', key),
-  };
-
-  has(key: PersonKey): boolean {
-    return this.byKey.has(key);
-  }
-
-  set(key: PersonKey, on: boolean): void {
-    if (on) this.byKey.set(key, { key });
-    else this.byKey.delete(key);
-    this.state.note(`budget ${key} ${on}`);
-  }
-
-  onPersonForgotten(key: PersonKey): void {
-    this.byKey.delete(key);
-  }
-}
+export const OwnBudgets = table('ownBudgets', {
+  row: record({ key: PersonKey }),
+  key: ({ key }) => key,
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personForgotten: ['key'] },
+});
 
 /** The account whose budget this account uses: the owner for a bot or webhook without its own budget, otherwise itself. */
 export function payerOf(state: ChatState, key: PersonKey): PersonKey {
@@ -84,4 +65,12 @@ export function sessionsInPool(state: ChatState, key: PersonKey): readonly Sessi
 
 export function totalOf(accounts: readonly PersonKey[], usedBy: UsedBy): number {
   return accounts.reduce((sum, account) => sum + usedBy(account), 0);
+}
+
+/** How much of a table all accounts that share a quota with this one use together. */
+export function usedByBudget(state: ChatState, declaration: TableDeclaration, key: PersonKey): number {
+  const table = state.table(declaration);
+  // A table names its owners either by key or by number.
+  const usedBy = (account: PersonKey) => table.usedBy(account) + table.usedBy(state.people.get(account)?.number ?? -1);
+  return totalOf(accountsOf(state, key), usedBy);
 }

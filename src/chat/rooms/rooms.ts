@@ -1,12 +1,12 @@
 /** Rooms. A conversation (a direct message among up to eight people) is stored as a room that only its participants can see. */
 
-import { converted, count, flag, listOf, type Of, oneOf, record, text } from '../../lib/schema';
+import { count, flag, listOf, type Of, oneOf, rebuilt, record, text } from '../../lib/schema';
 import { PersonKey } from '../ids';
 import { type ChatLimits, MAX_IN_CONVERSATION } from '../limits';
 import { AUDIT_ROOM, fold, isConversation } from '../names';
 import type { Person } from '../people/people';
 import { Digest } from '../state/digest';
-import type { Editable } from '../state/editable';
+import { type Editable, table } from '../state/table';
 import { Mark, Marks, NO_MARK, unpackMarks } from './retention';
 
 /**
@@ -33,7 +33,7 @@ const FormerName = record({
 /** How many of its latest former names a room keeps. It also keeps its first name. */
 export const MAX_FORMER_NAMES = 8;
 
-const facts = {
+const RoomFields = record({
   /** The room's permanent ID, under which the history stores its messages. Derived from its first name, or a conversation's people. */
   key: text,
   /** The display name, with the capitalization that the user typed. */
@@ -56,13 +56,6 @@ const facts = {
   founder: text,
   /** The log's last position when the room was created. Events up to that position belong to an earlier room with the same key. */
   since: count,
-};
-
-/** The fields of a room that are not long lists. */
-export const RoomFacts = record(facts);
-
-const RoomFields = record({
-  ...facts,
   // These lists are replaced, never mutated, so it is safe to keep a reference to one.
   /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
   marks: Marks,
@@ -82,15 +75,24 @@ export interface Room extends Of<typeof RoomFields> {
 
 const NO_MEMBERS: readonly PersonKey[] = [];
 
-/** A room as stored in a snapshot. Its members are rebuilt from the people's room lists. */
-export const StoredRoom = converted(
-  RoomFields,
-  (room): Room => editableRoom(room, 0),
-  (room) => room,
-);
-
 /** A room that may be changed. `ChatState.editRoom` returns it. */
-export type EditableRoom = Editable<Room>;
+export type EditableRoom = Editable<Room, 'key' | 'name' | 'formerNames' | 'options' | 'isDeleted' | 'founder'>;
+
+/** Rooms and conversations. Their `members` are not stored, but rebuilt from the people's room lists. */
+export const Rooms = table('rooms', {
+  row: rebuilt(RoomFields, copyRoom),
+  key: ({ key }) => key,
+  indexes: {
+    name: namesOf,
+    kind: ({ key }) => (isConversation(key) ? undefined : 'named'),
+    option: ({ options, isDeleted }) => (isDeleted ? undefined : options),
+    participant: (room) => (isConversation(room.key) ? listenersOf(room) : undefined),
+  },
+  unique: ['name'],
+  copy: copyRoom,
+  owner: ({ founder }) => founder,
+  bounds: (limits) => ({ rows: limits.rooms }),
+});
 
 /** The length of a person's key. */
 const KEY_CHARS = 43;
@@ -132,8 +134,8 @@ export function shareOf({ key, role }: Person, room: string): string {
   return role === 'anonymous' && !isConversation(room) ? ANONYMOUS_SHARE : key;
 }
 
-/** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
-export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, edition: number): EditableRoom {
+/** Copies field by field, which is much faster than spreading. */
+export function copyRoom(room: Of<typeof RoomFields> & Partial<Room>): Room {
   const { key, name, topic, messages, lastPosition, lastTime, members = NO_MEMBERS, retentionMs, floor } = room;
   const { marks, moderators, quiet, options, invited, founder, since } = room;
   return {
@@ -157,7 +159,6 @@ export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, editio
     quiet,
     options,
     invited,
-    edition,
   };
 }
 

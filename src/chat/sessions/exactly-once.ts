@@ -2,7 +2,6 @@
  * Two wrapper commands that give stateless programs exactly-once delivery (ADR 44). A session already deduplicates its own
  * commands. These deduplicate across sessions: `once` by an idempotency key, and `advance` by the position of a consumer.
  */
-import { addCount } from '../../lib/multimap';
 import {
   count,
   countFrom,
@@ -14,15 +13,15 @@ import {
   typed,
   type ValuesOf,
 } from '../../lib/schema';
-import type { Releasing, Request } from '../application';
+import type { Request } from '../application';
 import type { Result } from '../feature';
 import { PersonKey } from '../ids';
 import { MAX_ANSWERS, MAX_KEEP_MS } from '../limits';
-import { ConsumerName, type EditablePerson, type Person } from '../people/people';
+import { ConsumerName } from '../people/people';
 import { accountsOf, payerOf, totalOf } from '../quotas/budgets';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
-import type { Table, TableFormat } from '../state/table';
+import { table } from '../state/table';
 
 /** A hash of user input, keyed with the sender's secret so that nobody can recover a deleted message by hashing guesses. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
@@ -55,8 +54,8 @@ export function applyOnce<Inner>(
   // Anybody can create many anonymous accounts, and their keys would long outlive them.
   if (person.role === 'anonymous') return refuse('anonymous-key');
   const usedKeys = state.table(UsedKeys);
-  const used = usedKeys.get(person.key, key, application.monotonicTime);
-  if (used) {
+  const used = usedKeys.get(keyOf({ person: person.key, key }));
+  if (used && used.until >= application.monotonicTime) {
     // This retry wrote the text to the log again. The message may have been erased from disk since, so schedule another erasure.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
     return used.request === request ? used.position : refuse('key-reused');
@@ -68,8 +67,9 @@ export function applyOnce<Inner>(
   if (refusal) return refusal;
   const position = Math.min(state.position, before + 1);
   const until = application.monotonicTime + keepMs;
-  const entry = { person: person.key, owner: payerOf(state, person.key), key, request, position, until };
-  usedKeys.add(entry, evicted);
+  const replaced = used ?? usedKeys.first('person', evicted ?? '');
+  if (replaced) usedKeys.delete(keyOf(replaced));
+  usedKeys.put({ person: person.key, owner: payerOf(state, person.key), key, request, position, until });
 }
 
 /** If a person and their bots have reached their shared limit of idempotency keys, returns the account with the most keys. */
@@ -77,8 +77,9 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
   const usedKeys = state.table(UsedKeys);
   if (usedKeys.size < MAX_KEYS_OF_PERSON) return undefined;
   const accounts = accountsOf(state, key);
-  if (totalOf(accounts, usedKeys.countOf) < MAX_KEYS_OF_PERSON) return undefined;
-  return accounts.reduce((a, b) => ((usedKeys.countOf(a) - usedKeys.countOf(b) || (a < b ? 1 : -1)) > 0 ? a : b));
+  const countOf = (account: PersonKey) => usedKeys.count('person', account);
+  if (totalOf(accounts, countOf) < MAX_KEYS_OF_PERSON) return undefined;
+  return accounts.reduce((a, b) => ((countOf(a) - countOf(b) || (a < b ? 1 : -1)) > 0 ? a : b));
 }
 
 export function applyAdvance<Inner>(
@@ -93,15 +94,9 @@ export function applyAdvance<Inner>(
     return refuse('consumer-moved', name, found.position, from);
   }
   if (to <= from || to > state.position) return refuse('bad-position', name, from, state.position);
-  const moved = person.consumers.map((one) => (one === found ? { name, position: to } : one));
-  setConsumers(state, person, moved);
+  person.consumers = person.consumers.map((one) => (one === found ? { name, position: to } : one));
   application.work.chargeCommands(person.key, answers.length - 1);
   return answers.map(run).find((refusal) => refusal !== undefined);
-}
-
-export function setConsumers(state: ChatState, person: EditablePerson, consumers: Person['consumers']): void {
-  person.consumers = consumers;
-  for (const { name, position } of consumers) state.note(`consumer ${name} ${position}`);
 }
 
 // ---- The keys that were used --------------------------------------------------------------------------------------
@@ -128,78 +123,24 @@ export const MAX_USED_KEYS = 100_000;
 const SWEEP_AFTER_MS = 3_600_000;
 
 /** The idempotency keys that were used. Each person's keys are in the order of use, also after restoring a snapshot. */
-export class UsedKeys implements Table<UsedKey>, Releasing {
-  static readonly format: TableFormat<UsedKey> = {
-    name: 'usedKeys',
-    row: UsedKey,
-    check: ({ person, key }, snapshot) => snapshot.once('used key', person + key),
-  };
+export const UsedKeys = table('usedKeys', {
+  row: UsedKey,
+  key: keyOf,
+  indexes: { person: ({ person }) => person },
+  owner: ({ owner }) => owner,
+  bounds: () => ({ rows: MAX_USED_KEYS }),
+  expiresAt: ({ until }) => until,
+  sweepDelayMs({ owner }, state): number {
+    const keys = state.table(UsedKeys);
+    return 2 * keys.size >= MAX_USED_KEYS || 2 * keys.usedBy(owner) >= MAX_KEYS_OF_PERSON ? 0 : SWEEP_AFTER_MS;
+  },
+});
 
-  size = 0;
-  private readonly byPerson = new Map<PersonKey, Map<string, UsedKey>>();
-  private readonly countByOwner = new Map<PersonKey, number>();
+function keyOf({ person, key }: Pick<UsedKey, 'person' | 'key'>): string {
+  return person + key;
+}
 
-  constructor(private readonly state: ChatState) {}
-
-  restore(keys: readonly UsedKey[]): void {
-    for (const key of keys) this.keep(key);
-  }
-
-  rows(): readonly UsedKey[] {
-    return [...this.byPerson.values()].flatMap((keys) => [...keys.values()]);
-  }
-
-  get(person: PersonKey, key: string, monotonicTime: number): UsedKey | undefined {
-    const used = this.byPerson.get(person)?.get(key);
-    return used && used.until >= monotonicTime ? used : undefined;
-  }
-
-  readonly countOf = (person: PersonKey): number => this.byPerson.get(person)?.size ?? 0;
-
-  /** Stores a key. @param evictFrom the account that loses its oldest key, unless `used` just overwrites an expired entry */
-  add(used: UsedKey, evictFrom: PersonKey | undefined): void {
-    const [oldest] = this.byPerson.get(evictFrom ?? '')?.values() ?? [];
-    const replaced = this.byPerson.get(used.person)?.get(used.key) ?? oldest;
-    if (replaced) this.drop(replaced);
-    this.keep(used);
-    this.state.note(`key ${used.key} ${this.size}`);
-  }
-
-  release(_: Request, accounts: ReadonlySet<PersonKey>): void {
-    for (const person of accounts) for (const used of this.byPerson.get(person)?.values() ?? []) this.drop(used);
-    this.state.note(`keys ${this.size}`);
-  }
-
-  isSweepDue(monotonicTime: number): boolean {
-    const isNearLimit = (owner: PersonKey) =>
-      2 * this.size >= MAX_USED_KEYS || 2 * (this.countByOwner.get(owner) ?? 0) >= MAX_KEYS_OF_PERSON;
-    for (const keys of this.byPerson.values()) {
-      for (const { owner, until } of keys.values())
-        if (until < monotonicTime && (until < monotonicTime - SWEEP_AFTER_MS || isNearLimit(owner))) return true;
-    }
-    return false;
-  }
-
-  /** Scans all keys: their lifetimes differ, so they do not expire in insertion order. */
-  onSweep(monotonicTime: number): void {
-    for (const keys of this.byPerson.values())
-      for (const used of keys.values()) if (used.until < monotonicTime) this.drop(used);
-  }
-
-  private keep(used: UsedKey): void {
-    this.byPerson.set(used.person, (this.byPerson.get(used.person) ?? new Map()).set(used.key, used));
-    this.count(used.owner, 1);
-  }
-
-  private drop({ person, owner, key }: UsedKey): void {
-    const keys = this.byPerson.get(person);
-    keys?.delete(key);
-    if (keys?.size === 0) this.byPerson.delete(person);
-    this.count(owner, -1);
-  }
-
-  private count(owner: PersonKey, change: number): void {
-    addCount(this.countByOwner, owner, change);
-    this.size += change;
-  }
+export function releaseKeys(state: ChatState, accounts: ReadonlySet<PersonKey>): void {
+  const keys = state.table(UsedKeys);
+  for (const person of accounts) keys.deleteAll(keys.find('person', person));
 }

@@ -3,7 +3,7 @@
 import type { AccessRules } from '../access/access';
 import { cameAs, type Identity, identify, isGateway, isRequestedPerson, mayStay } from '../access/credentials';
 import { refuseOtherSignIn } from '../access/identity-state';
-import { JoinLinks } from '../access/join-link-table';
+import { JoinLinks, roomsOfLink } from '../access/join-link-table';
 import { refuseNewPerson } from '../access/preconditions';
 import { addSignedInDevice, enterAutoJoinRooms, redeemCredential } from '../access/sign-in';
 import { refuseAccess } from '../access/visibility';
@@ -176,8 +176,8 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   const links = state.table(JoinLinks);
   const link = links.get(code);
   if (link) {
-    links.set({ ...link, joined: [...link.joined, person.number] });
-    state.setInviter(person, link.by);
+    links.put({ ...link, joined: [...link.joined, person.number] });
+    state.updatePerson(person, { inviter: link.by });
   } else if (code !== person.code) return state.bindPassword(person, code, key);
   const isNew = person.state === 'invited';
   if (isNew) withdrawLostRooms(application, person);
@@ -189,7 +189,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
     const how = link ? ` with join link ${link.number}` : '';
     application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
   }
-  enterAutoJoinRooms(application, person, link && links.roomsOf(link));
+  enterAutoJoinRooms(application, person, link && roomsOfLink(state, link));
 }
 
 /** Takes an invitee out of the private rooms that their inviter has lost since the invitation. */

@@ -6,7 +6,7 @@
 
 import { invariant } from '../../lib/assert';
 import { lowest } from '../../lib/binary-search';
-import { converted, count, listOf, record } from '../../lib/schema';
+import { converted, count, listOf, record, type Schema } from '../../lib/schema';
 import { Outcome } from '../messages/events';
 
 /** The read-only view of an `OutcomeList`. */
@@ -25,6 +25,10 @@ export class OutcomeList {
   constructor(runs: Iterable<Outcome> = [], droppedThrough = 0) {
     this.runs = [...runs];
     this.droppedThrough = droppedThrough;
+  }
+
+  copy(): OutcomeList {
+    return new OutcomeList(this.runs.slice(this.first), this.droppedThrough);
   }
 
   /** The number of stored entries. One entry may cover several consecutive commands. */
@@ -76,11 +80,15 @@ export class OutcomeList {
 }
 
 /** How outcomes are stored in a snapshot. */
-export const Outcomes = converted(
-  record({ runs: listOf(Outcome), droppedThrough: count }),
-  ({ runs, droppedThrough }): Outcomes => new OutcomeList(runs, droppedThrough),
-  (outcomes) => ({ runs: [...outcomes], droppedThrough: outcomes.droppedThrough }),
-);
+export const Outcomes: Schema<Outcomes> = {
+  ...converted(
+    record({ runs: listOf(Outcome), droppedThrough: count }),
+    ({ runs, droppedThrough }): Outcomes => new OutcomeList(runs, droppedThrough),
+    (outcomes) => ({ runs: [...outcomes], droppedThrough: outcomes.droppedThrough }),
+  ),
+  // Each outcome has entered the digest in the round that produced it (machine.ts).
+  digested: ({ size, droppedThrough }) => [size, droppedThrough],
+};
 
 /** Adds an outcome to a list, merged with the last one if it continues it. */
 export function pushOutcome(outcomes: Outcome[], next: Outcome): void {

@@ -2,12 +2,12 @@
  * A session is one client of a person. It survives reconnects, and records which of its commands are in the log. (This is the
  * session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
-import { converted, count, flag, type Of, record, text } from '../../lib/schema';
+import { count, flag, type Of, rebuilt, record, text } from '../../lib/schema';
 import { PersonKey, SessionId } from '../ids';
-import type { Editable } from '../state/editable';
+import { type Editable, table } from '../state/table';
 import { OutcomeList, Outcomes } from './outcomes';
 
-const facts = {
+const SessionFields = record({
   id: SessionId,
   person: PersonKey,
   /** The key of the device that opened it. */
@@ -25,27 +25,34 @@ const facts = {
   lastActive: count,
   /** How many messages the session has posted. They are added to the person's count when the session ends. */
   messages: count,
-};
-
-/** The fields of a session that are not lists. */
-export const SessionFacts = record(facts);
-
-const SessionFields = record({
-  ...facts,
   /** The outcomes of the latest commands. */
   outcomes: Outcomes,
 });
 export type Session = Of<typeof SessionFields>;
-export const Session = converted(
-  SessionFields,
-  (session): Session => editableSession(session, 0),
-  (session) => session,
-);
+export const Session = rebuilt(SessionFields, copySession);
 
 /** A session that may be changed. `ChatState.edit` returns it. */
-export interface EditableSession extends Editable<Omit<Session, 'outcomes'>> {
+export interface EditableSession extends Editable<Session, 'id' | 'person'> {
   outcomes: OutcomeList;
 }
+
+export const Sessions = table('sessions', {
+  row: Session,
+  key: ({ id }) => id,
+  indexes: { person: ({ person }) => person },
+  copy: copySession,
+  bounds: (limits) => ({ rows: limits.sessions, assignment: 32, 'outcomes.runs': limits.sessionWindow }),
+});
+
+/** How many ended sessions are remembered, to reject late duplicates of their requests. Those arrive within seconds. */
+export const MAX_ENDED = 8192;
+
+/** The latest sessions that ended after they had sent commands. */
+export const EndedSessions = table('endedSessions', {
+  row: SessionId,
+  key: (id) => id,
+  bounds: () => ({ rows: MAX_ENDED }),
+});
 
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
@@ -54,8 +61,7 @@ export function newSession(
   return { server: 0, assignment: '', online: false, lastSeq: 0, messages: 0, outcomes: new OutcomeList(), ...opened };
 }
 
-/** A copy that can be changed without changing the original. */
-export function editableSession(session: Session, edition: number): EditableSession {
+export function copySession(session: Session): Session {
   // Field by field: walking over objects that were made by spreading takes ten times as long.
   const { id, person, device, since, read, server, assignment, online, lastSeq, lastActive, outcomes } = session;
   return {
@@ -70,7 +76,6 @@ export function editableSession(session: Session, edition: number): EditableSess
     lastSeq,
     lastActive,
     messages: session.messages,
-    outcomes: new OutcomeList(outcomes, outcomes.droppedThrough),
-    edition,
+    outcomes: outcomes.copy(),
   };
 }

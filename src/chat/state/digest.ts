@@ -3,7 +3,13 @@
  * faults, but somebody could construct two inputs with the same digest.
  */
 
+import { type Schema, toRow } from '../../lib/schema';
 import { dataViewOf } from '../messages/text';
+
+/** The sum of two hashes in this range is still an exact number. */
+const HASH_RANGE = 2 ** 52;
+/** The hashes of longer lists are cached. The state replaces a list to change it. */
+const MAX_UNCACHED_ITEMS = 16;
 
 /** Two independent 32-bit hashes (FNV-1a with different offsets and multipliers) over numbers, texts and bytes. */
 export class Digest {
@@ -69,10 +75,50 @@ export class Digest {
     return this;
   }
 
+  /** An integer below `HASH_RANGE`. The bits are mixed once more, or similar inputs could cancel out in a sum. */
+  integer(): number {
+    const low = nextB(nextB(this.b, this.a), 0);
+    const high = nextB(nextB(this.a, low), 0);
+    return (high >>> 12) * 2 ** 32 + (low >>> 0);
+  }
+
   /** 16 hexadecimal digits. */
   hex(): string {
     return hex(this.a) + hex(this.b);
   }
+}
+
+/** Adds a hash to a sum of hashes, or with a negative sign takes it out again. */
+export function addHashes(sum: number, hash: number): number {
+  return (sum + (hash < 0 ? hash + HASH_RANGE : hash)) % HASH_RANGE;
+}
+
+/** Returns a function that hashes all fields of a value. Values with the same encoding have the same hash. */
+export function hasherOf(schema: Schema<unknown>, seed: string): (value: unknown) => number {
+  const [add, first] = [adderOf(schema), new Digest().text(seed).firstWord];
+  return (value) => add(new Digest().word(first), value).integer();
+}
+
+function adderOf(schema: Schema<unknown>): (digest: Digest, value: unknown) => Digest {
+  const { holds, digested } = schema;
+  if (digested) return (digest, value) => digest.row(digested(value));
+  if (holds.kind === 'count') return (digest, value) => digest.number(value as number);
+  if (holds.kind === 'text' || holds.kind === 'one of') return (digest, value) => digest.text(value as string);
+  if (holds.kind === 'flag') return (digest, value) => digest.word(Number(value));
+  if (holds.kind === 'record') {
+    const fields = Object.entries(holds.fields).map(([name, field]) => ({ name, add: adderOf(field) }));
+    return (digest, value) => {
+      for (const { name, add } of fields) add(digest, (value as Record<string, unknown>)[name]);
+      return digest;
+    };
+  }
+  const cache = new WeakMap<object, number>();
+  const hash = (value: unknown) => new Digest().row(toRow(schema, value)).integer();
+  return (digest, value) => {
+    if (!Array.isArray(value) || value.length <= MAX_UNCACHED_ITEMS) return digest.number(hash(value));
+    if (!cache.has(value)) cache.set(value, hash(value));
+    return digest.number(cache.get(value) as number);
+  };
 }
 
 function nextA(a: number, word: number): number {

@@ -1,23 +1,12 @@
-/** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the changes made by the current batch. */
+/** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the tables. */
 
 import { invariant } from '../../lib/assert';
 import { type ChatLimits, FIRST_LIMITS } from '../limits';
 import { newCluster } from '../log/cluster';
 import { Epochs } from '../log/epochs';
 import { Erasure, NEVER_ERASED } from '../messages/erasure';
-import type { Person } from '../people/people';
-import type { Room } from '../rooms/rooms';
-import type { Session } from '../sessions/sessions';
-import type { Table } from './table';
-
-/** What a batch changed, in order. */
-export interface Edited {
-  readonly people: Person[];
-  readonly sessions: Session[];
-  readonly rooms: Room[];
-  /** All other changes, as strings that go into the state digest. */
-  readonly notes: string[];
-}
+import { Table, type TableDeclaration } from './table';
+import type { TriggerArguments } from './triggers';
 
 export abstract class LogState {
   /** The log ID; '' until the log has one. */
@@ -33,49 +22,30 @@ export abstract class LogState {
   limits: ChatLimits = FIRST_LIMITS;
   cluster = newCluster(0);
   /** The deleted data that has not been erased from disk yet. */
-  unerased = new Erasure();
+  readonly unerased: Erasure;
   lastErasure = NEVER_ERASED;
-  /** Records when server processes started, to detect a log that was rolled back. Change it only with `beginEpoch`. */
+  /** Records when server processes started, to detect a log that was rolled back. */
   epochs = new Epochs();
-  /** The tables of all features, in the order in which their callbacks run. */
-  abstract readonly tables: readonly Table[];
+  /** All tables, in the order of a snapshot. */
+  readonly tables: readonly Table[];
+  private readonly tablesByDeclaration: ReadonlyMap<unknown, Table>;
 
-  /** The version for copy-on-write. It increases with each batch and each snapshot. */
-  protected edition = 0;
-  /** The edition at the last snapshot. The snapshot still references objects unchanged since then, so edits copy them. */
-  private frozen = -1;
-  /** What the present batch has changed. */
-  protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
-
-  /** Makes the present people, sessions and rooms immutable, so that a snapshot can share them. */
-  protected freeze(): void {
-    this.frozen = this.edition;
-    this.edition += 1;
+  constructor(declarations: readonly TableDeclaration[]) {
+    this.tables = declarations.map((one) => new Table(one, (row) => one.onDelete?.(row, this)));
+    this.tablesByDeclaration = new Map(this.tables.map((table) => [table.declaration, table]));
+    this.unerased = new Erasure(undefined, this);
   }
 
-  /** Returns an item that this batch may modify, and lists it once in `edited`. An item that a snapshot shares is copied first. */
-  protected copyOnWrite<Item extends { edition: number }>(
-    items: Map<string, Item>,
-    key: string,
-    copy: (item: NoInfer<Item>, edition: number) => Item,
-    edited: { push(item: NoInfer<Item>): void },
-  ): Item {
-    let item = items.get(key);
-    invariant(item, 'a person, session or room must exist in the chat state before it is modified');
-    if (item.edition === this.edition) return item;
-    if (item.edition <= this.frozen) {
-      item = copy(item, this.edition);
-      items.set(key, item);
-    }
-    item.edition = this.edition;
-    edited.push(item);
-    return item;
+  table<Row, Index extends string, Custom>(
+    declaration: TableDeclaration<Row, Index, Custom>,
+  ): Table<Row, Index, Custom> {
+    const table = this.tablesByDeclaration.get(declaration);
+    invariant(table, 'a state table must be listed in feature({ tables }) before it is used');
+    return table as Table<Row, Index, Custom>;
   }
 
-  /** Adds a change to the digest of this batch. The string must contain no user-written text (ADR 13). */
-  note(change: string): void {
-    this.edited.notes.push(change);
-  }
+  /** Tells all features of a change, after deleting the rows whose tables declare that. */
+  abstract trigger<Name extends keyof TriggerArguments>(name: Name, ...given: TriggerArguments[Name]): void;
 
   /**
    * Allocates a unique, increasing ID. IDs are never below the current timestamp, so a cluster restored from an old backup does
@@ -91,17 +61,14 @@ export abstract class LogState {
    * @param id of the process
    */
   beginEpoch(id: string): void {
-    const from = this.position + 1;
-    if (this.epochs.begin({ id, from })) this.note(`epoch ${id} ${from}`);
+    this.epochs.begin({ id, from: this.position + 1 });
   }
 
   /** Returns and resets the deletions collected since the last erasure; undefined if there are none. @param round the next round */
   takeErasure(round: number): Erasure | undefined {
     const { unerased, position, monotonicTime } = this;
     if (unerased.isEmpty) return undefined;
-    this.unerased = new Erasure();
     this.lastErasure = { round, position, monotonicTime };
-    this.note('erasure');
-    return unerased;
+    return unerased.take();
   }
 }

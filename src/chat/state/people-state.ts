@@ -1,240 +1,165 @@
-/** The base class of `ChatState` that holds people, their devices, one-time codes and sessions, and the indexes over them. */
+/** The base class of `ChatState` that holds people, their devices, one-time codes and sessions. */
 
-import { invariant } from '../../lib/assert';
-import { addTo, removeFrom } from '../../lib/multimap';
 import { type AccessRules, OPEN_TO_ALL } from '../access/access';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey, recoveryCodeKey, type SessionId } from '../ids';
 import type { ChatEvent } from '../messages/events';
 import { ALERT_SENDER_NICK, fold } from '../names';
-import { Nicks } from '../people/nick-index';
+import type { Nicks } from '../people/nick-index';
 import {
+  copyPerson,
   type Device,
   type EditablePerson,
-  editablePerson,
   hasDevice,
-  isBot,
   MAX_FORMER_NICKS,
   NO_CODE,
+  People,
   type Person,
   type Role,
   unusedPasswordKey,
 } from '../people/people';
-import { type EditableSession, editableSession, type Session } from '../sessions/sessions';
+import {
+  copySession,
+  type EditableSession,
+  EndedSessions,
+  MAX_ENDED,
+  type Session,
+  Sessions,
+} from '../sessions/sessions';
 import { Digest } from './digest';
 import { LogState } from './log-state';
 
 /** A deleted account has no nick, and is shown as this many characters of the hash of its key. */
 const KEY_CHARS = 8;
-/** How many ended sessions are remembered, to reject late duplicates of their requests. Those arrive within seconds. */
-const MAX_ENDED = 8192;
 
 export abstract class PeopleState extends LogState {
-  /** The access rules. Change them only with `setAccess`, which records the change in the digest. */
+  /** The access rules. Change them only with `setAccess`. */
   access = OPEN_TO_ALL;
-  /** An index of the people by nick. */
-  readonly nicks = new Nicks();
 
-  private readonly personTable = new Map<PersonKey, EditablePerson>();
-  /** The owner of each device by device key, including removed devices. */
-  private readonly deviceTable = new Map<PersonKey, PersonKey>();
-  /** The person to whom each one-time code adds a device, by the hash of the code. */
-  private readonly codeTable = new Map<string, PersonKey>();
-  /** For each creator of one-time codes, the people for whom such a code is outstanding. */
-  private readonly linkTable = new Map<PersonKey, Set<PersonKey>>();
-  /** Whom each person has invited. */
-  private readonly inviteeTable = new Map<PersonKey, Set<PersonKey>>();
-  /** The bots and webhooks of each owner. */
-  private readonly botTable = new Map<PersonKey, Set<PersonKey>>();
-  private readonly numberTable = new Map<number, PersonKey>();
-  private readonly adminTable = new Set<PersonKey>();
+  private readonly personTable = this.table(People);
+  private readonly sessionTable = this.table(Sessions);
   /** Cache of the owners of the devices in `access.unlimited`; undefined if it must be recomputed. */
   private unlimited: ReadonlySet<PersonKey> | undefined;
-  private readonly sessionTable = new Map<SessionId, EditableSession>();
-  /** The sessions of each person, in the order of opening. */
-  private readonly sessionsByPerson = new Map<PersonKey, Set<SessionId>>();
-  /** The latest sessions that ended after they had sent commands, the oldest first. */
-  protected readonly endedTable = new Set<SessionId>();
 
   /** All people by key, in the order in which they were added. */
-  readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
+  readonly people: ReadonlyMap<PersonKey, Person> = this.personTable.byKey;
+  readonly nicks: Nicks = this.personTable.customIndex;
   /** All sessions by ID, in the order of opening. */
-  readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable;
-  /** The keys of the admins who have joined, unordered. The built-in account `HOST_ADMIN` is not included. */
-  readonly admins: ReadonlySet<PersonKey> = this.adminTable;
+  readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable.byKey;
 
   // ---- Changes -------------------------------------------------------------------------------------------------------
 
-  /** Returns the person for modification in this batch (copy-on-write). References taken from `people` earlier may be stale. */
+  /** @see Table.edit */
   editPerson(key: PersonKey): EditablePerson {
-    return this.copyOnWrite(this.personTable, key, editablePerson, this.edited.people);
+    return this.personTable.edit(key) as EditablePerson;
   }
 
-  /** Returns the session for modification in this batch (copy-on-write). References taken from `sessions` earlier may be stale. */
+  /** @see Table.edit */
   edit(id: SessionId): EditableSession {
-    return this.copyOnWrite(this.sessionTable, id, editableSession, this.edited.sessions);
+    return this.sessionTable.edit(id) as EditableSession;
   }
 
   /** Adds a person, whose nick must be free. */
   addPerson(person: Person): EditablePerson {
-    const added = editablePerson(person, this.edition);
-    added.number ||= this.newNumber();
-    this.insertPerson(added);
-    this.edited.people.push(added);
-    return added;
-  }
-
-  /** Puts a person into the table and its indexes, without copying them or recording a change. */
-  protected insertPerson(person: EditablePerson): void {
-    const { key, code, codeBy, inviter } = person;
-    this.personTable.set(key, person);
-    this.numberTable.set(person.number, key);
-    if (key !== HOST_ADMIN) this.nicks.add(person);
-    for (const device of keysOf(person)) this.deviceTable.set(device, key);
-    if (code !== '') this.setCode(person, code, person.codeUntil, codeBy);
-    if (inviter !== '') addTo(this.indexByInviter(person), inviter, key);
-    this.onRights(person);
-  }
-
-  /** Forgets a person: deletes them from the state and all its indexes. */
-  removePerson(key: PersonKey): void {
-    const person = this.editPerson(key);
-    for (const device of keysOf(person)) this.deviceTable.delete(device);
-    this.endCode(person);
-    this.nicks.remove(person.nick);
-    this.personTable.delete(key);
-    this.numberTable.delete(person.number);
-    removeFrom(this.indexByInviter(person), person.inviter, key);
-    for (const table of this.tables) table.onPersonForgotten?.(key);
+    this.personTable.put(copyPerson({ ...person, number: person.number || this.newNumber() }, new Map(person.rooms)));
     this.unlimited = undefined;
-    this.note(`no person ${key}`);
+    return this.editPerson(person.key);
+  }
+
+  /** Changes fields of a person that are indexed. */
+  updatePerson({ key }: EditablePerson, change: Partial<Person>): void {
+    this.personTable.update(key, change);
+    if (change.devices || change.revoked) this.unlimited = undefined;
+  }
+
+  /** Forgets a person: deletes them from the state. */
+  removePerson(key: PersonKey): void {
+    const person = this.personTable.of(key);
+    this.personTable.delete(key);
+    this.unlimited = undefined;
+    this.trigger('personForgotten', person);
   }
 
   /** Changes a person's nick. The caller must have checked that it is free. */
   setNick(person: EditablePerson, nick: string): void {
     const others = person.formerNicks.filter((one) => fold(one) !== fold(person.nick));
     person.formerNicks = [...others, person.nick].filter((one) => fold(one) !== fold(nick)).slice(-MAX_FORMER_NICKS);
-    this.nicks.remove(person.nick);
-    person.nick = nick;
-    this.nicks.add(person);
-    this.onPersonChanged(person);
-  }
-
-  onPersonChanged(person: Person): void {
-    for (const table of this.tables) table.onPersonChanged?.(person);
+    this.updatePerson(person, { nick });
   }
 
   setRights(person: EditablePerson, role: Role, state = person.state): void {
-    if (role !== person.role || state !== person.state) this.onPersonChanged(person);
-    person.role = role;
-    person.state = state;
-    this.onRights(person);
-  }
-
-  private onRights({ key, role, state }: Person): void {
-    if (role === 'admin' && state === 'active' && key !== HOST_ADMIN) this.adminTable.add(key);
-    else this.adminTable.delete(key);
-    this.unlimited = undefined;
-  }
-
-  setInviter(person: EditablePerson, inviter: PersonKey): void {
-    removeFrom(this.indexByInviter(person), person.inviter, person.key);
-    person.inviter = inviter;
-    addTo(this.indexByInviter(person), inviter, person.key);
-  }
-
-  private indexByInviter(person: Person): Map<PersonKey, Set<PersonKey>> {
-    return isBot(person) ? this.botTable : this.inviteeTable;
+    this.updatePerson(person, { role, state });
   }
 
   /** Adds a device. The first device makes an invited person active. */
   addDevice(person: EditablePerson, device: Device): void {
-    person.devices = [...person.devices, device];
-    this.deviceTable.set(device.key, person.key);
-    // An invitee who joins may have used their inviter's last invitation.
-    const inviter = person.until > 0 ? this.people.get(person.inviter) : undefined;
-    if (inviter?.role === 'member') this.onPersonChanged(inviter);
-    person.until = 0;
-    this.setRights(person, person.role, 'active');
-    this.note(device.key);
+    this.updatePerson(person, { devices: [...person.devices, device], until: 0, state: 'active' });
   }
 
   /** On the first use of a password, replaces its placeholder with the real device key. Afterwards only that key logs in. */
   bindPassword(person: EditablePerson, code: string, key: PersonKey): void {
-    const unused = unusedPasswordKey(code);
-    const device = person.devices.find((one) => one.key === unused) as Device;
-    person.devices = person.devices.filter((one) => one !== device);
-    this.deviceTable.delete(unused);
+    const device = person.devices.find((one) => one.key === unusedPasswordKey(code)) as Device;
+    this.updatePerson(person, { devices: person.devices.filter((one) => one !== device) });
     this.addDevice(person, { ...device, key });
   }
 
   /** Revokes these devices. Also cancels the person's outstanding one-time code, which one of the devices may have created. */
   revokeDevices(person: EditablePerson, devices: readonly Device[]): void {
     const keys = devices.map(({ key }) => key);
-    person.devices = person.devices.filter(({ key }) => !keys.includes(key));
-    person.revoked = [...person.revoked, ...keys];
-    for (const table of this.tables) table.onDevicesRevoked?.(person.key, keys);
+    const kept = person.devices.filter(({ key }) => !keys.includes(key));
+    this.updatePerson(person, { devices: kept, revoked: [...person.revoked, ...keys] });
+    for (const key of keys) this.trigger('deviceRevoked', person, key);
     this.endCode(person);
-    this.edited.notes.push(...keys);
   }
 
   /** Keeps only the newest `kept` revoked tokens. Only for accounts that no link or sign-in can add a key to, such as bots. */
   trimRevoked(person: EditablePerson, kept: number): void {
-    for (const key of person.revoked.slice(0, -kept)) this.deviceTable.delete(key);
-    person.revoked = person.revoked.slice(-kept);
-    this.unlimited = undefined;
+    this.updatePerson(person, { revoked: person.revoked.slice(-kept) });
   }
 
   /** Sets the one-time code that adds a device to the person. @param code its hash @param until its expiry, on the monotonic clock */
   setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
-    this.endCode(person);
-    Object.assign(person, { code, codeUntil: until, codeBy: by });
-    this.codeTable.set(code, person.key);
-    addTo(this.linkTable, by, person.key);
+    this.updatePerson(person, { code, codeUntil: until, codeBy: by });
   }
 
   endCode(person: EditablePerson): void {
-    this.codeTable.delete(person.code);
-    removeFrom(this.linkTable, person.codeBy, person.key);
-    Object.assign(person, NO_CODE);
+    this.updatePerson(person, NO_CODE);
   }
 
   addSession(session: Session): void {
-    const added = editableSession(session, this.edition);
-    this.insertSession(added);
-    this.edited.sessions.push(added);
-  }
-
-  protected insertSession(session: EditableSession): void {
-    this.sessionTable.set(session.id, session);
-    addTo(this.sessionsByPerson, session.person, session.id);
+    this.sessionTable.put(copySession(session));
   }
 
   removeSession(id: SessionId): void {
-    const session = this.sessionTable.get(id);
-    invariant(session, 'a session must exist in the chat state before it is removed');
+    if (this.sessionTable.of(id).lastSeq > 0) this.rememberEnded(id);
     this.sessionTable.delete(id);
-    if (session.lastSeq > 0) this.rememberEnded(id);
-    removeFrom(this.sessionsByPerson, session.person, id);
   }
 
   /** Records that a session has ended, so that a delayed request cannot reopen it. */
   rememberEnded(id: SessionId): void {
-    this.endedTable.add(id);
-    if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
+    const ended = this.table(EndedSessions);
+    ended.put(id);
+    if (ended.size > MAX_ENDED) ended.delete(ended.byKey.keys().next().value as SessionId);
   }
 
   setAccess(rules: AccessRules): void {
     this.access = rules;
     this.unlimited = undefined;
-    this.note(`${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey} ${rules.webHost}`);
-    for (const key of rules.unlimited) this.note(key);
   }
 
   // ---- Queries -------------------------------------------------------------------------------------------------------
 
+  /** The keys of the admins who have joined, unordered. The built-in account `HOST_ADMIN` is not included. */
+  get admins(): ReadonlySet<PersonKey> {
+    return this.personTable.keys('adminState', 'active');
+  }
+
+  get hasAdmin(): boolean {
+    return this.personTable.count('adminState', 'active') > 0;
+  }
+
   /** The person who owns or owned the device with this key. Any other key is returned unchanged, as a person key. */
   personOf(key: PersonKey): PersonKey {
-    return this.deviceTable.get(key) ?? key;
+    return this.personTable.first('device', key)?.key ?? key;
   }
 
   /** The person who has this nick now, in upper or lower case. */
@@ -243,12 +168,12 @@ export abstract class PeopleState extends LogState {
   }
 
   personNumbered(number: number): Person | undefined {
-    return this.people.get(this.numberTable.get(number) ?? '');
+    return this.personTable.first('number', number);
   }
 
   /** The person to whom the code with this hash adds a device; undefined if the code is wrong, used or expired. */
   invitedBy(code: string, monotonicTime: number): Person | undefined {
-    const person = this.people.get(this.codeTable.get(code) ?? '');
+    const person = this.personTable.first('code', code);
     if (person) return person.codeUntil >= monotonicTime ? person : undefined;
     const unused = unusedPasswordKey(code);
     const owner = this.people.get(this.personOf(unused));
@@ -258,24 +183,24 @@ export abstract class PeopleState extends LogState {
   /** Whether this code hash is already in use, even if the code has expired. */
   hasCode(code: string): boolean {
     return (
-      this.codeTable.has(code) ||
-      [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.deviceTable.has(key))
+      this.personTable.count('code', code) > 0 ||
+      [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.personTable.count('device', key) > 0)
     );
   }
 
   /** The people for whom `maker` has created an outstanding code. Sorted, so that the order is the same on every server. */
   linksOf(maker: PersonKey): readonly PersonKey[] {
-    return [...(this.linkTable.get(maker) ?? [])].sort();
+    return [...this.personTable.keys('codeBy', maker)].sort();
   }
 
   /** Whom a person has invited, in any order. */
   inviteesOf(inviter: PersonKey): ReadonlySet<PersonKey> {
-    return this.inviteeTable.get(inviter) ?? new Set();
+    return this.personTable.keys('inviter', inviter);
   }
 
   /** The bots and webhooks that a person owns, including removed ones, in any order. */
   botsOf(owner: PersonKey): ReadonlySet<PersonKey> {
-    return this.botTable.get(owner) ?? new Set();
+    return this.personTable.keys('botOwner', owner);
   }
 
   isWebhook(key: PersonKey): boolean {
@@ -287,12 +212,13 @@ export abstract class PeopleState extends LogState {
   }
 
   isAdmin(key: PersonKey): boolean {
-    return this.adminTable.has(key) || key === HOST_ADMIN;
+    const person = this.people.get(key);
+    return (person?.role === 'admin' && person.state === 'active') || key === HOST_ADMIN;
   }
 
   /** Whether the cluster has no admin yet, and this device is configured to make its owner the first one. */
   isFirstAdmin(device: PersonKey): boolean {
-    return this.adminTable.size === 0 && device === this.access.firstAdmin;
+    return !this.hasAdmin && device === this.access.firstAdmin;
   }
 
   isUnlimited(key: PersonKey): boolean {
@@ -311,7 +237,7 @@ export abstract class PeopleState extends LogState {
     isVisible = (_: PersonKey) => true,
   ): string | undefined {
     const visibleNick = (key = '') => (isVisible(key) ? this.people.get(key)?.nick : undefined);
-    const now = visibleNick(this.numberTable.get(author));
+    const now = visibleNick(this.personNumbered(author)?.key);
     if (now === undefined) return author > 0 && visibleNick(this.nicks.holderOf(nick)) ? `_${nick}` : undefined;
     return fold(now) === fold(nick) ? undefined : now;
   }
@@ -323,18 +249,17 @@ export abstract class PeopleState extends LogState {
 
   /** Whether a session ended recently. It must not be reopened, or late duplicates of its commands would be applied again. */
   hasEnded(id: SessionId): boolean {
-    return this.endedTable.has(id);
+    return this.table(EndedSessions).has(id);
   }
 
   /** The sessions of a person, in the order of opening. */
   sessionsOf(person: PersonKey): readonly Session[] {
-    return Array.from(this.sessionsByPerson.get(person) ?? [], (id) => this.sessions.get(id) as Session);
+    return this.sessionTable.find('person', person);
   }
 
   /** Whether a device of the person is connected. */
   isOnline(person: PersonKey): boolean {
-    for (const id of this.sessionsByPerson.get(person) ?? []) if (this.sessions.get(id)?.online) return true;
-    return false;
+    return this.sessionsOf(person).some(({ online }) => online);
   }
 
   /** Whether a session has been offline for so long that it ends. */
@@ -342,11 +267,6 @@ export abstract class PeopleState extends LogState {
     const { offlineAfterMs, sessionTtlMs } = this.limits;
     return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
   }
-}
-
-/** The keys of all devices that a person has or had. */
-function keysOf({ devices, revoked }: Person): readonly PersonKey[] {
-  return [...devices.map(({ key }) => key), ...revoked];
 }
 
 /** The nick that is shown for a key without an account: a forgotten person, or the sender of alerts. */

@@ -4,20 +4,20 @@
  */
 
 import { shareStrings } from '../../lib/compact';
-import { addCount } from '../../lib/multimap';
-import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../../lib/schema';
+import { addCount, addTo } from '../../lib/multimap';
+import { count, flag, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../../lib/schema';
 import { AccessRules } from '../access/access';
 import { FEATURES } from '../features';
-import { isReader, type PersonKey, SessionId } from '../ids';
+import { isReader, type PersonKey } from '../ids';
 import { PresentLimits } from '../limits';
 import { ClusterRecord } from '../log/cluster';
 import { Epoch } from '../log/epochs';
-import { LastErasure, StoredErasure } from '../messages/erasure';
+import { ERASURE_TABLES, LastErasure } from '../messages/erasure';
 import { fold } from '../names';
-import { Person } from '../people/people';
-import { namesOf, StoredRoom } from '../rooms/rooms';
-import { Session } from '../sessions/sessions';
-import type { SnapshotCheck, TableFormat } from './table';
+import { People, type Person } from '../people/people';
+import { type Room, Rooms } from '../rooms/rooms';
+import { EndedSessions, type Session, Sessions } from '../sessions/sessions';
+import { type IndexValue, listOfValues, type TableDeclaration } from './table';
 
 const VERSION = 16;
 
@@ -26,13 +26,17 @@ const CHUNK_BYTES = 64 * 1024;
 /** The estimated size of an encoded value, not counting the characters of a string. */
 const VALUE_BYTES = 8;
 
-/** The tables of all features. Newer ones come last, so that the older ones keep their places in a snapshot. */
-export const TABLES = FEATURES.flatMap(({ tables }) => tables).sort(
-  (a, b) => (a.format.since ?? 0) - (b.format.since ?? 0),
-);
-const FORMATS = TABLES.map(({ format }) => format);
+/** All tables, in the order of a snapshot. Newer ones come last, so that the older ones keep their places. */
+export const TABLES: readonly TableDeclaration[] = [
+  People,
+  Sessions,
+  Rooms,
+  EndedSessions,
+  ...ERASURE_TABLES,
+  ...FEATURES.flatMap(({ tables }) => tables),
+].sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
 
-/** The head of a snapshot: all of the state except the long lists. */
+/** The head of a snapshot: all of the state except the tables. */
 export const ChatFacts = record({
   logId: text,
   position: count,
@@ -45,41 +49,21 @@ export const ChatFacts = record({
   access: AccessRules,
   cluster: ClusterRecord,
   lastNumber: count,
-  /** The latest sessions that ended after they had sent commands. */
-  ended: listOf(SessionId),
-  unerased: StoredErasure,
+  /** `Erasure.hasCopies` of the data that waits for the next erasure. */
+  hasCopies: flag,
   lastErasure: LastErasure,
-  ...(Object.fromEntries(FORMATS.flatMap(({ name, head }) => (head ? [[name, head]] : []))) as object),
+  rowHashes: count,
 });
 export type ChatFacts = Of<typeof ChatFacts>;
 
-interface Lists {
-  readonly people: readonly Person[];
-  readonly sessions: readonly Session[];
-  readonly rooms: readonly Of<typeof StoredRoom>[];
-  readonly [table: string]: readonly unknown[];
-}
-
-/** The whole state of the chat. Lists are in the order in which their items were added or last changed. */
+/** The whole state of the chat. Lists are in the order in which their rows were added. */
 export interface ChatImage {
-  readonly head: ChatFacts & { readonly [table: string]: unknown };
-  readonly lists: Lists;
+  readonly head: ChatFacts;
+  readonly lists: { readonly [table: string]: readonly unknown[] };
 }
 
-/** The format of one list in a snapshot. `check` validates each row as it is read. */
-interface ListFormat extends Pick<TableFormat, 'name' | 'row' | 'since'> {
-  check(row: unknown, snapshot: Consistency): void;
-}
-
-/** The lists in a snapshot, in the order in which they are written. */
-export const LISTS: readonly ListFormat[] = [
-  { name: 'people', row: Person, check: (row: Person, snapshot) => snapshot.addPerson(row) },
-  { name: 'sessions', row: Session, check: (row: Session, snapshot) => snapshot.addSession(row) },
-  { name: 'rooms', row: StoredRoom, check: (row: Of<typeof StoredRoom>, snapshot) => snapshot.addRoom(row) },
-  ...FORMATS,
-];
 /** How many lists every supported version knows. Later ones are omitted while empty, so that older servers can read the snapshot. */
-const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
+const FIRST_LISTS = TABLES.filter(({ since }) => since === undefined).length;
 
 /**
  * One piece of a snapshot. The first is `[0, version, header, item count of each list]`. The following ones are `[chunk number,
@@ -87,7 +71,7 @@ const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
  */
 export type Chunk = readonly unknown[];
 const END = 'end';
-const Counts = listOf(count, LISTS.length);
+const Counts = listOf(count, TABLES.length);
 
 /** Serializes a state image into chunks, one at a time. The image's objects must not be modified meanwhile. */
 export class SnapshotWalk {
@@ -108,7 +92,7 @@ export class SnapshotWalk {
     const number = this.chunks;
     this.chunks += 1;
     if (number === 0) {
-      const counts = LISTS.map((list) => this.itemsOf(list).length);
+      const counts = TABLES.map((list) => this.itemsOf(list).length);
       while (counts.length > FIRST_LISTS && counts.at(-1) === 0) counts.pop();
       return [number, VERSION, toRow(ChatFacts, this.image.head), counts];
     }
@@ -126,8 +110,8 @@ export class SnapshotWalk {
     return true;
   }
 
-  private unfinishedList(): ListFormat | undefined {
-    for (let list = LISTS[this.list]; list; list = LISTS[this.list]) {
+  private unfinishedList(): TableDeclaration | undefined {
+    for (let list = TABLES[this.list]; list; list = TABLES[this.list]) {
       if (this.done < this.itemsOf(list).length) return list;
       this.list += 1;
       this.done = 0;
@@ -135,12 +119,12 @@ export class SnapshotWalk {
     return undefined;
   }
 
-  private itemsOf({ name }: ListFormat): readonly unknown[] {
+  private itemsOf({ name }: TableDeclaration): readonly unknown[] {
     return this.image.lists[name] ?? [];
   }
 
   /** Encodes the next items of a list into one flat array. */
-  private some(list: ListFormat, items: number): readonly unknown[] {
+  private some(list: TableDeclaration, items: number): readonly unknown[] {
     const [all, schema] = [this.itemsOf(list), list.row];
     const row: unknown[] = [];
     const end = Math.min(all.length, this.done + Math.max(1, items));
@@ -169,7 +153,7 @@ export class SnapshotReader {
   private expected: readonly number[] = [];
   /** How many items were read or skipped, by the name of their list. */
   readonly found = new Map<string, number>();
-  private readonly lists = Object.fromEntries(LISTS.map(({ name }) => [name, [] as unknown[]]));
+  private readonly lists = Object.fromEntries(TABLES.map(({ name }) => [name, [] as unknown[]]));
   private readonly consistency = new Consistency();
   private readonly strings = new Map<string, string>();
 
@@ -197,7 +181,7 @@ export class SnapshotReader {
     if (!this.head) this.readHead(kind, row, more);
     else if (kind === END) this.ended = true;
     else {
-      const list = LISTS.find(({ name }) => name === kind);
+      const list = TABLES.find(({ name }) => name === kind);
       if (!list) throw new SchemaError(`${what} is of an unknown kind`);
       this.readItems(list, row);
     }
@@ -206,12 +190,12 @@ export class SnapshotReader {
   /** To be called after the last chunk. @throws SchemaError */
   end(): ChatImage {
     if (!this.head || !this.ended) throw new SchemaError('the snapshot is truncated: its end marker is missing');
-    for (const [at, { name }] of LISTS.entries()) {
+    for (const [at, { name }] of TABLES.entries()) {
       const [found, expected] = [this.found.get(name) ?? 0, this.expected[at] ?? 0];
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
     }
     this.consistency.end();
-    return { head: this.head, lists: this.lists as unknown as Lists };
+    return { head: this.head, lists: this.lists };
   }
 
   private readHead(version: unknown, row: unknown, counts: unknown): void {
@@ -223,12 +207,12 @@ export class SnapshotReader {
     this.consistency.position = this.head.position;
   }
 
-  private readItems(list: ListFormat, row: unknown): void {
+  private readItems(list: TableDeclaration, row: unknown): void {
     if (this.keepsItems) shareStrings([row], this.strings);
     const items = listOf(list.row).read([row], 0, list.name);
     addCount(this.found, list.name, items.length);
     for (const item of items) {
-      if (this.checksReferences) list.check(item, this.consistency);
+      if (this.checksReferences) this.consistency.add(list, item);
       if (this.keepsItems) this.lists[list.name]?.push(item);
     }
   }
@@ -237,35 +221,44 @@ export class SnapshotReader {
 // ---- Consistency between the parts --------------------------------------------------------------------------------
 
 /** Checks references within a snapshot. It must get the people first, then sessions, then rooms. Its methods throw SchemaError. */
-class Consistency implements SnapshotCheck {
+class Consistency {
   position = 0;
-  /** The keys seen so far, by category, to detect duplicates. */
-  private readonly seen = new Map<string, Set<string>>();
+  /** The values seen so far, by table and index, to detect duplicates. */
+  private readonly seen = new Map<string, Set<IndexValue>>();
   /** Rooms that a person's record refers to but that have not been read from the snapshot yet, each with one member's nick. */
   private readonly awaited = new Map<string, string>();
   private readonly messages = new Map<string, number>();
 
-  addPerson({ key, nick, devices, revoked, code, rooms }: Person): void {
-    this.once('person', key);
-    this.once('nick', fold(nick));
-    for (const device of [...devices.map((one) => one.key), ...revoked]) this.once('device', device);
-    if (code !== '') this.once('code for a device', code);
+  add(declaration: TableDeclaration, row: unknown): void {
+    const { name, indexes, unique = [], deleteOn } = declaration;
+    const [key, message] = [declaration.key(row), declaration.message?.(row)];
+    this.once(name, 'key', key);
+    for (const index of unique)
+      for (const value of listOfValues(indexes?.[index]?.(row))) this.once(name, index, value);
+    if (deleteOn?.personForgotten?.includes('key') && !this.isPerson(key))
+      throw new SchemaError(`the snapshot has a row in ${name} for a person who does not exist`);
+    if (message && message.index > this.messagesOf(message.room))
+      throw new SchemaError(`the snapshot has a row in ${name} for a message that does not exist`);
+    declaration.check?.(row, this);
+    if (declaration === People) this.addPerson(row as Person);
+    if (declaration === Sessions) this.addSession(row as Session);
+    if (declaration === Rooms) this.addRoom(row as Room);
+  }
+
+  private addPerson({ nick, rooms }: Person): void {
+    this.once('people', 'nick', fold(nick));
     for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
   }
 
-  addSession(session: Session): void {
+  private addSession(session: Session): void {
     const { id, person, since } = session;
-    this.once('session', id);
     if (!this.isPerson(person) && !isReader(person))
       throw new SchemaError(`session ${id} in the snapshot belongs to a person who does not exist`);
     if (since > this.position) throw new SchemaError(`session ${id} refers to a log position after the snapshot`);
     checkOutcomes(session);
   }
 
-  addRoom(room: Of<typeof StoredRoom>): void {
-    const { key, messages, lastPosition } = room;
-    this.once('room', key);
-    for (const name of namesOf(room)) this.once('name of a room', name);
+  private addRoom({ key, messages, lastPosition }: Room): void {
     if (lastPosition > this.position) throw new SchemaError(`room ${key} refers to a log position after the snapshot`);
     this.messages.set(key, messages);
     this.awaited.delete(key);
@@ -280,18 +273,13 @@ class Consistency implements SnapshotCheck {
   }
 
   private isPerson(key: PersonKey): boolean {
-    return this.seen.get('person')?.has(key) ?? false;
+    return this.seen.get('people key')?.has(key) ?? false;
   }
 
-  once(what: string, key: string): void {
-    const keys = this.seen.get(what) ?? new Set();
-    if (keys.has(key)) throw new SchemaError(`the snapshot has a ${what} twice`);
-    this.seen.set(what, keys.add(key));
-  }
-
-  oncePerPerson(what: string, key: PersonKey): void {
-    this.once(what, key);
-    if (!this.isPerson(key)) throw new SchemaError(`the snapshot has a ${what} of a person who does not exist`);
+  private once(table: string, index: string, value: IndexValue): void {
+    if (this.seen.get(`${table} ${index}`)?.has(value))
+      throw new SchemaError(`the snapshot has two rows in ${table} with the same ${index}`);
+    addTo(this.seen, `${table} ${index}`, value);
   }
 }
 

@@ -4,7 +4,6 @@
  */
 
 import { invariant } from '../../lib/assert';
-import { addCount, pushTo } from '../../lib/multimap';
 import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from '../names';
 import { type Membership, ONGOING } from '../people/people';
@@ -13,84 +12,53 @@ import {
   conversationKey,
   conversationNumber,
   conversationOf,
+  copyRoom,
   type EditableRoom,
-  editableRoom,
   listenersOf,
-  namesOf,
   partnersIn,
   type Room,
   type RoomOption,
+  Rooms,
   withNameEnded,
 } from '../rooms/rooms';
 import { PeopleState, placeholderOf } from './people-state';
-import type { Table, TableFormat } from './table';
-
-/** The class of a table, as a feature lists it. */
-export interface TableClass<One extends Table = Table> {
-  new (state: ChatState): One;
-  readonly format: TableFormat;
-}
+import type { TableDeclaration } from './table';
+import type { TriggerArguments, Triggers } from './triggers';
 
 export class ChatState extends PeopleState {
-  readonly tables: readonly Table[];
-  private readonly tablesByClass: ReadonlyMap<TableClass, Table>;
-
-  private readonly roomTable = new Map<string, EditableRoom>();
-  private readonly namedRoomTable = new Set<string>();
-  /** Room keys by case-folded name, both current and former names (`namesOf`). */
-  private readonly nameTable = new Map<string, string>();
-  /** The keys of the rooms that new people start in. */
-  private readonly autoJoinTable = new Set<string>();
-  /** The conversations of each person, in the order of creation. An index of `roomTable`. */
-  private readonly conversationTable = new Map<PersonKey, string[]>();
+  private readonly roomTable = this.table(Rooms);
   /** A cache of each person's conversations by number. Numbers are hashes, and a collision maps to undefined. */
   private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
   /** A cache of `partnersOf`. */
   private readonly partnerTable = new Map<PersonKey, Map<PersonKey, string>>();
-  /** How many of the existing rooms and conversations each person has created. */
-  private readonly foundedTable = new Map<PersonKey, number>();
   /** A cache for `roomsActiveAfter`: the keys of at least all rooms that have an event after `position`. */
   private active: { readonly position: number; readonly keys: Set<string> } | undefined;
 
   /** All rooms and conversations by key, in the order of creation. */
-  readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
-  /** The keys of all rooms that are not conversations. */
-  readonly namedRooms: ReadonlySet<string> = this.namedRoomTable;
+  readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable.byKey;
 
-  constructor(tables: readonly TableClass[]) {
-    super();
-    this.tablesByClass = new Map(tables.map((Class) => [Class, new Class(this)]));
-    this.tables = [...this.tablesByClass.values()];
+  constructor(
+    declarations: readonly TableDeclaration[],
+    private readonly triggers: readonly Triggers<ChatState>[],
+  ) {
+    super(declarations);
   }
 
-  /** The table of a feature. */
-  table<One extends Table>(Class: TableClass<One>): One {
-    const table = this.tablesByClass.get(Class);
-    invariant(table, 'a state table must be listed in feature({ tables }) before it is used');
-    return table as One;
+  trigger<Name extends keyof TriggerArguments>(name: Name, ...given: TriggerArguments[Name]): void {
+    for (const triggers of this.triggers) triggers[name]?.(this, ...given);
   }
 
   // ---- Changes -------------------------------------------------------------------------------------------------------
 
-  /** Returns the room for modification in this batch (copy-on-write). References taken from `roomsByKey` earlier may be stale. */
+  /** @see Table.edit */
   editRoom(key: string): EditableRoom {
     this.active?.keys.add(key);
-    return this.copyOnWrite(this.roomTable, key, editableRoom, this.edited.rooms);
+    return this.roomTable.edit(key) as EditableRoom;
   }
 
   addRoom(room: Room): void {
-    const added = editableRoom(room, this.edition);
-    this.insertRoom(added);
-    this.edited.rooms.push(added);
-  }
-
-  protected insertRoom(room: EditableRoom): void {
-    this.roomTable.set(room.key, room);
-    addCount(this.foundedTable, room.founder, 1);
-    this.indexRoom(room);
-    if (!isConversation(room.key)) return void this.namedRoomTable.add(room.key);
+    this.roomTable.put(copyRoom(room));
     for (const person of listenersOf(room)) {
-      pushTo(this.conversationTable, person, room.key);
       this.cacheConversationNumber(person, room.key);
       for (const one of listenersOf(room)) this.partnerTable.get(person)?.set(one, placeholderOf(one));
     }
@@ -108,26 +76,18 @@ export class ChatState extends PeopleState {
     const room = this.roomTable.get(key);
     invariant(room?.members.length === 0, 'a room must exist and have no members before it is removed');
     this.roomTable.delete(key);
-    this.namedRoomTable.delete(key);
     this.active?.keys.delete(key);
-    this.note(`no room ${key}`);
-    for (const table of this.tables) table.onRoomRemoved?.(key);
-    addCount(this.foundedTable, room.founder, -1);
-    this.unindexRoom(room);
-    if (!isConversation(key)) return;
-    for (const person of conversationOf(key)) {
+    this.trigger('roomRemoved', key);
+    for (const person of listenersOf(room)) {
       this.numberedTable.delete(person);
       this.partnerTable.delete(person);
-      const others = this.conversations(person).filter((one) => one !== key);
-      if (others.length > 0) this.conversationTable.set(person, others);
-      else this.conversationTable.delete(person);
     }
   }
 
   /** Deletes all events of a room up to `floor`, and queues them for erasure from disk. */
   moveFloor(room: EditableRoom, floor: Mark): void {
     this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
-    for (const table of this.tables) table.onFloorMoved?.(room.key, floor);
+    this.trigger('historyDeleted', { room: room.key, index: floor.index });
     room.floor = floor;
     room.marks = unpackMarks(room.marks).filter(({ position }) => position > floor.position);
   }
@@ -135,26 +95,22 @@ export class ChatState extends PeopleState {
   /** The old name remains an alias of the room. The new name may be a former name of any room, which then loses that alias. */
   renameRoom(room: EditableRoom, name: string): void {
     this.releaseName(name);
-    this.unindexRoom(room);
-    room.formerNames = withNameEnded(room, this.position, fold(room.name) !== fold(name));
-    room.name = name;
-    this.indexRoom(room);
+    const formerNames = withNameEnded(room, this.position, fold(room.name) !== fold(name));
+    this.roomTable.update(room.key, { name, formerNames });
   }
 
   /** If `name` is a former name of a room, drops that alias so that the name can be reused. */
   releaseName(name: string): void {
     const holder = this.holderOfName(name);
     if (!holder || (fold(holder.name) === fold(name) && !holder.isDeleted)) return;
-    this.editRoom(holder.key).formerNames = holder.formerNames.map((one) =>
+    const formerNames = holder.formerNames.map((one) =>
       fold(one.name) === fold(name) ? { ...one, isHeld: false } : one,
     );
-    this.nameTable.delete(fold(name));
+    this.roomTable.update(holder.key, { formerNames });
   }
 
   setRoomOptions(room: EditableRoom, options: readonly RoomOption[]): void {
-    this.unindexRoom(room);
-    room.options = options;
-    this.indexRoom(room);
+    this.roomTable.update(room.key, { options });
   }
 
   /**
@@ -162,34 +118,22 @@ export class ChatState extends PeopleState {
    * names of a private room stay reserved until somebody explicitly asks to reuse them.
    */
   markDeleted(room: EditableRoom): void {
-    this.unindexRoom(room);
     const names = withNameEnded(room, this.position, true);
-    room.formerNames = room.options.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
-    room.isDeleted = true;
-    for (const table of this.tables) table.onRoomDeleted?.(room.key);
-    this.indexRoom(room);
-  }
-
-  private indexRoom(room: Room): void {
-    for (const name of namesOf(room)) this.nameTable.set(name, room.key);
-    if (room.options.includes('auto-join') && !room.isDeleted) this.autoJoinTable.add(room.key);
-  }
-
-  private unindexRoom(room: Room): void {
-    for (const name of namesOf(room)) this.nameTable.delete(name);
-    this.autoJoinTable.delete(room.key);
+    const formerNames = room.options.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
+    this.roomTable.update(room.key, { formerNames, isDeleted: true, options: [] });
+    this.trigger('roomDeleted', room.key);
   }
 
   // ---- Queries -------------------------------------------------------------------------------------------------------
 
-  /** How many of the existing rooms and conversations a person has created. */
-  foundedBy(person: PersonKey): number {
-    return this.foundedTable.get(person) ?? 0;
+  /** The keys of all rooms that are not conversations. */
+  get namedRooms(): ReadonlySet<string> {
+    return this.roomTable.keys('kind', 'named');
   }
 
   /** The rooms with an event after this position, unordered. Scans all rooms only at first, and when the position goes back. */
   roomsActiveAfter(position: number): { readonly rooms: readonly Room[]; readonly scanned: number } {
-    const candidates = this.active && this.active.position <= position ? this.active.keys : this.roomTable;
+    const candidates = this.active && this.active.position <= position ? this.active.keys : this.roomsByKey;
     const rooms = Array.from(candidates.keys(), (key) => this.roomTable.get(key) as Room).filter(
       ({ lastPosition }) => lastPosition > position,
     );
@@ -199,7 +143,7 @@ export class ChatState extends PeopleState {
 
   /** The keys of a person's conversations, in the order of creation. */
   conversations(person: PersonKey): readonly string[] {
-    return this.conversationTable.get(person) ?? [];
+    return [...this.roomTable.keys('participant', person)];
   }
 
   /** Everybody in the person's conversations, each with their `placeholderOf`. One request may ask for this many times. */
@@ -234,7 +178,7 @@ export class ChatState extends PeopleState {
   conversationWith(person: PersonKey, named: string): string | undefined {
     const number = numberIn(`@${named}`);
     if (number !== undefined) {
-      if (!this.numberedTable.has(person) && this.conversationTable.has(person)) {
+      if (!this.numberedTable.has(person) && this.roomTable.count('participant', person) > 0) {
         this.numberedTable.set(person, new Map());
         for (const key of this.conversations(person)) this.cacheConversationNumber(person, key);
       }
@@ -262,20 +206,20 @@ export class ChatState extends PeopleState {
   /** Like `roomNamed`, but also finds a deleted private room that still reserves the name. */
   holderOfName(name: string): Room | undefined {
     // Most clients send a name that needs no normalization.
-    const key = this.nameTable.get(name) ?? this.nameTable.get(fold(roomName(name, this.limits) ?? ''));
-    return key === undefined ? undefined : this.roomTable.get(key);
+    return this.roomTable.first('name', name) ?? this.roomTable.first('name', fold(roomName(name, this.limits) ?? ''));
   }
 
   /** The rooms whose current name, or a former name that is still an alias, contains this case-folded text. Unordered. */
   roomsNamedWith(part: string): readonly Room[] {
     const found = new Set<Room>();
-    for (const [name, key] of this.nameTable) if (name.includes(part)) found.add(this.roomTable.get(key) as Room);
+    for (const name of this.roomTable.values('name'))
+      if (String(name).includes(part)) found.add(this.roomTable.first('name', name) as Room);
     return [...found].filter(({ isDeleted }) => !isDeleted);
   }
 
   /** The rooms that new people start in. Sorted, so that the order is the same on every server. */
   get autoJoinRooms(): readonly string[] {
-    return [...this.autoJoinTable].sort();
+    return [...this.roomTable.keys('option', 'auto-join')].sort();
   }
 
   /** Resolves `lobby`, `#lobby` or `@bob`, as typed by this person, to a room key; undefined if there is no such room. */

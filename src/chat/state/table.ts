@@ -1,99 +1,352 @@
 /**
- * A table is the state of one feature (ADR 50). It is a class, which the feature lists in `feature({ tables })` and finds with
- * `state.table(Locks)`. The core creates it, stores it in snapshots and runs its callbacks, without knowing its contents.
+ * The tables of the replicated state (ADR 64). A feature lists their declarations in `feature({ tables })`, and gets the rows with
+ * `state.table(Pins)`. Every write updates the indexes and the quotas, and is recorded for the digest and for `changes`.
  *
- * A table reports each change with `state.note`, so that the digest covers it. It replaces a row instead of mutating it, because
- * a snapshot that is still being written shares the rows.
+ * A row that was committed is never changed in place, so a snapshot can share it, and need not encode it twice (ADR 54).
  */
+import { invariant } from '../../lib/assert';
+import { addCount } from '../../lib/multimap';
 import type { Schema } from '../../lib/schema';
-import type { PersonKey } from '../ids';
 import type { ChatLimits } from '../limits';
-import type { Person } from '../people/people';
-import type { Mark } from '../rooms/retention';
+import { addHashes, hasherOf } from './digest';
 
-/**
- * One feature's replicated state. Its callbacks take room keys, not names, and cannot emit events (for that, see
- * `Releasing`).
- */
-export interface Table<Row = unknown> {
-  /**
-   * The rows for a snapshot, in a new list. Restoring them must give a table that behaves the same, including its order. A row
-   * that has not changed since the last call, or since `restore`, is the same object, so that it need not be encoded again.
-   */
-  rows(): readonly Row[];
-  /** Fills the empty table from a snapshot. */
-  restore(rows: readonly Row[], head: unknown): void;
-  /** Extra state to store in the snapshot header. `TableFormat.head` is its schema. */
-  head?(): unknown;
+export type IndexValue = string | number;
+/** The value under which an index lists a row, or several different values. Undefined leaves the row out. */
+export type IndexValues = IndexValue | readonly IndexValue[] | undefined;
+/** The type of a method, so that the declarations of different rows fit into one list. */
+type IndexOf<Row> = { of(row: Row): IndexValues }['of'];
 
-  onRoundStart?(): void;
-  onSessionOffline?(person: PersonKey): void;
-  onRoomLeft?(person: PersonKey, room: string): void;
-  /** A person has read a room up to the message `index`, perhaps not for the first time. */
-  onRoomRead?(person: Person, room: string, index: number): void;
-  onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
-  /** A person's nick, role or time zone has changed, or they have joined. Only for data outside the replicated state. */
-  onPersonChanged?(person: Person): void;
-  /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
-  onPersonRemoved?(person: Person): void;
-  /** A temporary account (an anonymous user, or an invitee who never joined) was deleted from the state. */
-  onPersonForgotten?(person: PersonKey): void;
-  /** Everything written by the person with this number was deleted. */
-  onPersonErased?(author: number): void;
-  onMessageDeleted?(room: string, index: number): void;
-  /** Retention, or the deletion of the room, has deleted all of the room's events up to `floor`. */
-  onFloorMoved?(room: string, floor: Mark): void;
-  /** A user deleted the room. It stays in the state; all its events were deleted before this call. */
-  onRoomDeleted?(room: string): void;
-  /** The room is no longer in the state, and another room may get its key. */
-  onRoomRemoved?(room: string): void;
-  /** An import added an event that refers to a message, such as a pin. Imports bypass commands, so update the table here. */
-  onEventImported?(event: ImportedEvent, message: ImportedMessage): void;
-  /**
-   * Whether the table has expired rows, so that the leader should propose a clean-up. @param monotonicTime now, on the log's
-   * monotonic clock
-   */
-  isSweepDue?(monotonicTime: number): boolean;
-  onSweep?(monotonicTime: number): void;
-}
+/** The changes that can delete the rows which refer to a person, a device or a room. triggers.ts explains them. */
+export type Removal = 'personRemoved' | 'personForgotten' | 'personErased' | 'deviceRevoked' | 'roomRemoved';
 
-/** `room`: the room's key. `author`: a person's number, or 0 for an author without an account. */
-export interface ImportedEvent {
-  readonly kind: string;
+/** `room` is the room's key. */
+export interface MessageId {
   readonly room: string;
-  readonly author: number;
-}
-
-export interface ImportedMessage {
   readonly index: number;
-  readonly author: number;
-  /** For a reply: the index of the first message of its thread. */
-  readonly root?: number | undefined;
 }
 
-/** How a table is stored in a snapshot. */
-export interface TableFormat<Row = unknown> {
+/** An index with a structure of its own, such as one for searching. It is not replicated. */
+export interface CustomIndex<Row> {
+  update(before: Row | undefined, after: Row | undefined): void;
+}
+
+export interface Tables {
+  table<Row, Index extends string, Custom>(
+    declaration: TableDeclaration<Row, Index, Custom>,
+  ): Table<Row, Index, Custom>;
+}
+
+export interface TableDeclaration<Row = unknown, Index extends string = string, Custom = unknown> {
   readonly name: string;
   readonly row: Schema<Row>;
+  key(row: Row): string;
+  readonly indexes?: { readonly [Name in Index]: IndexOf<Row> };
+  /** The indexes in which no two rows have the same value. Commands must ensure that, and snapshots are checked for it. */
+  readonly unique?: readonly NoInfer<Index>[];
+  customIndex?(): Custom & CustomIndex<Row>;
+  /** Stands in for a missing row in `of` and `merge`. */
+  readonly defaults?: Row;
+  /** Set for a table whose rows are changed with `edit`. The copy must share nothing that is changed in place. */
+  copy?(row: Row): Row;
+
+  /** The key or number of the account whose quota a row counts against. */
+  owner?(row: Row): IndexValue;
+  /** How much of the quota a row takes; 1 by default. */
+  cost?(row: Row): number;
+  /**
+   * The most rows that members can cause, and by field path the maximum length of each text and list that the schema leaves
+   * unbounded. Commands must refuse to exceed them, which test/greedy checks.
+   */
+  bounds(limits: ChatLimits): { readonly rows: number; readonly [path: string]: number };
+
+  /** The first sweep after this time, on the log's monotonic clock, deletes the row. */
+  expiresAt?(row: Row): number | undefined;
+  /** How long an expired row may wait before the leader proposes a sweep for it. */
+  sweepDelayMs?(row: Row, state: Tables): number;
+  /** Foreign keys: for each kind of removal, the indexes that lead to the rows which it deletes. `key` is the primary key. */
+  readonly deleteOn?: { readonly [Kind in Removal]?: readonly NoInfer<Index | 'key'>[] };
+  /** The message with which the row is deleted, also by retention or with its room. `ofMessage` and `ofRoom` find such rows. */
+  message?(row: Row): MessageId | undefined;
+  onDelete?(row: Row, state: Tables): void;
+
+  /** Further validation of a row from a snapshot. @throws SchemaError */
+  check?(row: Row, snapshot: { messagesOf(room: string): number }): void;
   /** The protocol version that introduced the table, if older servers are still supported (ADR 26). */
   readonly since?: number;
-  /** The schema of an extra value in the snapshot header. Not for a table with `since`: older servers cannot read a longer header. */
-  readonly head?: Schema<unknown>;
-  /** Validates a row read from a snapshot. People and rooms have been read by then. @throws SchemaError */
-  check(row: Row, snapshot: SnapshotCheck): void;
-  /**
-   * Maximum lengths of the strings and lists that the `row` schema leaves unbounded, by field path, such as `locks.claims.why`.
-   * test/greedy checks them.
-   */
-  bounds?(limits: ChatLimits): Readonly<Record<string, number>>;
 }
 
-/** Lets a table validate its rows against the part of the snapshot that has been read so far. */
-export interface SnapshotCheck {
-  /** How many messages a room has; 0 if it does not exist. */
-  messagesOf(room: string): number;
-  /** Rejects duplicates. @param what the kind of item, such as "nick" @throws SchemaError if this `key` was seen for that kind */
-  once(what: string, key: string): void;
-  /** Like `once`, and also rejects the key of a person who does not exist. */
-  oncePerPerson(what: string, key: PersonKey): void;
+export function table<Row, Index extends string = never, Custom = undefined>(
+  name: string,
+  declaration: { readonly row: Schema<Row> } & Omit<TableDeclaration<NoInfer<Row>, Index, Custom>, 'name' | 'row'>,
+): TableDeclaration<Row, Index, Custom> {
+  return { name, ...declaration };
+}
+
+/** Declares a table with at most one row, which is read with `of()` and changed with `merge`. */
+export function singleRow<Row>(name: string, row: Schema<Row>, defaults: NoInfer<Row>) {
+  return table(name, { row, defaults, key: () => '', bounds: () => ({ rows: 1 }) });
+}
+
+export function messageKey({ room, index }: MessageId): string {
+  return `${index} ${room}`;
+}
+
+/** `before` is undefined for a new row, and `after` for a deleted one. */
+export interface RowChange<Row> {
+  readonly key: string;
+  readonly before: Row | undefined;
+  readonly after: Row | undefined;
+}
+
+declare const editable: unique symbol;
+/** A row that `Table.edit` has returned. Its `Indexed` fields can be changed only with `Table.update`. */
+export type Editable<Row, Indexed extends keyof Row = never> = Pick<Row, Indexed> & {
+  -readonly [Field in keyof Row as Exclude<Field, Indexed>]: Row[Field];
+} & { readonly [editable]: true };
+
+const NONE: readonly never[] = [];
+
+/** The rows of one table, in the order of insertion. */
+export class Table<Row = unknown, Name extends string = string, Custom = unknown> {
+  private readonly stored = new Map<string, Row>();
+  private readonly indexes = new Map<string, Index<Row>>();
+  private readonly usedByOwner = new Map<IndexValue, number>();
+  /** The keys that were written since the last commit, each with the row that it had then. */
+  private readonly written = new Map<string, Row | undefined>();
+  private readonly hash: (row: unknown) => number;
+
+  readonly byKey: ReadonlyMap<string, Row> = this.stored;
+  readonly customIndex: Custom;
+  /** The cost of all rows. */
+  used = 0;
+  /** The rows that the last round has written. A row may be listed although its values are the same. */
+  changes: readonly RowChange<Row>[] = NONE;
+
+  constructor(
+    readonly declaration: TableDeclaration<Row, Name, Custom>,
+    private readonly onDelete?: (row: unknown) => void,
+  ) {
+    const { name, row, indexes = {}, message, customIndex } = declaration;
+    this.hash = hasherOf(row, name);
+    this.customIndex = customIndex?.() as Custom;
+    for (const [index, valuesOf] of Object.entries<IndexOf<Row>>(indexes)) this.indexes.set(index, new Index(valuesOf));
+    if (!message) return;
+    const keyOf = (id: MessageId | undefined) => id && messageKey(id);
+    this.indexes.set('message', new Index((one: Row) => keyOf(message(one))));
+    this.indexes.set('room', new Index((one: Row) => message(one)?.room));
+  }
+
+  // ---- Reading -------------------------------------------------------------------------------------------------------
+
+  get size(): number {
+    return this.stored.size;
+  }
+
+  rows(): Row[] {
+    return [...this.stored.values()];
+  }
+
+  has(key: string): boolean {
+    return this.stored.has(key);
+  }
+
+  get(key: string): Row | undefined {
+    return this.stored.get(key);
+  }
+
+  /** The row, or else the declared defaults. */
+  of(key = ''): Row {
+    const row = this.stored.get(key) ?? this.declaration.defaults;
+    invariant(row, 'a row must exist, or its table must declare defaults');
+    return row;
+  }
+
+  /**
+   * The keys that an index has for a value, in the order in which the rows got that value. If a row can get it after its insertion,
+   * the order differs after a restart, and so must not affect the state.
+   */
+  keys(index: Name, value: IndexValue): ReadonlySet<string> {
+    const found = this.lookUp(index, value);
+    return typeof found === 'string' ? new Set([found]) : (found ?? new Set());
+  }
+
+  /** The rows of `keys`. */
+  find(index: Name, value: IndexValue): Row[] {
+    const found = this.lookUp(index, value) ?? NONE;
+    const rows: Row[] = [];
+    for (const key of typeof found === 'string' ? [found] : found) rows.push(this.stored.get(key) as Row);
+    return rows;
+  }
+
+  first(index: Name, value: IndexValue): Row | undefined {
+    const found = this.lookUp(index, value);
+    const key = typeof found === 'object' ? found.values().next().value : found;
+    return key === undefined ? undefined : this.stored.get(key);
+  }
+
+  count(index: Name, value: IndexValue): number {
+    const found = this.lookUp(index, value);
+    return typeof found === 'string' ? 1 : (found?.size ?? 0);
+  }
+
+  /** All values that an index has. */
+  values(index: Name): Iterable<IndexValue> {
+    return (this.indexes.get(index) as Index<Row>).keys.keys();
+  }
+
+  ofMessage(message: MessageId): Row[] {
+    return this.find('message' as Name, messageKey(message));
+  }
+
+  ofRoom(room: string): Row[] {
+    return this.find('room' as Name, room);
+  }
+
+  /** The cost of an owner's rows. */
+  usedBy(owner: IndexValue): number {
+    return this.usedByOwner.get(owner) ?? 0;
+  }
+
+  /** @param monotonicTime now, on the log's monotonic clock */
+  expired(monotonicTime: number): Row[] {
+    const { expiresAt } = this.declaration;
+    return expiresAt ? this.rows().filter((row) => (expiresAt(row) ?? monotonicTime) < monotonicTime) : [];
+  }
+
+  /** The `changes` in which one of these fields differs. */
+  changesOf(...fields: readonly (keyof Row)[]): readonly RowChange<Row>[] {
+    return this.changes.filter(({ before, after }) => fields.some((field) => before?.[field] !== after?.[field]));
+  }
+
+  private lookUp(name: Name, value: IndexValue): string | ReadonlySet<string> | undefined {
+    return (this.indexes.get(name) as Index<Row>).keys.get(value);
+  }
+
+  // ---- Writing -------------------------------------------------------------------------------------------------------
+
+  /** Adds a row, or replaces the one with its key. */
+  put(row: Row): undefined {
+    const key = this.declaration.key(row);
+    const before = this.stored.get(key);
+    if (!this.written.has(key)) this.written.set(key, before);
+    this.stored.set(key, row);
+    this.reindex(key, before, row);
+  }
+
+  /** Changes some fields of a row, or of the declared defaults. @param change includes the fields of the key */
+  merge(change: Partial<Row>): undefined {
+    this.put({ ...this.of(this.declaration.key(change as Row)), ...change });
+  }
+
+  delete(key: string): undefined {
+    const before = this.stored.get(key);
+    if (before === undefined) return;
+    if (!this.written.has(key)) this.written.set(key, before);
+    this.stored.delete(key);
+    this.reindex(key, before, undefined);
+    this.onDelete?.(before);
+  }
+
+  /** Deletes rows in the order of their keys, which is the same on every server. */
+  deleteAll(rows: readonly Row[]): void {
+    for (const key of rows.map(this.declaration.key).sort()) this.delete(key);
+  }
+
+  /** Returns a row that may be changed in place until the end of the round. References that were taken earlier may be stale. */
+  edit(key: string): Row {
+    const row = this.stored.get(key);
+    invariant(row && this.declaration.copy, 'a row must exist, and its table must declare `copy`, before it is edited');
+    if (this.written.has(key)) return row;
+    const copy = this.declaration.copy(row);
+    this.written.set(key, row);
+    this.stored.set(key, copy);
+    return copy;
+  }
+
+  /** Edits fields on which an index depends. */
+  update(key: string, change: Partial<Row>): void {
+    const row = this.edit(key) as Row & object;
+    this.reindex(key, { ...row }, Object.assign(row, change));
+  }
+
+  private reindex(key: string, before: Row | undefined, after: Row | undefined): void {
+    for (const index of this.indexes.values()) index.update(key, before, after);
+    (this.customIndex as CustomIndex<Row> | undefined)?.update(before, after);
+    if (before) this.charge(before, -1);
+    if (after) this.charge(after, 1);
+  }
+
+  private charge(row: Row, sign: 1 | -1): void {
+    const { owner, cost } = this.declaration;
+    const change = sign * (cost?.(row) ?? 1);
+    this.used += change;
+    if (owner) addCount(this.usedByOwner, owner(row), change);
+  }
+
+  // ---- For the state machine -----------------------------------------------------------------------------------------
+
+  /** Fills the empty table from a snapshot, without recording changes. */
+  restore(rows: readonly Row[]): void {
+    for (const row of rows) {
+      const key = this.declaration.key(row);
+      this.stored.set(key, row);
+      this.reindex(key, undefined, row);
+    }
+  }
+
+  beginRound(): void {
+    this.changes = NONE;
+  }
+
+  /** Publishes the writes as `changes`. @param sum of the hashes of all rows before the writes @returns that sum now */
+  commit(sum: number): number {
+    if (this.written.size === 0) return sum;
+    const changes: RowChange<Row>[] = [];
+    let next = sum;
+    for (const [key, before] of this.written) {
+      const after = this.stored.get(key);
+      if (before) next = addHashes(next, -this.hash(before));
+      if (after) next = addHashes(next, this.hash(after));
+      if (before !== after) changes.push({ key, before, after });
+    }
+    this.written.clear();
+    this.changes = changes;
+    return next;
+  }
+}
+
+export function listOfValues(values: IndexValues): readonly IndexValue[] {
+  return typeof values === 'object' ? values : values === undefined ? NONE : [values];
+}
+
+class Index<Row> {
+  /** Most values have one row, whose key is stored without a set to save memory. */
+  readonly keys = new Map<IndexValue, string | Set<string>>();
+
+  constructor(private readonly valuesOf: IndexOf<Row>) {}
+
+  update(key: string, before: Row | undefined, after: Row | undefined): void {
+    const old = before ? listOfValues(this.valuesOf(before)) : NONE;
+    const now = after ? listOfValues(this.valuesOf(after)) : NONE;
+    // A long list usually changes in one place, so its unchanged start and end are skipped.
+    const shorter = Math.min(old.length, now.length);
+    let start = 0;
+    let end = 0;
+    while (start < shorter && old[start] === now[start]) start += 1;
+    while (start + end < shorter && old.at(-1 - end) === now.at(-1 - end)) end += 1;
+    for (let at = start; at < old.length - end; at += 1) this.remove(old[at] as IndexValue, key);
+    for (let at = start; at < now.length - end; at += 1) this.add(now[at] as IndexValue, key);
+  }
+
+  private add(value: IndexValue, key: string): void {
+    const found = this.keys.get(value);
+    if (typeof found === 'object') found.add(key);
+    else this.keys.set(value, found === undefined ? key : new Set([found, key]));
+  }
+
+  private remove(value: IndexValue, key: string): void {
+    const found = this.keys.get(value);
+    if (typeof found === 'object' && found.size > 1) found.delete(key);
+    else this.keys.delete(value);
+  }
 }

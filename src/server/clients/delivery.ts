@@ -4,7 +4,7 @@
  */
 
 import { hasAccess, maySee, visibleAuthor } from '../../chat/access/visibility';
-import { Profiles } from '../../chat/features/profiles';
+import { displayNameOf } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/messages/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/messages/events';
@@ -125,7 +125,7 @@ function withDisplayName(
   chat: ChatState,
 ): string | undefined {
   const isNamed = isPostedMessage(run) || (run.kind === 'join' && run.nick === author.nick);
-  const displayName = isNamed && chat.table(Profiles).displayNameOf(author);
+  const displayName = isNamed && displayNameOf(chat, author);
   return displayName ? JSON.stringify({ ...storedDetails({ details }), displayName }) : details;
 }
 

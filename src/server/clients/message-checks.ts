@@ -127,7 +127,7 @@ export class MessageChecks {
     };
     this.waiting.set(client, waiting);
     // Any text may have a keyword of everybody.
-    const commandCost = COMMAND_COST_BYTES + OWNER_BYTES * chat.table(Settings).keywords.owners.size;
+    const commandCost = COMMAND_COST_BYTES + OWNER_BYTES * chat.table(Settings).customIndex.owners.size;
     const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
     if (checks.isOverdrawn(payer)) this.onSlowed(group.session);
     isLate = checks.enqueue(group.session, start, payer, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;

@@ -1,7 +1,7 @@
 /** Sends changed profiles, in batches, to the clients that have queried any profile (ADR 57). */
 
 import { areTogether, mayList } from '../../chat/access/visibility';
-import { Profiles, profileRow } from '../../chat/features/profiles';
+import { changedProfiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import type { Person, Role } from '../../chat/people/people';
 import { pushTo } from '../../lib/multimap';
@@ -20,8 +20,7 @@ export class ProfileUpdates {
 
   onApplied(): void {
     const { chat, clients } = this.context;
-    if (clients.size > 0)
-      for (const key of chat.table(Profiles).changed) if (chat.people.has(key)) this.changed.add(key);
+    if (clients.size > 0) for (const key of changedProfiles(chat)) if (chat.people.has(key)) this.changed.add(key);
   }
 
   tick(nowMs: number): void {

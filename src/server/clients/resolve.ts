@@ -14,7 +14,7 @@ import {
   type PlainCommand,
 } from '../../chat/commands';
 import { Settings } from '../../chat/features/settings';
-import { Threads } from '../../chat/features/threads';
+import { Threads, threadKey } from '../../chat/features/threads';
 import type { PersonKey } from '../../chat/ids';
 import { findMentions, mayMention } from '../../chat/notifications/mentions';
 import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notifications/notified';
@@ -70,7 +70,7 @@ export function refersToMessages({ commands }: Group): boolean {
 
 /** Whether a text of the group may have a mention or a keyword. This test looks nothing up, and decodes no text. */
 export function mayNotify(chat: ChatState, { commands }: Group): boolean {
-  const hasKeywords = chat.table(Settings).keywords.owners.size > 0;
+  const hasKeywords = chat.table(Settings).customIndex.owners.size > 0;
   return commands
     .flatMap(carriedBy)
     .some((one) => (one.type === 'messages' ? hasKeywords || mayMention(one.texts.bytes) : 'text' in one));
@@ -83,7 +83,7 @@ export function resolveText(
   room: string,
   text: string,
 ): Pick<Resolution, 'mentions' | 'everyone' | 'keyword'> {
-  const { keywords } = chat.table(Settings);
+  const keywords = chat.table(Settings).customIndex;
   const owners = keywords.owners.size === 0 ? [] : keywords.ownersIn(text).map((key) => chat.people.get(key));
   const { mentions, everyone } = findMentions(text, (nick) => visiblePerson(chat, sender, nick)?.number);
   return {
@@ -99,7 +99,7 @@ export function resolveTexts(
   sender: PersonKey,
   group: Group,
 ): readonly (Resolution & { post: Post; max: number })[] {
-  const { owners } = chat.table(Settings).keywords;
+  const { owners } = chat.table(Settings).customIndex;
   // A webhook posts in its own room, whatever room the command names.
   const [ownRoom] = (chat.isWebhook(sender) && chat.people.get(sender)?.rooms.keys()) || [];
   const keyOf = (name: string) => ownRoom ?? chat.resolveRoom(sender, name) ?? '';
@@ -180,7 +180,7 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
   const root = isRoot ? index : (storedDetails(parent).root ?? parent.target);
   const answered = parent?.author ?? 0;
   const first = isRoot ? parent : yield* messageAt(history, room, root);
-  const repliers = chat.table(Threads).get(room, root) ? [] : yield* repliersTo(root);
+  const repliers = chat.table(Threads).has(threadKey({ room, root })) ? [] : yield* repliersTo(root);
   return { root, answered, writers: [...new Set([answered, first?.author ?? 0, ...repliers])].slice(0, max) };
 }
 

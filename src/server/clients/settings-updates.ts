@@ -1,7 +1,7 @@
 /** Sends clients their person's settings, and the chat's name and icon: when a session opens, and after each change. */
 
 import { Branding } from '../../chat/features/pictures';
-import { ownSettings, Settings } from '../../chat/features/settings';
+import { ignores, ownSettings, Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import type { Applied } from '../../chat/messages/events';
 import { isConversation } from '../../chat/names';
@@ -14,21 +14,22 @@ export function sendSettings(
   person: PersonKey,
   to: readonly AssignedClient[],
 ): void {
-  if (to.length > 0 && chat.table(Settings).byPerson.has(person))
+  if (to.length > 0 && chat.table(Settings).has(person))
     sendToAll(to, { type: 'answer', id: 0, what: 'own-settings', rows: [ownSettings(chat, person)] });
 }
 
 /** Call after each round. Clients get names, so a new name of a favourite room or of an ignored person is a change too. */
 export function sendChangedSettings(context: ServerContext, { runs, audiences }: Applied): void {
-  if (context.chat.table(Branding).hasChanged) sendBranding(context, context.clients.all());
+  if (context.chat.table(Branding).changes.length > 0) sendBranding(context, context.clients.all());
   const settings = context.chat.table(Settings);
-  if (settings.byPerson.size === 0) return;
-  const people = new Set(settings.changed);
+  if (settings.size === 0) return;
+  const people = new Set(settings.changes.map(({ key }) => key));
   for (const [at, { kind, room, author }] of runs.entries()) {
     if (kind !== 'nick' && kind !== 'renamed') continue;
     const isRenamed = kind === 'renamed' || isConversation(room);
     for (const key of audiences[at] ?? []) {
-      if (settings.ignores(key, author) || (isRenamed && settings.of(key).favourites.includes(room))) people.add(key);
+      if (ignores(context.chat, key, author) || (isRenamed && settings.of(key).favourites.includes(room)))
+        people.add(key);
     }
   }
   for (const person of people) sendSettings(context, person, [...context.clients.ofPerson(person)]);

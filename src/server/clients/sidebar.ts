@@ -3,8 +3,8 @@
 import { mayStartMessages } from '../../chat/access/preconditions';
 import { mayRead } from '../../chat/access/visibility';
 import { attentionIn } from '../../chat/features/inbox';
-import { ClosedConversations, ReadMarkers } from '../../chat/features/read-markers';
-import { Settings } from '../../chat/features/settings';
+import { closedThrough, markerOf } from '../../chat/features/read-markers';
+import { ignores } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import type { Applied, EventRun } from '../../chat/messages/events';
@@ -95,7 +95,7 @@ export class SidebarPage {
     const { chat } = this.context;
     const { key, messages, floor } = room;
     const { mentions, replies, replyMentions, otherMentions } = attentionIn(chat, this.person, key);
-    const marker = chat.table(ReadMarkers).indexOf(this.person, key) ?? (yield* this.messagesAtJoin(room));
+    const marker = markerOf(chat, this.person, key) ?? (yield* this.messagesAtJoin(room));
     const read = Math.max(marker, floor.index);
     const found = yield* this.findUnread(key, read, messages);
     const unread = found.unread + replies;
@@ -153,7 +153,7 @@ export class SidebarPage {
     const { chat } = this.context;
     const { kind, author, target, details } = run;
     if (!isPostedMessage(run) || kind === 'deleted' || (target && replyDetailsIn(details).threadOnly)) return false;
-    return author !== chat.people.get(this.person)?.number && !chat.table(Settings).ignores(this.person, author);
+    return author !== chat.people.get(this.person)?.number && !ignores(chat, this.person, author);
   }
 }
 
@@ -168,7 +168,7 @@ function factsOf(chat: ChatState, person: PersonKey, room: Room) {
     private: options.includes('invite-only'),
     repliesOnly: !mayStartMessages(chat, room, person),
     level: levelOf(chat.people.get(person) as Person, key),
-    closed: isDirect && messages <= (chat.table(ClosedConversations).indexOf(person, key) ?? 0),
+    closed: isDirect && messages <= closedThrough(chat, person, key),
     floor: floor.index,
   };
 }

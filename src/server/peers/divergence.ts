@@ -7,10 +7,9 @@
  * A server that differs from a majority stops and fetches all data again. If no majority agrees, the correct state is unknown:
  * all servers continue, and report the difference.
  *
- * The state digest is chained over all earlier states. So two servers that are equal at one round were equal at all rounds
- * before, and two that differ stay different.
+ * The state digest covers every row of the state, and a hash chain over the events and outcomes of all earlier rounds.
  *
- * The state digest is permanent, so it excludes message texts, which can be erased. A second digest, over the rounds' values,
+ * That chain is permanent, so it excludes message texts, which can be erased. A second digest, over the rounds' values,
  * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
  */
 
@@ -47,8 +46,8 @@ export class Divergence {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
     const round = applied + 1;
-    const { chain } = this.context.chat;
-    this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
+    const digest = this.context.chat.digest();
+    this.digests[round % KEPT_ROUNDS] = { round, digest, values, since };
   }
 
   onDigest(from: ServerId, remote: StateDigest): void {
@@ -66,9 +65,9 @@ export class Divergence {
     if (nowMs < this.sendDueMs || restoring || !hasLogId(this.context.chat.logId)) return;
     this.sendDueMs = nowMs + DIGEST_INTERVAL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
-    const { chain } = this.context.chat;
+    const digest = this.context.chat.digest();
     // No digests are recorded just after loading a snapshot, so send only the state's digest.
-    const local = this.at(applied) ?? { round: applied, digest: chain, values: '', since: applied };
+    const local = this.at(applied) ?? { round: applied, digest, values: '', since: applied };
     const erased = this.context.erasedOn(this.context.options.id);
     const freeBytes = this.context.freeBytes();
     this.context.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });

@@ -7,9 +7,11 @@ import {
   ACTIVE_MS,
   MAX_SUBSCRIPTIONS_OF_ONE,
   Pushes,
+  PushSender,
   presentSender,
   type Subscriber,
   type Subscription,
+  touchedSubscribers,
 } from '../../chat/features/push';
 import type { PersonKey } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
@@ -100,14 +102,15 @@ export class PushRequests {
 
   onApplied({ runs }: Applied): void {
     const { chat, clients, sendTo } = this.context;
-    const { touched, size } = chat.table(Pushes);
+    const { size } = chat.table(Pushes);
+    const touched = size > 0 ? touchedSubscribers(chat) : [];
     for (const [client, gateway] of this.gateways) {
       if (clients.get(client.assignment) !== client) {
         this.gateways.delete(client);
         continue;
       }
       for (const person of touched) gateway.people?.add(person);
-      const hasWork = gateway.people !== undefined && size > 0 && runs.length + touched.size > 0;
+      const hasWork = gateway.people !== undefined && size > 0 && runs.length + touched.length > 0;
       if (!gateway.isWaiting || (!hasWork && gateway.known === this.situation())) continue;
       gateway.isWaiting = false;
       sendTo(client, { type: 'pushes-due' });
@@ -118,7 +121,7 @@ export class PushRequests {
     const { chat } = this.context;
     const isSender = presentSender(chat) === client.session;
     const pushes = chat.table(Pushes);
-    const people = isSender ? (this.gateways.get(client)?.people ?? new Set(pushes.byPerson.keys())) : undefined;
+    const people = isSender ? (this.gateways.get(client)?.people ?? new Set(pushes.byKey.keys())) : undefined;
     this.gateways.set(client, { known: this.situation(), isWaiting: true, people });
   }
 
@@ -127,7 +130,7 @@ export class PushRequests {
     const { people } = this.gateways.get(client) ?? {};
     if (people) this.recheckPaused(people);
     const pushes = chat.table(Pushes);
-    const from = Math.max(after, pushes.sender.position);
+    const from = Math.max(after, chat.table(PushSender).of().position);
     const { ranges = [], scanned = 0 } = people && pushes.size > 0 ? notifyingRanges(chat, from) : {};
     const lookedAt = (people?.size ?? 0) + scanned;
     const { chosen, againMs } = this.choose(people ?? new Set(), unpackBusy(busy));
@@ -163,7 +166,7 @@ export class PushRequests {
       isInUse: chat.table(Pushes).size > 0,
       notifications,
       through,
-      saved: chat.table(Pushes).sender.position,
+      saved: chat.table(PushSender).of().position,
       pushes: chosen.map((one) => this.pushOf(one, work.messages, shown)),
       againMs: isSender && Number.isFinite(againMs) ? againMs : undefined,
     };

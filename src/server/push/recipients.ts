@@ -2,7 +2,7 @@
 
 import { mayRead } from '../../chat/access/visibility';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
-import { Settings } from '../../chat/features/settings';
+import { ignores } from '../../chat/features/settings';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import type { ChatEvent } from '../../chat/messages/events';
 import { isConversation } from '../../chat/names';
@@ -108,7 +108,7 @@ function newNotifications(
 ): readonly NewNotification[] {
   const { position, author } = message;
   const to = listeners
-    .filter(({ person }) => !chat.table(Settings).ignores(person.key, author))
+    .filter(({ person }) => !ignores(chat, person.key, author))
     .filter(({ person }) => person.number !== author && mayBePushed(chat, person, message))
     .flatMap(({ subscriptions }) => subscriptions)
     .filter(({ through }) => through < position);

@@ -1,7 +1,7 @@
 /** The steps around a search index lookup: choosing the rooms that a person may search, and reading the text of each hit. */
 
 import { mayRead, maySee, visiblePerson } from '../../chat/access/visibility';
-import { Profiles } from '../../chat/features/profiles';
+import { namedLike } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import { decodeDetails } from '../../chat/messages/event-kinds';
 import type { EventRun } from '../../chat/messages/events';
@@ -52,6 +52,6 @@ export function* readFound(
 /** The numbers of the people whose display names match a `from:` filter that is nobody's nick. */
 export function authorsNamed(chat: ChatState, person: PersonKey, from: string): readonly number[] {
   if (from === '' || visiblePerson(chat, person, from)) return [];
-  const keys = [...chat.table(Profiles).namedLike(from)].filter((key) => maySee(chat, person, key));
+  const keys = [...namedLike(chat, from)].filter((key) => maySee(chat, person, key));
   return keys.flatMap((key) => chat.people.get(key)?.number ?? []);
 }

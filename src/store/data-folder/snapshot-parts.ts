@@ -5,8 +5,9 @@
  * Where a part ends depends only on its rows (content-defined chunking). All servers therefore write the same parts, whichever
  * they had before, and a row that is added or removed does not move the boundaries of distant parts.
  */
+
 import { Digest } from '../../chat/state/digest';
-import { type ChatImage, LISTS, sizeOf } from '../../chat/state/snapshot';
+import { type ChatImage, sizeOf, TABLES } from '../../chat/state/snapshot';
 import type { Schema } from '../../lib/schema';
 import { pack } from '../../protocol/wire/msgpack';
 import { call, type Work } from '../journal/file-tasks';
@@ -37,7 +38,7 @@ export interface PartOptions {
 /** Makes all parts of a state durable. The rows after the last part of each list are left to the snapshot file. */
 export function* writeParts({ lists }: ChatImage, options: PartOptions): Work<readonly SnapshotPart[]> {
   const parts: SnapshotPart[] = [];
-  for (const { name: list, row } of LISTS) {
+  for (const { name: list, row } of TABLES) {
     const rows = lists[list] ?? [];
     const earlier = new Map(options.earlier.filter((part) => part.list === list).map((part) => [part.rows[0], part]));
     for (let start = 0; start < rows.length; ) {

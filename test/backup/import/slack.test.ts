@@ -237,7 +237,7 @@ test('a room keeps its latest pins', async () => {
   expect(
     chat
       .table(Pins)
-      .of('a')
+      .ofRoom('a')
       .map(({ index }) => index),
   ).toEqual(Array.from({ length: 50 }, (_, at) => at + 2));
   expect(report).toContain('pins: 52 read, 50 imported, 2 skipped');

@@ -287,7 +287,7 @@ export class ModelCluster {
       }
     }
     for (const entry of this.entries) {
-      if (chat.table(Settings).changed.has(entry.person))
+      if (chat.table(Settings).changes.some(({ key }) => key === entry.person))
         this.answer(entry, { type: 'answer', id: 0, what: 'own-settings', rows: [ownSettings(chat, entry.person)] });
       const mine = applied.runs.filter((_, index) => applied.audiences[index]?.includes(entry.person));
       if (entry.live && mine.length > 0) {

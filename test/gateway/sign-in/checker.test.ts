@@ -50,7 +50,7 @@ class Team extends World {
   /** Those who were asked to sign in again. */
   get asked(): readonly number[] {
     return this.members.filter(
-      (member) => this.state.table(Identities).of(keyFor(id(0x100 + member)))?.standing.graceUntil,
+      (member) => this.state.table(Identities).get(keyFor(id(0x100 + member)))?.standing.graceUntil,
     );
   }
 

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { withBackup } from '../../../src/backup/folder';
 import { copyStopped } from '../../../src/backup/from-data-folder';
-import { ReadMarkers } from '../../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { ChatMachine } from '../../../src/chat/machine';
+import { People } from '../../../src/chat/people/people';
+import { Table } from '../../../src/chat/state/table';
 import { examine } from '../../../src/store/data-folder/examine';
 import { openRepaired, openStored } from '../../../src/store/data-folder/load';
 import { planRepair } from '../../../src/store/data-folder/repair';
@@ -103,11 +104,8 @@ test.each([0, 1])('a lost part of copy %d is replaced with its other copy', asyn
 test('a part is not reused for rows that a table changed while it restored them', async () => {
   const { storage, write } = newStore(1);
   const { file } = await write(crowd(3).world.state);
-  const { restore } = ReadMarkers.prototype;
-  const reordering = jest.spyOn(ReadMarkers.prototype, 'restore').mockImplementation(function (
-    this: ReadMarkers,
-    rows,
-  ) {
+  const { restore } = Table.prototype;
+  const reordering = jest.spyOn(Table.prototype, 'restore').mockImplementation(function (this: Table, rows) {
     restore.call(this, rows.toReversed());
   });
   const { chat, parts } = (await openStored(storage, file)) as Snapshot;
@@ -153,7 +151,7 @@ test('planning a repair hashes each part once', async () => {
 
 test('a part with the content of another one is found and repaired, although its checksum is right', async () => {
   const { disk, storage, world, part } = await stopped();
-  world.state.editPerson(keyFor(id(1))).nick = 'alike';
+  world.state.table(People).update(keyFor(id(1)), { nick: 'alike' });
   const [other] = await finish(
     writeParts(world.state.beginSnapshot().image, { partBytes: 1, copy: 0, earlier: [] }),
     storage,

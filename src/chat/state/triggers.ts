@@ -1,0 +1,67 @@
+/** How features learn of changes to people, rooms and messages. Most only delete rows, which a table declares instead. */
+import type { PersonKey } from '../ids';
+import type { Person } from '../people/people';
+import type { IndexValue, MessageId, Removal, TableDeclaration, Tables } from './table';
+
+/** The arguments of each trigger. Rooms are given by their keys. */
+export interface TriggerArguments {
+  /** A person is about to be removed. They and their bots must free what counts against quotas, such as uploads. */
+  release: [accounts: ReadonlySet<PersonKey>];
+  /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
+  personRemoved: [person: Person];
+  /** A temporary account (an anonymous user, or an invitee who never joined) was deleted from the state. */
+  personForgotten: [person: Person];
+  /** Everything that the person wrote was deleted. */
+  personErased: [person: Person];
+  deviceRevoked: [person: Person, device: PersonKey];
+  roomLeft: [person: Person, room: string];
+  /** A person has read a room up to this message, perhaps not for the first time. */
+  roomRead: [person: Person, last: MessageId];
+  /** A user deleted the room, after all its messages. Its row stays in the state. */
+  roomDeleted: [room: string];
+  /** The room is no longer in the state, and another room may get its key. */
+  roomRemoved: [room: string];
+  messageDeleted: [message: MessageId];
+  /** Retention, or the deletion of the room, has deleted this message and all before it. */
+  historyDeleted: [last: MessageId];
+  /** An import, which bypasses commands, added an event about a message. An author without an account is 0. */
+  eventImported: [
+    event: { readonly kind: string; readonly author: number },
+    target: MessageId & { readonly author: number },
+  ];
+}
+
+export type Triggers<State> = {
+  readonly [Name in keyof TriggerArguments]?: (state: State, ...given: TriggerArguments[Name]) => void;
+};
+
+/** The triggers that carry out a table's `deleteOn` and `message`. */
+export function cascadeOf(declaration: TableDeclaration): Triggers<Tables> {
+  const { deleteOn = {}, message } = declaration;
+  const cascade = (state: Tables, removal: Removal, ...values: readonly IndexValue[]) => {
+    for (const index of deleteOn[removal] ?? []) {
+      const table = state.table(declaration);
+      if (index === 'key') table.delete(String(values[0]));
+      else table.deleteAll(values.flatMap((value) => table.find(index, value)));
+    }
+  };
+  const historyDeleted = (state: Tables, { room, index }: MessageId) => {
+    const table = state.table(declaration);
+    if (message) table.deleteAll(table.ofRoom(room).filter((row) => (message(row) as MessageId).index <= index));
+  };
+  return {
+    personRemoved: (state, { key, number }) => cascade(state, 'personRemoved', key, number),
+    personForgotten: (state, { key, number }) => cascade(state, 'personForgotten', key, number),
+    personErased: (state, { key, number }) => cascade(state, 'personErased', key, number),
+    deviceRevoked: (state, _, device) => cascade(state, 'deviceRevoked', device),
+    roomRemoved(state, room) {
+      cascade(state, 'roomRemoved', room);
+      historyDeleted(state, { room, index: Number.POSITIVE_INFINITY });
+    },
+    messageDeleted(state, deleted) {
+      const table = state.table(declaration);
+      if (message) table.deleteAll(table.ofMessage(deleted));
+    },
+    historyDeleted,
+  };
+}
