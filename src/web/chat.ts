@@ -7,7 +7,7 @@ import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
-import { changeList, isExpired, newlyExpiredRows } from '../client/model/message-changes';
+import { changeList, changeOf, isExpired, newlyExpiredRows } from '../client/model/message-changes';
 import type { NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
@@ -402,7 +402,9 @@ export class Chat {
 
   /** Removes a deleted message from outside the model: open overlays, the screen reader's live region, and notifications. */
   private forgetCopies(event: RoomEvent): void {
-    this.navigation.closeAll((layer) => 'message' in layer && changeList([layer.message], event)[0]?.deleted === true);
+    this.navigation.closeAll(
+      (layer) => 'message' in layer && changeList([layer.message], changeOf(event))[0]?.deleted === true,
+    );
     this.clearAnnouncements();
     withPush((push) => push.closeDeleted(event));
   }

@@ -2,7 +2,7 @@
 
 import { fold } from '../chat/names';
 import { queryOf } from '../chat/queries';
-import { changeList, isExpired } from '../client/model/message-changes';
+import { changeList, changeOf, isExpired } from '../client/model/message-changes';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { changesText } from '../client/session/rooms';
 import type { Chat } from './chat';
@@ -37,9 +37,9 @@ export class Pins {
       return this.open(event.messages);
     if (event.type === 'sidebar' && shown) shown.messages &&= shown.messages.filter((one) => !isExpired(one, event));
     if (event.type !== 'room-event' || !shown) return;
-    shown.messages &&= changeList(shown.messages, event).filter(({ deleted }) => !deleted);
+    shown.messages &&= changeList(shown.messages, changeOf(event)).filter(({ deleted }) => !deleted);
     if (fold(event.room) !== chat.model.current.key) return;
-    const isChanged = event.event === 'pin' || event.event === 'unpin';
+    const isChanged = event.event === 'pin' || event.event === 'unpin' || event.event === 'erased';
     if (shown.isLoading) shown.isStale ||= isChanged || changesText(event);
     else if (isChanged && chat.navigation.has('pins')) void this.load(shown);
   }

@@ -15,14 +15,6 @@ const STILL_DIFFERENT: readonly (readonly [readonly Aspect[], readonly Step[]])[
   ],
   [['following'], [['bea', { type: 'follow', room: 'dev', index: 1, on: false }]]],
   [
-    ['messages', 'reactions and pins'],
-    [
-      ['dan', { type: 'leave', room: 'dev', text: '' }],
-      ['dan', { type: 'leave', room: 'ops', text: '' }],
-      ['ann', { type: 'erase-person', who: 'dan', confirmed: true }],
-    ],
-  ],
-  [
     ['sidebar'],
     [
       ['sleep', 0],
@@ -32,7 +24,21 @@ const STILL_DIFFERENT: readonly (readonly [readonly Aspect[], readonly Step[]])[
   ],
 ];
 
-const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {};
+const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
+  'the erasure of somebody who had left, while it slept': [
+    ['dan', { type: 'leave', room: 'dev', text: '' }],
+    ['dan', { type: 'leave', room: 'ops', text: '' }],
+    ['sleep', 0],
+    ['ann', { type: 'erase-person', who: 'dan', confirmed: true }],
+  ],
+  'returning to a room that changed meanwhile': [
+    ['bea', { type: 'leave', room: 'dev', text: '' }],
+    ['ann', { type: 'kick', room: 'dev', who: 'gus', text: '' }],
+    ['cat', { type: 'edit', room: 'dev', index: 1, text: 'edited' }],
+    ['bea', { type: 'join', room: 'dev' }],
+    ['ann', { type: 'add-to-room', room: 'dev', nick: 'gus' }],
+  ],
+};
 
 const NEVER_APPLIED: Readonly<Record<string, string>> = {
   'remove-device': 'each person has only one device',

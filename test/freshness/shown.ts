@@ -55,7 +55,7 @@ export function shownOfRoom(model: ChatModel) {
     quotes: onScreen(current)
       .flatMap((one) => answeredBy(current, one) ?? [])
       .map((one) => shownText(one)),
-    following: thread?.isFollowed,
+    following: thread && onScreen(thread).length > 0 ? thread.isFollowed : undefined,
   };
 }
 

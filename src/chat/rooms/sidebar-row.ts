@@ -38,3 +38,11 @@ export const SidebarRow = record({
   otherMentions: count,
 });
 export type SidebarRow = Of<typeof SidebarRow>;
+
+/** Whether a posted message after the reader's marker is unread in its room. Servers and clients both count with this. */
+export function canBeUnread(
+  message: { readonly deleted?: boolean; readonly threadOnly?: boolean },
+  reader: { readonly isAuthor: boolean; readonly ignoresAuthor: boolean },
+): boolean {
+  return !message.deleted && !message.threadOnly && !reader.isAuthor && !reader.ignoresAuthor;
+}

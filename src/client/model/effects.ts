@@ -15,8 +15,8 @@ export type Effect = SessionEffect | ViewEffect;
 /** Effects that talk to the servers. The terminal and the web app both perform them with `passToSession`. */
 type SessionEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
-  /** Send a query. `id` is echoed in the answer or error. */
-  | { readonly type: 'query'; readonly query: Query; readonly id: string }
+  /** Send a query. `id` and `purpose` are echoed in the answer or error. */
+  | { readonly type: 'query'; readonly query: Query; readonly id: string; readonly purpose?: Purpose }
   /** Mark a room as read up to an index. */
   | { readonly type: 'read'; readonly room: string; readonly index: number }
   /** Start or stop the user's typing indicator in a room. */
@@ -48,6 +48,19 @@ type ViewEffect =
   /** A jump has put the message with this index at the bottom of the screen. The UI may scroll it to a better place. */
   | { readonly type: 'reveal'; readonly room: string; readonly index: number };
 
+/** Why the model has sent a query. `roomId` is the `draftId` of a room or of the open thread. */
+export type Purpose =
+  | { readonly type: 'earlier' | 'gap'; readonly roomId: number }
+  | { readonly type: 'message'; readonly roomId: number; readonly index: number }
+  | { readonly type: 'thread'; readonly roomId: number; readonly part: ThreadPart }
+  | { readonly type: 'jump'; readonly room: string }
+  | { readonly type: 'search'; readonly text: string; readonly before: number };
+
+export type PurposeOf<Type extends Purpose['type']> = Purpose & { readonly type: Type };
+
+/** `open` and `follow` query the followed threads. The others are pages of replies; `first` and `last` replace the timeline. */
+export type ThreadPart = 'open' | 'follow' | 'first' | 'last' | 'earlier' | 'later';
+
 export interface Updated<Model = ChatModel, Wanted = Effect> {
   readonly model: Model;
   readonly effects: readonly Wanted[];
@@ -66,14 +79,11 @@ export function andThen<Model, First, Second>(
   return { model, effects: effects.length === 0 ? updated.effects : [...updated.effects, ...effects] };
 }
 
-/** @param create false makes the join fail if the room does not exist, instead of creating it */
-export function joinRoom(room: string, create?: false): Effect {
-  return { type: 'post', command: { type: 'join', room, create }, id: joinId(room) };
-}
+/** The command ID of the join of the room that is shown at the start. */
+export const FIRST_JOIN = 'first join';
 
-/** The command ID of a join that the model issues automatically. */
-export function joinId(room: string): string {
-  return `join ${room}`;
+export function joinFirstRoom(room: string): Effect {
+  return sendCommand({ type: 'join', room }, FIRST_JOIN);
 }
 
 /** The effect that sends a command. @param id echoed in the acknowledgement or error */
@@ -84,6 +94,10 @@ export function sendCommand(command: Command, id = ''): Effect {
 /** The effect that sends a query. @param id echoed in the answer or error */
 export function sendQuery(query: Query, id = ''): Extract<Effect, { readonly type: 'query' }> {
   return { type: 'query', query, id };
+}
+
+export function queryFor(purpose: Purpose, query: Query): Effect {
+  return { ...sendQuery(query), purpose };
 }
 
 export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'sendQuery' | 'invite' | 'close'>;
@@ -100,7 +114,7 @@ export function passToSession(session: SessionOfView, effect: Effect): void {
     case 'typing':
       return session.typing(effect.room, effect.on);
     case 'query':
-      return session.sendQuery(effect.query, { id: effect.id, line: 0 });
+      return session.sendQuery(effect.query, { id: effect.id, line: 0, purpose: effect.purpose });
     case 'invite':
       return session.invite(effect.invitation);
     case 'close':

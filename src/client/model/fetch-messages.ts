@@ -1,9 +1,8 @@
 /** Decides when to fetch history: older messages ahead of scrolling, the latest ones for an empty room, and gaps. Pure. */
 
 import { isConversation } from '../../chat/names';
-import type { ErrorEvent, HistoryEvent } from '../session/events';
-import { noEffects, sendQuery, type Updated } from './effects';
-import { finishJump, isPageForJump } from './goto';
+import type { ClientEvent, HistoryEvent } from '../session/events';
+import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import {
   findAfter,
   firstLoggedEntry,
@@ -16,8 +15,8 @@ import {
   viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
-import { afterHistory, earlierId, earlierMessages, type RoomModel, type Scrolled } from './room';
-import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
+import { afterHistory, earlierMessages, type RoomModel, type Scrolled } from './room';
+import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomWithId, viewerOf } from './rooms';
 
 /** How many messages one query for older history fetches. */
 const HISTORY_MESSAGES = 100;
@@ -28,8 +27,6 @@ const MAX_AUTO_FETCHED_GAP = 1000;
 
 /** This many entries are enough to fill a screen. */
 const SCREEN_ENTRIES = 60;
-
-const GAP = 'gap ';
 
 /**
  * Records that the view has scrolled the current room.
@@ -91,7 +88,7 @@ function fetchEarlier(model: ChatModel, limit = HISTORY_MESSAGES): Updated {
   // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
   const query = { type: 'history', room: room.name, before, limit } as const;
-  return { model: next, effects: [sendQuery(query, earlierId(room.name))] };
+  return { model: next, effects: [queryFor({ type: 'earlier', roomId: room.draftId }, query)] };
 }
 
 /** Fetches the nearest run of missing messages above the bottom of the view. @returns undefined if none are missing */
@@ -125,19 +122,34 @@ function queryGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<
   const before = (part === 'first' ? Math.min(firstEnd, messagesBefore(entry)) : messagesBefore(entry)) + 1;
   return {
     model: { ...room, gapRequested: before },
-    effects: [sendQuery({ type: 'history', room: room.name, before, limit }, GAP + room.name)],
+    effects: [queryFor({ type: 'gap', roomId: room.draftId }, { type: 'history', room: room.name, before, limit })],
   };
 }
 
-/** Adds a page of history that was fetched by this module or by `/goto`. */
-export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
-  const before = findRoom(model, event.room);
-  if (!before) return noEffects(model);
-  const isForGoto = isPageForJump(model, event);
-  const viewer = viewerOf(model, before);
-  const next = replaceRoom(model, before, afterHistory(before, event, viewer));
-  if (isForGoto) return finishJump(next, event);
-  return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
+/** Handles the response to a query for older or missing messages. After an error, the query can be sent again. */
+export function onFetched(
+  model: ChatModel,
+  { type, roomId }: PurposeOf<'earlier' | 'gap'>,
+  event: ClientEvent,
+): Updated {
+  const room = roomWithId(model, roomId);
+  if (room && event.type === 'history') {
+    const page = { ...event, room: room.name };
+    return type === 'gap' ? continueGap(addPage(model, page), page) : noEffects(addPage(model, page, true));
+  }
+  if (!room || event.type !== 'error') return noEffects(model);
+  const isNew = event.code === 'no-such-room';
+  const reset: Partial<RoomModel> =
+    type === 'gap' ? { gapRequested: undefined } : { earlier: isNew ? 'none' : 'unrequested' };
+  const next = replaceRoom(model, room, { ...room, ...reset });
+  // A direct conversation does not exist on the server until its first message, so `no-such-room` is expected for it.
+  return noEffects(isNew && isConversation(room.name) ? next : errorNotice(next, `error: ${event.message}`));
+}
+
+/** Adds a page of history to its room, if that is still open. */
+export function addPage(model: ChatModel, page: HistoryEvent, isEarlier = false): ChatModel {
+  const room = findRoom(model, page.room);
+  return room ? replaceRoom(model, room, afterHistory(room, page, viewerOf(model, room), isEarlier)) : model;
 }
 
 /** Continues fetching the messages missing from the timeline, unless the last page was empty or too many are still missing. */
@@ -152,18 +164,4 @@ function continueGap(model: ChatModel, { room: name, messages, more }: HistoryEv
   const gap = at === undefined ? 0 : gapBefore(room, at);
   if (!first || at === undefined || gap === 0 || gap > MAX_AUTO_FETCHED_GAP) return noEffects(next);
   return fetchGap(next, room, at);
-}
-
-/** Handles a failed history query, so that it can be retried. @returns undefined if the error is about something else */
-export function onFetchError(model: ChatModel, { id = '', code, message }: ErrorEvent): ChatModel | undefined {
-  const room = roomsOf(model).find(({ name, earlier }) => earlier === 'requested' && id === earlierId(name));
-  if (room) {
-    const isNew = code === 'no-such-room';
-    const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: isNew ? 'none' : 'unrequested' }));
-    // A direct conversation does not exist on the server until its first message, so `no-such-room` is expected for it.
-    return isNew && isConversation(room.name) ? next : errorNotice(next, `error: ${message}`);
-  }
-  const withGap = roomsOf(model).find(({ name }) => id === GAP + name);
-  if (!withGap) return undefined;
-  return errorNotice(replaceRoom(model, withGap, { ...withGap, gapRequested: undefined }), `error: ${message}`);
 }

@@ -6,9 +6,10 @@
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
 import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/history-location';
-import type { AnswerEvent, HistoryEvent, PlaceEvent } from '../session/events';
+import type { ClientEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
-import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
+import { noEffects, type PurposeOf, queryFor, sendCommand, sendQuery, type Updated } from './effects';
+import { addPage } from './fetch-messages';
 import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import { isJoined, type RoomModel } from './room';
@@ -27,8 +28,8 @@ import {
 import { firstUnreadAfter, lastIndexOf } from './unread';
 
 export interface Destination {
-  /** The ID of the latest query for this jump. Answers to earlier queries are ignored. */
-  readonly id: string;
+  /** Identifies the pending query of this jump. Answers to earlier queries are ignored. */
+  readonly pending?: object | undefined;
   /** The index of the message to show; undefined until the server has resolved it. */
   readonly index: number | undefined;
   /** The destination's room, while the jump waits for that room to be joined. */
@@ -49,8 +50,6 @@ export interface Destination {
 const MESSAGES_AROUND = 100;
 /** How many of the messages fetched for a jump precede its destination. */
 const MESSAGES_BEFORE = 40;
-
-const GOTO = 'goto ';
 
 /** Jumps to the first unread message. If there is none, jumps to the "new messages" divider, or else to the end of the room. */
 export function goToFirstUnread(before: ChatModel): Updated {
@@ -80,7 +79,7 @@ export function goToPlace(before: ChatModel, typed: string): Updated {
   if (place.type === 'index') return goToIndex(startJump(model), room, place.index);
   if (place.type === 'time' || place.room === undefined || isConversation(room)) return goToPlaceIn(model, room, place);
   const open = findRoom(model, room);
-  if (!open || !isJoined(open)) return findLinkedRoom(startJump(model, '', place.position), room);
+  if (!open || !isJoined(open)) return findLinkedRoom(startJump(model, place.position), room);
   const going = goToPlaceIn(model, room, place);
   return { ...going, model: changeDestination(going.model, { isNameUnchecked: true }) };
 }
@@ -88,33 +87,42 @@ export function goToPlace(before: ChatModel, typed: string): Updated {
 /** Queries the present name of a link's room, which may have been renamed since the link was made. */
 function findLinkedRoom(model: ChatModel, room: string): Updated {
   const position = model.destination?.position;
-  return continueWith(model, { type: 'query', what: 'rooms', args: { room, position } }, gotoId(room, `?${position}`));
+  return continueWith(model, room, { type: 'query', what: 'rooms', args: { room, position } });
 }
 
-/** Continues a jump to a link once its room is known. @returns undefined for answers to other queries */
-export function onLinkedRoom(model: ChatModel, event: AnswerEvent): Updated | undefined {
-  if (event.what !== 'rooms' || !event.id?.startsWith(GOTO)) return undefined;
-  if (event.id !== model.destination?.id) return noEffects(model);
-  const { position = 0, from } = model.destination;
-  const room = event.rows[0]?.name ?? event.args.room ?? '';
+/** Handles the response to a query of a jump. */
+export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, event: ClientEvent): Updated {
+  const model = event.type === 'history' ? addPage(before, event) : before;
+  const room = findRoom(model, purpose.room);
+  // If the room is not open, its join has failed, and that error is shown already.
+  if (event.type === 'error') return noEffects(room ? errorNotice(model, `error: ${event.message}`) : model);
+  if (purpose !== model.destination?.pending) return noEffects(model);
+  if (event.type === 'place') return onPlace(model, event);
+  if (event.type === 'answer' && event.what === 'rooms')
+    return onLinkedRoom(model, event.rows[0]?.name ?? purpose.room);
+  return room && event.type === 'history' ? finishJump(model, room, event) : noEffects(model);
+}
+
+/** Continues a jump to a link once its room is known. */
+function onLinkedRoom(model: ChatModel, room: string): Updated {
+  const { position = 0, from } = model.destination as Destination;
   const going = goToPlaceIn(model, room, { type: 'position', position });
   return model.rooms.has(from) ? { ...going, model: changeDestination(going.model, { from }) } : going;
 }
 
 function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocation, { type: 'index' }>): Updated {
   const isTime = place.type === 'time';
-  const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
-  const going = startJump(model, id, isTime ? undefined : place.position);
   const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
-  const effect = sendQuery({ type: 'place', room, ...target }, id);
-  if (findRoom(model, room)) return { model: going, effects: [effect] };
+  const started = startJump(model, isTime ? undefined : place.position);
+  const { model: going, effects } = continueWith(started, room, { type: 'place', room, ...target });
+  if (findRoom(model, room)) return { model: going, effects };
   if (isConversation(room)) {
     const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
-    return { model: showRoom(opened, room), effects: [effect] };
+    return { model: showRoom(opened, room), effects };
   }
   // Only members may query a room, so join it first.
   const joining = { ...going, joinedFrom: model.current.key };
-  return { model: joining, effects: [joinRoom(room, false), effect] };
+  return { model: joining, effects: [sendCommand({ type: 'join', room, create: false }), ...effects] };
 }
 
 /** The destination's room: the one that a link names, that of the search result at this position, or else the current room. */
@@ -125,36 +133,23 @@ function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocatio
 }
 
 /** Starts a jump. @param position the log position that the user typed, if any */
-function startJump(model: ChatModel, id = '', position?: number): ChatModel {
+function startJump(model: ChatModel, position?: number): ChatModel {
   // The destination takes precedence over the first unread message.
   const next =
     model.current.key === NO_ROOM ? model : changeCurrent(model, (room) => ({ ...room, opensAtUnread: false }));
-  return { ...next, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
-}
-
-function gotoId(room: string, place: string): string {
-  return `${GOTO}${place} ${room}`;
+  return { ...next, destination: { from: model.current.key, position, index: undefined, remark: '' } };
 }
 
 /** Continues a jump once the server has resolved a position or time. */
-export function onPlace(model: ChatModel, event: PlaceEvent): Updated {
-  const { room: name, index, id = '' } = event;
-  if (id === '' || id !== model.destination?.id) return noEffects(model);
+function onPlace(model: ChatModel, event: PlaceEvent): Updated {
+  const { room: name, index } = event;
   if (index > 0) return goToIndex(changeDestination(model, { remark: remarkOn(model, event) }), name, index);
-  if (model.destination.isNameUnchecked) return findLinkedRoom(model, name);
+  if (model.destination?.isNameUnchecked) return findLinkedRoom(model, name);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
-  const when = model.destination.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
+  const when =
+    model.destination?.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
   return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
-}
-
-/** Handles a failed `/goto` query. @returns undefined if the error is about something else */
-export function onGotoError(model: ChatModel, id: string, message: string): ChatModel | undefined {
-  if (!id.startsWith(GOTO)) return undefined;
-  const room = id.slice(id.indexOf(' ', GOTO.length) + 1);
-  // The join failed and its error has already been shown, so do not add a second one.
-  if (!isConversation(room) && !findRoom(model, room)) return model;
-  return errorNotice(model, `error: ${message}`);
 }
 
 /** The notice to show if the server resolved the jump to a different message than the user requested; '' otherwise. */
@@ -170,9 +165,10 @@ function changeDestination(model: ChatModel, change: Partial<Destination>): Chat
   return { ...model, destination: model.destination && { ...model.destination, ...change } };
 }
 
-/** Sends the next query of the current jump. From then on, only the answer with this ID continues the jump. */
-function continueWith(model: ChatModel, query: Query, id: string): Updated {
-  return { model: changeDestination(model, { id }), effects: [sendQuery(query, id)] };
+/** Sends the next query of the current jump. From then on, only its answer continues the jump. */
+function continueWith(model: ChatModel, room: string, query: Query): Updated {
+  const pending = { type: 'jump', room } as const;
+  return { model: changeDestination(model, { pending }), effects: [queryFor(pending, query)] };
 }
 
 function showRemark(model: ChatModel): ChatModel {
@@ -189,7 +185,7 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
   if (at !== undefined) return reveal(model, room, at);
   const before = index + MESSAGES_AROUND - MESSAGES_BEFORE;
   const query = { type: 'history', room: room.name, before, limit: MESSAGES_AROUND } as const;
-  const going = continueWith(changeDestination(model, { index }), query, gotoId(room.name, `#${index}`));
+  const going = continueWith(changeDestination(model, { index }), room.name, query);
   // A room that was never shown needs its latest messages too, or it would seem to end after the destination.
   const lacksEnd = !lastLoggedEntry(room) && (room.awaitsMarker || lastIndexOf(room) >= before);
   return lacksEnd ? { ...going, effects: [sendQuery({ ...query, before: 0 }), ...going.effects] } : going;
@@ -204,18 +200,12 @@ export function resumeAfterJoin(model: ChatModel, name: string): Updated {
     : noEffects(model);
 }
 
-/** Whether this page of history was fetched for the current jump. */
-export function isPageForJump({ destination }: ChatModel, { id }: HistoryEvent): boolean {
-  return id?.startsWith(GOTO) === true && id === destination?.id;
-}
-
 /** Completes a jump once the messages around the destination have arrived: shows the message, or says why it cannot. */
-export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
-  const room = findRoom(model, event.room) as RoomModel;
+function finishJump(model: ChatModel, room: RoomModel, event: HistoryEvent): Updated {
   const { name } = room;
-  const { id = '', index = 0 } = model.destination ?? {};
-  // Clear the query ID, so that a duplicate answer does not scroll the view again.
-  const arrived = changeDestination(model, { id: '' });
+  const { index = 0 } = model.destination ?? {};
+  // A duplicate answer must not scroll the view again.
+  const arrived = changeDestination(model, { pending: undefined });
   const at = findAfter(room.entries, index - 1);
   const entry = at === undefined ? undefined : room.entries.at(at);
   if (at === undefined || entry?.type !== 'message') {
@@ -226,12 +216,13 @@ export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
   if (entry.index === index) return reveal(arrived, room, at);
   // A page of history has a size limit, so large messages may have crowded out the one that the user wants.
   const isCut = event.more && event.messages.some((one) => one.index > index);
-  if (isCut) return continueWith(model, { type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, id);
+  if (isCut)
+    return continueWith(model, name, { type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE });
   const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
   if (event.messages.length > 0)
     return reveal(changeDestination(arrived, { remark: `${remark} #${entry.index}` }), room, at);
   const oldestMessage = { type: 'place', room: name, time: 0, position: 0 } as const;
-  return continueWith(changeDestination(model, { remark }), oldestMessage, gotoId(name, 'first'));
+  return continueWith(changeDestination(model, { remark }), name, oldestMessage);
 }
 
 /** Scrolls to a message and highlights it. @param at its offset in the timeline */

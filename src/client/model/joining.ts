@@ -2,8 +2,10 @@
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
-import { moveDraftToRoom } from './drafts';
-import { joinRoom, noEffects, type Updated } from './effects';
+import { leaveRoom, moveDraftToRoom } from './drafts';
+import { joinFirstRoom, noEffects, type Updated } from './effects';
+import { fetchFirstMessages } from './fetch-messages';
+import { isLoggedEntry, mapEntries } from './messages';
 import type { ChatModel } from './model';
 import {
   changeRoom,
@@ -17,8 +19,13 @@ import {
   roomsOf,
   showRoom,
 } from './rooms';
+import { closeThread } from './thread';
 
 export interface Joining {
+  /** The room that is shown at the start, before it is joined. */
+  readonly firstRoom: string;
+  /** The keys of the latest rooms that the user has left. */
+  readonly leftRooms: readonly string[];
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
   readonly defaultRoom: string | undefined;
   /** Rooms shown from the web app's offline copy, until the servers report which rooms the user is in. */
@@ -27,6 +34,22 @@ export interface Joining {
   readonly joinedFrom: string | undefined;
   /** The keys of the rooms that are joined at the start without being shown. */
   readonly otherRooms: readonly string[];
+}
+
+const MAX_LEFT_ROOMS = 256;
+
+export function onLeft(model: ChatModel, room: string): ChatModel {
+  return leaveRoom({ ...model, leftRooms: [...model.leftRooms, fold(room)].slice(-MAX_LEFT_ROOMS) }, room);
+}
+
+/** Reloads a room that the user returns to. The session repeats no message, and the changes in between were not delivered. */
+export function onReturned(model: ChatModel, { room: name, position }: RoomEvent): Updated {
+  const next = changeRoom(model.thread?.key === fold(name) ? closeThread(model) : model, name, (room) => ({
+    ...mapEntries(room, (entry) => (isLoggedEntry(entry) && entry.position < position ? undefined : entry)),
+    quoted: new Map(),
+    earlier: 'unrequested',
+  }));
+  return fetchFirstMessages(next);
 }
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */
@@ -98,7 +121,7 @@ function orDefaultRoom(model: ChatModel): Updated {
   if (room === undefined) return noEffects(model);
   const next = { ...model, defaultRoom: undefined };
   const first = roomsOf(model).find(({ name, readThrough }) => !isConversation(name) && readThrough !== undefined);
-  if (!first) return { model: next, effects: [joinRoom(room)] };
+  if (!first) return { model: next, effects: [joinFirstRoom(room)] };
   const usual = findRoom(model, room);
   if (!usual || usual.readThrough !== undefined) return noEffects(next);
   const shown = model.current === usual ? showRoom(next, first.key) : next;

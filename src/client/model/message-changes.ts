@@ -1,73 +1,130 @@
-/** Applies edits and deletions to every loaded copy of a message, and fetches the messages that replies quote. Pure. */
+/**
+ * Keeps loaded messages up to date. A `Change` says what happens to one message, and `changeMessages` is the only function that
+ * knows where messages are held (ADR 34). Pure.
+ */
 
-import { MAX_COUNTED_REPLIES, rootOf, withReply } from '../../chat/messages/replies';
+import { rootOf } from '../../chat/messages/replies';
 import { fold } from '../../chat/names';
-import { pushTo } from '../../lib/multimap';
-import type { HistoryEvent, MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
-import { afterLater, changesText } from '../session/rooms';
+import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
+import { afterLater } from '../session/rooms';
 import { answerLines } from '../text/events';
 import { isInSameRoom } from '../text/recent-messages';
-import { type Effect, noEffects, sendQuery, type Updated } from './effects';
-import { List } from './list';
+import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import {
   appendNotice,
-  findMessage,
   firstLoggedEntry,
   isLoggedEntry,
-  isThreadOnly,
   type Listing,
   type LoggedEntry,
+  mapEntries,
   messageAt,
   messagesBefore,
   messagesIn,
   type NoticeEntry,
-  type RoomEntry,
   replaceMessage,
   viewEnd,
-  withoutEntries,
 } from './messages';
 import type { ChatModel } from './model';
 import { conversationOf, type RoomModel } from './room';
-import { changeCurrent, changeOpenThread, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
-import { recountUnread } from './unread';
+import { changeCurrent, changeOpenThread, changeRooms, findRoom, isUpToDate, replaceRoom, roomsOf } from './rooms';
 
-/** Max messages that a room caches in order to quote them above their replies. */
-const MAX_QUOTED = 256;
-/** How many timeline entries, upward from the bottom of the view, are scanned for replies whose parent must be fetched. */
-const QUOTING_ENTRIES = 64;
-/** Max queries for quoted messages in flight per room. */
-const MAX_REQUESTED = 4;
-const QUOTE = 'quote ';
+export interface Change {
+  /** The room and the index of the affected messages; undefined for any. */
+  readonly place?: Pick<RoomEvent, 'room' | 'conversation'>;
+  readonly index?: number | undefined;
+  /** @returns the same object if the message is not affected; undefined if it no longer exists */
+  apply(message: MessageEvent): MessageEvent | undefined;
+  /** Whether only a server can tell the message's badges afterwards. It is then fetched again once it is in view. */
+  outdates?(message: MessageEvent): boolean;
+}
 
-/** Applies an edit, deletion or reaction to the loaded messages. Messages fetched later come with it already applied. */
-export function changeMessages(before: ChatModel, event: RoomEvent): ChatModel {
-  const counted = event.event === 'delete' || event.event === 'erased' ? uncountReplies(before, event) : before;
-  const model = changeOpenThread(counted, (thread) =>
-    withEntries(thread, (entry) =>
-      entry.type === 'message' ? (changeList([entry], event)[0] as MessageEvent) : entry,
-    ),
-  );
-  const { conversation } = event;
-  // A direct conversation is named after a nick, which may have changed while offline. So also look it up by its ID.
-  const renamed = () => roomsOf(model).find((one) => conversationOf(one) === conversation);
-  const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
-  if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
-  // The erasure of a person applies everywhere, because only a limited number of their rooms get the event.
-  const changed = changeRooms(model, (one) =>
-    one.key === room?.key || event.event === 'erased' ? changeTexts(one, event, model) : one,
-  );
-  const { search, inbox } = changed;
-  const isUnchanged = (message: MessageEvent) => changeList([message], event)[0] === message;
+/** The change that a reply, edit, deletion, reaction, pin or erasure makes. Messages fetched later come with it applied. */
+export function changeOf(event: LoggedEntry): Change {
+  const apply = (message: MessageEvent) => afterLater(message, event);
+  if (event.type === 'message') return { place: event, index: rootOf(event), apply };
+  // The erased person's reactions, pins and replies go too.
+  if (event.event === 'erased')
+    return { apply, outdates: (one) => Boolean(one.reactions || one.thread) || 'pinnedBy' in one };
+  const { target = 0 } = event;
   return {
-    ...changeRooms(changed, (one) => changeListings(one, (messages) => changeList(messages, event), model)),
-    search: search && { ...search, messages: search.messages.filter(isUnchanged) },
+    place: event,
+    index: target,
+    apply,
+    ...(event.event === 'delete' && { outdates: (one) => mayHaveReply(one, target) }),
+  };
+}
+
+/** `replies` lists only the latest replies of a long thread. */
+function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: number): boolean {
+  return (
+    replies.includes(reply) || (replies.length < (thread?.count ?? 0) && index < reply && reply < Math.min(...replies))
+  );
+}
+
+/** Applies a change to the timelines, the open thread, quotations, printed lists, search results and the inbox. */
+export function changeMessages(before: ChatModel, change: Change): ChatModel {
+  const { place } = change;
+  const { thread, search, inbox } = before;
+  const key = place && roomOf(before, place)?.key;
+  const model = changeRooms(before, (room) =>
+    changeListings(!place || room.key === key ? changeTimeline(room, change) : room, change, before),
+  );
+  // The matches of a search result refer to the text that was found.
+  const whileMatching = only(change, (changed, found) => changed.text === found.text);
+  const whileListed = only(change, ({ deleted, index }) => !deleted || index === thread?.root);
+  return {
+    ...changeOpenThread(model, (same) => (!place || same.key === key ? changeTimeline(same, whileListed) : same)),
+    search: search && withMessages(search, whileMatching),
     inbox: inbox && {
-      ...inbox,
-      messages: changeList(inbox.messages, event),
-      threads: inbox.threads.map((one) => ({ ...one, root: changeList([one.root], event)[0] as MessageEvent })),
+      ...withMessages(inbox, change),
+      threads: inbox.threads.flatMap((one) => changeList([one.root], change).map((root) => ({ ...one, root }))),
     },
   };
 }
+
+/** Also removes the changed messages that fail a test. */
+function only(change: Change, isKept: (changed: MessageEvent, before: MessageEvent) => boolean): Change {
+  const apply = (message: MessageEvent) => {
+    const changed = change.apply(message);
+    return changed && isKept(changed, message) ? changed : undefined;
+  };
+  return { ...change, apply };
+}
+
+/** A direct conversation is named after a nick, which may have changed while offline. So it is also looked up by its ID. */
+function roomOf(model: ChatModel, { room, conversation }: NonNullable<Change['place']>): RoomModel | undefined {
+  return findRoom(model, room) ?? roomsOf(model).find((one) => conversation && conversationOf(one) === conversation);
+}
+
+function changeTimeline(before: RoomModel, { index, apply, outdates }: Change): RoomModel {
+  const room =
+    index === undefined
+      ? mapEntries(before, (entry) => (entry.type === 'message' ? apply(entry) : entry))
+      : replaceMessage(before, index, apply);
+  const quoted = new Map(room.quoted);
+  for (const [at, one] of quoted)
+    if (typeof one !== 'string' && at === (index ?? at)) quoted.set(at, apply(one) ?? 'gone');
+  if (!outdates) return { ...room, quoted };
+  const outdated = messagesIn(room.entries).filter((one) => room.outdated.has(one.index) || outdates(one));
+  return { ...room, quoted, outdated: new Set(outdated.map((one) => one.index)) };
+}
+
+/** Applies a change to a list of messages from any rooms. @returns the same list if nothing changes */
+export function changeList(
+  messages: readonly MessageEvent[],
+  { place, index, apply }: Change,
+): readonly MessageEvent[] {
+  const isAffected = (one: MessageEvent) => one.index === (index ?? one.index) && (!place || isInSameRoom(one, place));
+  const changed = messages.map((one) => (isAffected(one) ? apply(one) : one));
+  return changed.every((one, at) => one === messages[at]) ? messages : changed.filter((one) => one !== undefined);
+}
+
+function withMessages<Holder extends Pick<Listing, 'messages'>>(holder: Holder, change: Change): Holder {
+  const messages = changeList(holder.messages, change);
+  return messages === holder.messages ? holder : { ...holder, messages };
+}
+
+// ---- Retention ----------------------------------------------------------------------------------------------------
 
 /** Whether retention has deleted a message, or an event before it, according to these rows of the sidebar. */
 export function isExpired(entry: LoggedEntry, { rows }: Pick<SidebarEvent, 'rows'>): boolean {
@@ -79,91 +136,26 @@ export function newlyExpiredRows(model: ChatModel, { rows }: SidebarEvent): Side
   return rows.filter(({ room, floor }) => floor > (findRoom(model, room)?.counted?.floor ?? 0));
 }
 
-/** Removes every loaded copy of the messages that retention has deleted. */
+/** Removes the messages and events that retention has deleted. */
 export function dropExpired(before: ChatModel, event: SidebarEvent): ChatModel {
-  const rows = newlyExpiredRows(before, event);
-  if (rows.length === 0) return before;
-  const isKept = (message: MessageEvent) => !isExpired(message, { rows });
-  const kept = (messages: readonly MessageEvent[]) => (messages.every(isKept) ? messages : messages.filter(isKept));
-  const change = (room: RoomModel): RoomModel => {
-    const listed = changeListings(room, kept, before);
-    const floor = rows.find((row) => fold(row.room) === room.key)?.floor;
-    if (!floor) return listed;
-    const quoted = new Map([...room.quoted].filter(([index]) => index > floor));
-    const oldest = firstLoggedEntry(room.entries);
-    const earlier = oldest && !room.root && messagesBefore(oldest) <= floor ? 'none' : room.earlier;
-    const highlighted = (room.highlighted ?? 0) > floor ? room.highlighted : undefined;
-    return withoutEntries(
-      { ...listed, quoted, highlighted, earlier },
-      (entry) => isLoggedEntry(entry) && messagesBefore(entry) < floor,
-    );
-  };
-  const { search, inbox } = before;
+  return newlyExpiredRows(before, event).reduce((model, { room: name, conversation, floor }) => {
+    const place = { room: name, ...(conversation && { conversation }) };
+    const room = roomOf(model, place);
+    const trimmed = room ? replaceRoom(model, room, aboveFloor(room, floor)) : model;
+    return changeMessages(trimmed, { place, apply: (message) => (message.index > floor ? message : undefined) });
+  }, before);
+}
+
+function aboveFloor(room: RoomModel, floor: number): RoomModel {
+  const oldest = firstLoggedEntry(room.entries);
   return {
-    ...changeOpenThread(changeRooms(before, change), change),
-    search: search && { ...search, messages: search.messages.filter(isKept) },
-    inbox: inbox && {
-      ...inbox,
-      messages: kept(inbox.messages),
-      threads: inbox.threads.filter(({ root }) => isKept(root)),
-    },
+    ...mapEntries(room, (entry) => (isLoggedEntry(entry) && messagesBefore(entry) < floor ? undefined : entry)),
+    earlier: oldest && messagesBefore(oldest) <= floor ? 'none' : room.earlier,
+    highlighted: (room.highlighted ?? 0) > floor ? room.highlighted : undefined,
   };
 }
 
-/** Applies a reaction, edit or reply (`later`) to the earlier message that it refers to, if that message is loaded. */
-export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
-  const target = (later.type === 'message' && later.root) || later.target;
-  return target ? replaceMessage(room, target, (message) => afterLater(message, later)) : room;
-}
-
-/** Takes the loaded replies that an event deletes out of the summaries of their threads. */
-function uncountReplies(model: ChatModel, event: RoomEvent): ChatModel {
-  const room = findRoom(model, event.room);
-  const thread = room === model.current ? model.thread : undefined;
-  if (!room || !(room.hasReplies || thread)) return model;
-  const loaded = [...messagesIn(room.entries), ...(thread ? messagesIn(thread.entries) : [])];
-  const byRoot = new Map<number, MessageEvent[]>();
-  for (const message of new Map(loaded.map((one) => [one.index, one])).values()) {
-    const root = rootOf(message);
-    if (root && !message.deleted) pushTo(byRoot, root, message);
-  }
-  const change = (entry: RoomEntry): RoomEntry => {
-    if (entry.type !== 'message' || !entry.thread) return entry;
-    const replies = byRoot.get(entry.index) ?? [];
-    const gone = new Set(replies.filter((reply) => afterLater(reply, event).deleted).map(({ index }) => index));
-    const left = replies.filter(({ index }) => !gone.has(index)).sort((a, b) => a.index - b.index);
-    if (gone.size === 0 || entry.thread.count === MAX_COUNTED_REPLIES) return entry;
-    const count = entry.thread.count - gone.size;
-    const indexes = entry.replies?.filter((index) => !gone.has(index));
-    return {
-      ...entry,
-      replies: indexes?.length ? indexes : undefined,
-      thread:
-        count > left.length ? { ...entry.thread, count } : left.reduce<MessageEvent['thread']>(withReply, undefined),
-    };
-  };
-  const next = replaceRoom(model, room, withEntries(room, change));
-  return thread ? changeOpenThread(next, (same) => withEntries(same, change)) : next;
-}
-
-function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
-  const changed =
-    event.event === 'erased'
-      ? withEntries(room, (entry) => (entry.type === 'message' ? afterLater(entry, event) : entry))
-      : changeTarget(room, event);
-  const quoted = new Map(
-    Array.from(room.quoted, ([index, one]) => [index, typeof one === 'string' ? one : afterLater(one, event)]),
-  );
-  // Recount the unread mentions, because editing or deleting a message may add or remove one.
-  return room.unread > 0 ? recountUnread({ ...changed, quoted }, viewerOf(model, room)) : { ...changed, quoted };
-}
-
-function withEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry): RoomModel {
-  const entries = Array.from(room.entries, change);
-  return entries.every((entry, at) => entry === room.entries.at(at)) ? room : { ...room, entries: List.of(entries) };
-}
-
-// ---- Lists of messages --------------------------------------------------------------------------------------------
+// ---- Printed lists ------------------------------------------------------------------------------------------------
 
 /** Shows a list of messages as a notice. The notice is updated when one of them is edited or deleted. */
 export function showListing(model: ChatModel, listing: Listing): ChatModel {
@@ -172,35 +164,27 @@ export function showListing(model: ChatModel, listing: Listing): ChatModel {
 }
 
 function listingEntry(listing: Listing, { settings }: ChatModel, time: number): NoticeEntry {
-  const { ignored } = settings;
-  const rows = answerLines(listing, ignored);
-  return { type: 'notice', text: rows.join('\n'), time, listing };
+  return { type: 'notice', text: answerLines(listing, settings.ignored).join('\n'), time, listing };
 }
 
-function changeListings(
-  room: RoomModel,
-  change: (messages: readonly MessageEvent[]) => readonly MessageEvent[],
-  model: ChatModel,
-): RoomModel {
+function changeListings(room: RoomModel, change: Change, model: ChatModel): RoomModel {
   if (!room.hasListing) return room;
-  const next = withEntries(room, (entry) => {
+  const next = mapEntries(room, (entry) => {
     if (entry.type !== 'notice' || !entry.listing) return entry;
-    const messages = change(entry.listing.messages);
-    if (messages === entry.listing.messages) return entry;
-    return listingEntry({ ...entry.listing, messages }, model, entry.time);
+    const listing = withMessages(entry.listing, change);
+    return listing === entry.listing ? entry : listingEntry(listing, model, entry.time);
   });
   return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
-/** Applies an event to a list of messages from any rooms. @returns the same list if nothing changes */
-export function changeList(messages: readonly MessageEvent[], event: LoggedEntry): readonly MessageEvent[] {
-  const isErased = event.type === 'room-event' && event.event === 'erased';
-  const isConcerned = (message: MessageEvent) => isErased || isInSameRoom(message, event);
-  const changed = messages.map((message) => (isConcerned(message) ? afterLater(message, event) : message));
-  return changed.every((message, at) => message === messages[at]) ? messages : changed;
-}
+// ---- Quoted and outdated messages ---------------------------------------------------------------------------------
 
-// ---- Quotations ---------------------------------------------------------------------------------------------------
+/** Max messages that a room caches in order to quote them above their replies. */
+const MAX_QUOTED = 256;
+/** How many timeline entries, upward from the bottom of the view, may be on screen. */
+const VISIBLE_ENTRIES = 100;
+/** Max queries for single messages in flight per timeline. */
+const MAX_REQUESTED = 4;
 
 /** The parent message of a reply; undefined if it is neither loaded nor cached. */
 export function answeredBy(room: RoomModel, { target }: { readonly target?: number }): MessageEvent | undefined {
@@ -208,35 +192,52 @@ export function answeredBy(room: RoomModel, { target }: { readonly target?: numb
   return typeof found === 'string' ? undefined : found;
 }
 
-/** Fetches the parent messages of the replies in view, if they are not loaded. */
-export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
+/** Fetches the outdated messages in view, and the parents of the replies in view that are not loaded. */
+export function fetchSingleMessages(model: ChatModel): Updated {
   const room = model.current;
-  const { name, entries, scrolled } = room;
-  const isSame =
-    entries === before.current.entries && scrolled === before.current.scrolled && room.quoted === before.current.quoted;
-  if (isSame || !room.hasReplies) return noEffects(model);
-  const effects: Effect[] = [];
-  const quoted = new Map(room.quoted);
-  const free = MAX_REQUESTED - [...quoted.values()].filter((one) => one === 'requested').length;
-  for (let at = viewEnd(room) - 1, left = QUOTING_ENTRIES; at >= 0 && left > 0 && effects.length < free; at -= 1) {
-    const entry = entries.at(at);
-    if (isThreadOnly(entry)) continue;
-    left -= 1;
-    const target = entry?.type === 'message' ? entry.target : undefined;
-    if (!target || quoted.has(target) || findMessage(entries, target) !== undefined) continue;
-    quoted.set(target, 'requested');
-    effects.push(sendQuery({ type: 'history', room: name, before: target + 1, limit: 1 }, `${QUOTE}${target} ${name}`));
-  }
-  if (effects.length === 0) return noEffects(model);
-  return { model: replaceRoom(model, room, { ...room, quoted: new Map([...quoted].slice(-MAX_QUOTED)) }), effects };
+  const wanted = (room.hasReplies || room.outdated.size > 0) && isUpToDate(model) ? wantedInView(room) : [];
+  if (wanted.length === 0) return noEffects(model);
+  const requested = [...room.quoted.values()].filter((one) => one === 'requested');
+  const indexes = wanted.slice(0, MAX_REQUESTED - requested.length);
+  const quoted = new Map([...room.quoted, ...indexes.map((index) => [index, 'requested'] as const)].slice(-MAX_QUOTED));
+  const outdated = new Set([...room.outdated].filter((index) => !indexes.includes(index)));
+  const effects = indexes.map((index) =>
+    queryFor(
+      { type: 'message', roomId: room.draftId, index },
+      { type: 'history', room: room.name, before: index + 1, limit: 1 },
+    ),
+  );
+  return { model: replaceRoom(model, room, { ...room, quoted, outdated }), effects };
 }
 
-/** Caches the fetched parent of a reply, or marks it as unavailable. @returns undefined for answers to other queries */
-export function onQuoted(model: ChatModel, { id = '', messages = [] }: Partial<HistoryEvent>): ChatModel | undefined {
-  if (!id.startsWith(QUOTE)) return undefined;
-  const [, number, name = ''] = id.split(' ');
-  const [index, room] = [Number(number), model.rooms.get(fold(name))];
-  if (room?.quoted.get(index) !== 'requested') return model;
-  const message = messages.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
-  return replaceRoom(model, room, { ...room, quoted: new Map(room.quoted).set(index, message ?? 'gone') });
+function wantedInView(room: RoomModel): readonly number[] {
+  const { entries, quoted, outdated } = room;
+  const wanted = new Set<number>();
+  for (let at = viewEnd(room) - 1, left = VISIBLE_ENTRIES; at >= 0 && left > 0; at -= 1) {
+    const entry = entries.at(at);
+    if (entry?.type !== 'message' || entry.threadOnly) continue;
+    left -= 1;
+    const { index, target } = entry;
+    if (outdated.has(index) && quoted.get(index) !== 'requested') wanted.add(index);
+    if (target && !room.root && !quoted.has(target) && !messageAt(room, target)) wanted.add(target);
+  }
+  return [...wanted];
+}
+
+/** Caches a fetched message for quotations, and updates its badges. @param page empty if the query failed */
+export function onSingleMessage(
+  before: ChatModel,
+  { roomId, index }: PurposeOf<'message'>,
+  page: readonly LoggedEntry[],
+): ChatModel {
+  const fetched = page.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
+  const { reactions = [], pinnedBy, thread, replies } = fetched ?? {};
+  const store = (room: RoomModel) => {
+    if (room.draftId !== roomId || room.quoted.get(index) !== 'requested') return room;
+    const next = fetched
+      ? replaceMessage(room, index, (one) => ({ ...one, reactions, pinnedBy, thread, replies }))
+      : room;
+    return { ...next, quoted: new Map(room.quoted).set(index, fetched ?? 'gone') };
+  };
+  return changeOpenThread(changeRooms(before, store), store);
 }

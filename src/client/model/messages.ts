@@ -168,29 +168,28 @@ export function viewEnd({ entries, scrolled }: RoomModel): number {
   return entries.length - (scrolled?.below ?? 0);
 }
 
-/** Changes the message with this index, if it is loaded. It keeps its place, and the room stays scrolled as it is. */
+/** Changes the message with this index, if it is loaded, or removes it if `change` returns undefined. */
 export function replaceMessage(
   room: RoomModel,
   index: number,
-  change: (message: MessageEvent) => MessageEvent,
+  change: (message: MessageEvent) => MessageEvent | undefined,
 ): RoomModel {
   const { entries } = room;
   const at = findMessage(entries, index);
   if (at === undefined) return room;
-  return { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
+  const changed = change(entries.at(at) as MessageEvent);
+  if (changed) return { ...room, entries: entries.replaced(at, at + 1, [changed]) };
+  return mapEntries(room, (entry) => (entry === entries.at(at) ? undefined : entry));
 }
 
-/** Removes entries from the timeline. The scroll position is preserved. */
-export function withoutEntries(room: RoomModel, isGone: (entry: RoomEntry) => boolean): RoomModel {
-  const all = [...room.entries];
-  const kept = all.filter((entry) => !isGone(entry));
-  if (kept.length === all.length) return room;
-  const below = Math.min(kept.length - 1, all.slice(viewEnd(room)).filter((entry) => !isGone(entry)).length);
-  return {
-    ...room,
-    entries: List.of(kept),
-    scrolled: room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined,
-  };
+/** Changes each entry, and removes those for which `change` returns undefined. The scroll position is preserved. */
+export function mapEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry | undefined): RoomModel {
+  const all = Array.from(room.entries, change);
+  if (all.every((entry, at) => entry === room.entries.at(at))) return room;
+  const kept = all.filter((entry) => entry !== undefined);
+  const below = Math.min(kept.length - 1, all.slice(viewEnd(room)).filter(Boolean).length);
+  const scrolled = room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined;
+  return { ...room, entries: List.of(kept), scrolled };
 }
 
 function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {

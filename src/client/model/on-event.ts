@@ -20,11 +20,11 @@ import { onFoundRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
-import { andThen, joinId, noEffects, sendQuery, type Updated } from './effects';
-import { onFetchError, onHistory } from './fetch-messages';
-import { onGotoError, onLinkedRoom, onPlace } from './goto';
+import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
+import { addPage, onFetched } from './fetch-messages';
+import { onJumpResponse } from './goto';
 import { onWelcome } from './joining';
-import { dropExpired, onQuoted, showListing } from './message-changes';
+import { dropExpired, onSingleMessage, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
@@ -41,17 +41,16 @@ import {
   replaceRoom,
   roomsOf,
 } from './rooms';
-import { onFound, onSearchError } from './search';
+import { onFound } from './search';
 import { onSettings } from './settings';
 import { onSidebar } from './sidebar';
-import { closeThread, inThread, onReply, onThreadResponse } from './thread';
+import { closeThread, inThread, onReply, onThreadResponse, THREAD_MARKER } from './thread';
 import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
 export function onEvent(model: ChatModel, event: ClientEvent): Updated {
-  const response = onThreadResponse(model, event);
-  if (response) return response;
+  if ('purpose' in event) return onResponse(model, event.purpose as Purpose, event);
   switch (event.type) {
     case 'message':
       return andThen(onMessage(model, event), (next) => onReply(next, event));
@@ -63,11 +62,8 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       const change = (room: RoomModel) => afterPostUpdate(room, event);
       return noEffects(changeOpenThread(changeRooms(model, change), change));
     }
-    case 'history': {
-      if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
-      const quoted = onQuoted(model, event);
-      return quoted ? noEffects(quoted) : onHistory(model, event);
-    }
+    case 'history':
+      return noEffects(event.room === AUDIT_ROOM ? notice(model, auditLines(event).join('\n')) : addPage(model, event));
     case 'welcome':
       return onWelcome(model, event);
     case 'status':
@@ -78,13 +74,11 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [sendQuery({ type: 'query', what: 'similar', args: { room: model.joining.room } })] };
       }
-      return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
+      return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
-      return onLinkedRoom(model, event) ?? noEffects(onAnswer(model, event));
+      return noEffects(onAnswer(model, event));
     case 'sidebar':
       return noEffects(onSidebar(dropExpired(model, event), event));
-    case 'place':
-      return onPlace(model, event);
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
@@ -93,8 +87,6 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       const entry = { type: 'outage', outage: event, time: model.time } as const;
       return noEffects(changeCurrent(model, (room) => appendNotice(room, entry, outageText(event))));
     }
-    case 'found':
-      return noEffects(onFound(model, event));
     case 'upload':
       return noEffects(onUpload(model, event));
     case 'inbox':
@@ -103,10 +95,29 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onTyping(model, event));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
+    case 'place':
+    case 'found':
     case 'thread':
     case 'erased':
     case 'ended':
       return noEffects(model);
+  }
+}
+
+/** Passes an answer or an error to the code that sent the query. */
+function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Updated {
+  switch (purpose.type) {
+    case 'earlier':
+    case 'gap':
+      return onFetched(model, purpose, event);
+    case 'message':
+      return noEffects(onSingleMessage(model, purpose, event.type === 'history' ? event.messages : []));
+    case 'thread':
+      return onThreadResponse(model, purpose, event);
+    case 'jump':
+      return onJumpResponse(model, purpose, event);
+    case 'search':
+      return noEffects(onFound(model, purpose, event));
   }
 }
 
@@ -134,7 +145,7 @@ function forgetLogs(model: ChatModel): ChatModel {
   };
 }
 
-/** Shows an error. An error about one of the model's own queries or posts is passed to the code that issued it. */
+/** Shows an error. An error about one of the model's own posts is passed to the code that issued it. */
 function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const { id = '', code, message } = event;
   const { leaving, thread, entered } = model;
@@ -145,12 +156,9 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   // `/leave` failed because the user had already been removed from the room, so just close the room locally.
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
   // The initial room is shown before it is joined. Close it if the join fails, unless it has posts whose failure must be shown.
-  const refused =
-    JOIN_REFUSALS.includes(code) &&
-    roomsOf(model).find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
-  if (refused) return errorNotice(leaveRoom(model, refused.name), `error: ${message}`);
-  const next = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
-  if (next) return next;
+  if (id === FIRST_JOIN && JOIN_REFUSALS.includes(code) && findRoom(model, model.firstRoom)?.echoes.length === 0)
+    return errorNotice(leaveRoom(model, model.firstRoom), `error: ${message}`);
+  if (id === THREAD_MARKER) return model;
   const request = model.confirmation;
   if (needsConfirmation(code) && request?.id === id) {
     const warned = { ...model, confirmation: { ...request, isWarned: true } };

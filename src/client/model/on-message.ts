@@ -7,7 +7,7 @@ import type { Level } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
-import { afterLater } from '../session/rooms';
+import { afterLater, changesText } from '../session/rooms';
 import { nameOf } from '../text/names';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
@@ -16,8 +16,8 @@ import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
-import { onEntered, showJoined } from './joining';
-import { changeMessages, changeTarget } from './message-changes';
+import { onEntered, onLeft, onReturned, showJoined } from './joining';
+import { changeMessages, changeOf } from './message-changes';
 import { appendNotice, lastLoggedEntry, messageAt } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
@@ -36,12 +36,13 @@ import {
   withCurrentName,
 } from './rooms';
 import { isIdle, MAX_CONVERSATIONS, querySidebar, recountOnServer } from './sidebar';
+import { recountUnread } from './unread';
 
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
 export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
-  const before = withCurrentName(earlier, event);
+  const before = withCurrentName(event.target ? changeMessages(earlier, changeOf(event)) : earlier, event);
   const model = { ...resetReusedConversation(before, event), position: Math.max(before.position, event.position) };
   const room = findRoom(model, event.room);
   if (room) return addMessage(model, room, event);
@@ -54,7 +55,7 @@ export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
 
 function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
   const viewer = viewerOf(before, room);
-  const { model: longer, effects: gap } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
+  const { model: longer, effects: gap } = fetchNewGap(afterMessage(room, event, viewer));
   const effects = [...gap, ...recountOnServer(room, event)];
   const stopped = before.typists.length > 0 ? onTyping(before, { ...event, on: false }) : before;
   const isDirect = isConversation(room.name);
@@ -150,7 +151,14 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
   if (changesTarget(event.event) || event.event === 'erased') {
-    const { model: changed, effects: notifications } = notifyOfEdit(before, changeMessages(before, event), event);
+    const applied = changeMessages(before, changeOf(event));
+    // Editing or deleting a message may add or remove an unread mention.
+    const recount = (room: RoomModel) =>
+      room.unread > 0 && room.entries !== before.rooms.get(room.key)?.entries
+        ? recountUnread(room, viewerOf(before))
+        : room;
+    const recounted = changesText(event) ? changeRooms(applied, recount) : applied;
+    const { model: changed, effects: notifications } = notifyOfEdit(before, recounted, event);
     const isOwnDeletion = event.event === 'delete' && event.session === before.session;
     const effects = [...notifications, ...recountOnServer(findRoom(before, event.room), event)];
     return { model: isOwnDeletion ? notice(changed, 'Message deleted') : changed, effects };
@@ -161,7 +169,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     return noEffects(showJoined(named, event) ?? named);
   }
   const isOwnAction = event.nick === before.nick;
-  if (isOwnAction && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
+  if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event.room));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
   const open = isDirect ? withCurrentName(followNick(before, event), event) : before;
@@ -172,14 +180,18 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     nick: isOwnAction && event.event === 'nick' ? event.text : open.nick,
     position: Math.max(open.position, event.position),
   };
-  if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
+  if (event.event === 'renamed') {
+    const moved = changeMessages(model, { place: event, apply: (message) => ({ ...message, room: event.text }) });
+    return noEffects(renameRoom(moved, event.room, event.text));
+  }
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = [sendQuery({ type: 'query', what: 'names', args: { room: event.room } }), querySidebar(event.room)];
   // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
-  return andThen({ model: onEntered(inDisplayOrder(model), event), effects }, (next) =>
-    resumeAfterJoin(next, event.room),
-  );
+  const entered = { model: onEntered(inDisplayOrder(model), event), effects };
+  const isBack = room?.isKicked || model.leftRooms.includes(fold(event.room));
+  const loaded = isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;
+  return andThen(loaded, (next) => resumeAfterJoin(next, event.room));
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {

@@ -21,9 +21,9 @@ import {
   isThreadOnly,
   lastLoggedEntry,
   MAX_ENTRIES_SCROLLED,
+  mapEntries,
   messagesBefore,
   type RoomEntry,
-  withoutEntries,
 } from './messages';
 import { afterNewMessage, recountUnread } from './unread';
 
@@ -83,6 +83,8 @@ export interface RoomModel {
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
+  /** The indexes of the loaded messages whose reactions, pin or thread summary must be fetched again. */
+  readonly outdated: ReadonlySet<number>;
   /** Whether the timeline has ever held a reply. If not, scanning it for replies is skipped. */
   readonly hasReplies: boolean;
   /** Whether the timeline has ever held a notice that lists messages, such as pins. If not, scanning for one is skipped. */
@@ -151,6 +153,7 @@ const INITIAL_LOG_STATE = {
   highlighted: undefined,
   earlier: 'unrequested',
   quoted: new Map(),
+  outdated: new Set<number>(),
   hasReplies: false,
   hasListing: false,
   unfolded: [],
@@ -197,7 +200,10 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   const isReplaced = (entry: RoomEntry) =>
     entry.type === 'room-event' && entry.event === 'topic' && entry.text !== '' && entry.position < event.position;
   const next = {
-    ...addNewEntry(event.event === 'topic' ? withoutEntries(room, isReplaced) : room, event),
+    ...addNewEntry(
+      event.event === 'topic' ? mapEntries(room, (one) => (isReplaced(one) ? undefined : one)) : room,
+      event,
+    ),
     name: event.room,
     // A user who was kicked no longer sees the member list.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
@@ -223,11 +229,16 @@ export function isJoined({ readThrough, isKicked }: RoomModel): boolean {
   return readThrough !== undefined && !isKicked;
 }
 
-/** Merges a fetched page of history into the timeline. */
-export function afterHistory(room: RoomModel, { id, messages, more }: HistoryEvent, viewer: RoomViewer): RoomModel {
+/** Merges a fetched page of history into the timeline. @param isEarlier whether it was fetched to extend the timeline upward */
+export function afterHistory(
+  room: RoomModel,
+  { messages, more }: HistoryEvent,
+  viewer: RoomViewer,
+  isEarlier: boolean,
+): RoomModel {
   const oldest = firstLoggedEntry(room.entries);
   const [first] = messages;
-  const isOldest = id === earlierId(room.name) || (first && oldest && first.position < oldest.position);
+  const isOldest = isEarlier || (first && oldest && first.position < oldest.position);
   const earlier = isOldest ? (more ? 'maybe' : 'none') : room.earlier;
   const isStart = !more && first !== undefined;
   const deletedThrough = isStart ? Math.max(room.deletedThrough, messagesBefore(first)) : room.deletedThrough;
@@ -277,11 +288,6 @@ export function nicksOf({ name, people }: RoomModel, ownNick: string): readonly 
   return isConversation(name)
     ? [ownNick, ...nicksIn(name)].sort()
     : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
-}
-
-/** The ID of the query for a room's older messages. */
-export function earlierId(room: string): string {
-  return `earlier ${room}`;
 }
 
 /** Whether older messages can be fetched. Always `none` once the room's first message is loaded. */

@@ -18,6 +18,11 @@ export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefi
   return rooms.get(fold(name));
 }
 
+/** Finds an open room by its `draftId`, which stays the same when the room is renamed. */
+export function roomWithId(model: ChatModel, id: number): RoomModel | undefined {
+  return roomsOf(model).find(({ draftId }) => draftId === id);
+}
+
 /** Builds a room's initial state from its saved draft and notification level. Does not add it to the model. */
 export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string): RoomModel {
   const room = newRoom(name, draftIds);

@@ -23,7 +23,7 @@ import { copiedOf } from '../text/markdown';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, roomOfPost, withoutFailed } from './echoes';
-import { andThen, type Effect, joinRoom, noEffects, sendCommand, sendQuery, type Updated } from './effects';
+import { andThen, type Effect, joinFirstRoom, noEffects, sendCommand, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
 import {
@@ -290,7 +290,7 @@ function post(model: ChatModel, requested: Command): Updated {
   const effects: Effect[] = [sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
-    effects.unshift(joinRoom(name));
+    effects.unshift(joinFirstRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
   const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, message, 'queued')));

@@ -2,11 +2,12 @@
 
 import { linkTo } from '../commands/history-location';
 import { searchFor } from '../commands/queries';
-import type { ErrorEvent, FoundEvent, FoundMessage } from '../session/events';
+import type { ClientEvent, FoundEvent, FoundMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
-import { noEffects, sendQuery, type Updated } from './effects';
+import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
+import { errorNotice } from './rooms';
 
 export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
   /** Whether a query is pending. */
@@ -16,14 +17,13 @@ export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
 /** Max results kept for one search. */
 const MAX_MESSAGES = 1000;
 
-/** The query ID for one page of results. It includes the text and position, so that stale answers can be ignored. */
-function idOf({ text, before }: Pick<Search, 'text' | 'before'>): string {
-  return `search ${before} ${text}`;
+function queryPage({ text, before }: Search): Effect {
+  return queryFor({ type: 'search', text, before }, searchFor(text, before));
 }
 
 export function startSearch(model: ChatModel, text: string): Updated {
   const search = { text, room: '', messages: [], before: 0, isRequested: true };
-  return { model: { ...model, search }, effects: [sendQuery(searchFor(text), idOf(search)), { type: 'found' }] };
+  return { model: { ...model, search }, effects: [queryPage(search), { type: 'found' }] };
 }
 
 export function hasMore({ before, messages }: Search): boolean {
@@ -34,20 +34,19 @@ export function hasMore({ before, messages }: Search): boolean {
 export function continueSearch(model: ChatModel): Updated {
   const { search } = model;
   if (!search || search.isRequested || !hasMore(search)) return noEffects(model);
-  const effects = [sendQuery(searchFor(search.text, search.before), idOf(search))];
-  return { model: { ...model, search: { ...search, isRequested: true } }, effects };
+  return { model: { ...model, search: { ...search, isRequested: true } }, effects: [queryPage(search)] };
 }
 
-export function onFound(model: ChatModel, { type, id, ...found }: FoundEvent): ChatModel {
+/** Adds a page of results, unless it belongs to an earlier search. An error ends the search. */
+export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>, event: ClientEvent): ChatModel {
   const { search } = model;
-  if (!search?.isRequested || id !== idOf(search)) return model;
-  const messages = [...search.messages, ...found.messages];
-  return { ...model, search: { ...search, ...found, messages, isRequested: false } };
-}
-
-/** Discards the current search if the error is the failure of its query. */
-export function onSearchError(model: ChatModel, { id }: ErrorEvent): ChatModel {
-  return model.search && id === idOf(model.search) ? { ...model, search: undefined } : model;
+  if (!search?.isRequested || text !== search.text || before !== search.before) return model;
+  if (event.type === 'error') return errorNotice({ ...model, search: undefined }, `error: ${event.message}`);
+  if (event.type !== 'found') return model;
+  return {
+    ...model,
+    search: { ...search, ...event, messages: [...search.messages, ...event.messages], isRequested: false },
+  };
 }
 
 export function foundItems({ search, settings }: ChatModel): readonly FoundMessage[] {

@@ -9,9 +9,18 @@ import type { AnswerEvent, ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } 
 import { isInSameRoom } from '../text/recent-messages';
 import { threadDraftName } from './drafts';
 import { withoutEchoOf } from './echoes';
-import { andThen, type Effect, noEffects, sendCommand, sendQuery, type Updated } from './effects';
+import {
+  andThen,
+  type Effect,
+  noEffects,
+  type PurposeOf,
+  queryFor,
+  sendCommand,
+  type ThreadPart,
+  type Updated,
+} from './effects';
 import { List } from './list';
-import { changeTarget } from './message-changes';
+import { fetchSingleMessages } from './message-changes';
 import {
   addNewEntry,
   appendEntry,
@@ -28,7 +37,7 @@ import {
 import type { ChatModel } from './model';
 import { AT_END, hasScrolledToEnd, type VisibleMessages } from './read-markers';
 import { newRoom, type RoomModel } from './room';
-import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, roomsOf, showRoom } from './rooms';
+import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, roomWithId, showRoom } from './rooms';
 
 export interface ThreadModel extends RoomModel {
   readonly root: number;
@@ -44,10 +53,8 @@ export interface ThreadModel extends RoomModel {
   readonly marked: { readonly index: number; readonly time: number };
 }
 
-/** The purpose of a request. `open` and `follow` query the followed threads. A `first` or `last` page replaces the timeline. */
-type Purpose = 'open' | 'follow' | 'first' | 'last' | 'earlier' | 'later' | 'read';
-
-const THREAD = 'thread ';
+/** The command ID of a read marker. The user is not told if one is refused. */
+export const THREAD_MARKER = 'thread marker';
 /** The next page is fetched when at most this many loaded replies remain beyond the bottom of the view, in that direction. */
 const PREFETCH_REPLIES = 60;
 /** How many replies are shown below the one at which a thread opens. */
@@ -96,7 +103,7 @@ export function closeThread(before: ChatModel): ChatModel {
   if (!thread) return model;
   const draft = thread.draft === '' ? [] : [{ name: threadDraftName(thread), text: thread.draft }];
   const closed = { ...model, thread: undefined, drafts: [...draft, ...model.drafts] };
-  const room = roomsOf(model).find(({ draftId }) => draftId === thread.roomId);
+  const room = roomWithId(model, thread.roomId);
   if (!room) return closed;
   const moved = { ...room, echoes: [...room.echoes, ...thread.echoes], failed: [...room.failed, ...thread.failed] };
   return replaceRoom(closed, room, thread.failed.reduce<RoomModel>(appendEntry, moved));
@@ -139,16 +146,15 @@ export function toggleFollow(model: ChatModel): Updated {
 
 // ---- Fetching -----------------------------------------------------------------------------------------------------
 
-function idOf({ draftId }: ThreadModel, purpose: Purpose): string {
-  return `${THREAD}${draftId} ${purpose}`;
+function queryFollowed(thread: ThreadModel, part: ThreadPart): Effect {
+  return queryFor({ type: 'thread', roomId: thread.draftId, part }, { type: 'query', what: 'threads', args: {} });
 }
 
-function queryFollowed(thread: ThreadModel, purpose: Purpose): Effect {
-  return sendQuery({ type: 'query', what: 'threads', args: {} }, idOf(thread, purpose));
-}
-
-function queryPage(thread: ThreadModel, purpose: Purpose, page: { before?: number; after?: number } = {}): Effect {
-  return sendQuery({ type: 'thread', room: thread.name, index: thread.root, ...page }, idOf(thread, purpose));
+function queryPage(thread: ThreadModel, part: ThreadPart, page: { before?: number; after?: number } = {}): Effect {
+  return queryFor(
+    { type: 'thread', roomId: thread.draftId, part },
+    { type: 'thread', room: thread.name, index: thread.root, ...page },
+  );
 }
 
 /** Fetches the replies before or after the loaded ones. If the view is at the end, `later` skips to the last page. */
@@ -166,7 +172,7 @@ export function fetchReplies(model: ChatModel, side: 'earlier' | 'later'): Updat
 /** Selects the messages of a thread, in the form for its timeline: none is hidden, and none quotes the root. */
 function messagesOf(messages: readonly MessageEvent[], root: number): readonly MessageEvent[] {
   return messages
-    .filter((message) => message.index === root || rootOf(message) === root)
+    .filter((message) => message.index === root || (rootOf(message) === root && !message.deleted))
     .map(({ threadOnly, target, notifies, ...message }) => ({
       ...message,
       // Every reply notifies a follower. Highlighting them all would hide the mentions among them.
@@ -176,15 +182,13 @@ function messagesOf(messages: readonly MessageEvent[], root: number): readonly M
     }));
 }
 
-/** Handles the response to one of this file's requests. @returns undefined for any other event */
-export function onThreadResponse(model: ChatModel, event: ClientEvent): Updated | undefined {
-  if (!('id' in event) || !event.id?.startsWith(THREAD)) return undefined;
+/** Handles the response to a query of the thread, unless that was closed meanwhile. */
+export function onThreadResponse(model: ChatModel, { roomId, part }: PurposeOf<'thread'>, event: ClientEvent): Updated {
   const { thread } = model;
-  const purpose = event.id.split(' ')[2] as Purpose;
-  if (!thread || event.id !== idOf(thread, purpose) || purpose === 'read') return noEffects(model);
-  if (event.type === 'thread') return onPage(model, thread, event, purpose);
-  if (purpose === 'open' || purpose === 'follow')
-    return onFollowed(model, thread, event as AnswerEvent<'threads'> | ErrorEvent, purpose);
+  if (thread?.draftId !== roomId) return noEffects(model);
+  if (event.type === 'thread') return onPage(model, thread, event, part);
+  if (part === 'open' || part === 'follow')
+    return onFollowed(model, thread, event as AnswerEvent<'threads'> | ErrorEvent, part);
   return noEffects(event.type === 'error' ? onPageError(model, thread, event) : model);
 }
 
@@ -192,13 +196,13 @@ function onFollowed(
   model: ChatModel,
   thread: ThreadModel,
   event: AnswerEvent<'threads'> | ErrorEvent,
-  purpose: Purpose,
+  part: ThreadPart,
 ): Updated {
   const row = (event.type === 'answer' ? event.rows : []).find(
     ({ room, root }) => root === thread.root && fold(room) === thread.key,
   );
   const isFollowed = row !== undefined;
-  if (purpose === 'follow') return noEffects(changeThread(model, { isFollowed }));
+  if (part === 'follow') return noEffects(changeThread(model, { isFollowed }));
   const marked = { index: Math.max(thread.root, row?.read ?? 0), time: 0 };
   const divider = row?.unread ? marked.index : undefined;
   const after = thread.highlighted ? thread.highlighted - 1 : divider;
@@ -215,19 +219,17 @@ function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel,
   return inThread(failed, (same) => noEffects(errorNotice(same, `could not load the replies: ${message}`))).model;
 }
 
-function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, purpose: Purpose): Updated {
+function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, part: ThreadPart): Updated {
   // The message that was opened was not loaded, and has turned out to be a reply.
   if (page.root !== before.root) return openAt(closeThread(model), page.root, before.root);
-  const isEnd = purpose !== 'earlier' && !page.moreAfter;
+  const isEnd = part !== 'earlier' && !page.moreAfter;
   // Replies that arrived while the server read the page are only in the room's timeline.
   const newer = isEnd
-    ? messagesIn(model.current.entries).filter(
-        ({ index, deleted }) => !deleted && index > (page.messages.at(-1)?.index ?? 0),
-      )
+    ? messagesIn(model.current.entries).filter(({ index }) => index > (page.messages.at(-1)?.index ?? 0))
     : [];
   const messages = messagesOf([...page.messages, ...newer], page.root);
   const local = [...before.entries].filter((entry) => !isLoggedEntry(entry));
-  const isFresh = purpose === 'first' || purpose === 'last';
+  const isFresh = part === 'first' || part === 'last';
   const merged = insertEntries(
     isFresh ? { ...before, entries: List.of(local), scrolled: undefined } : before,
     messages,
@@ -235,15 +237,15 @@ function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, purpos
   const thread: ThreadModel = {
     ...before,
     ...merged,
-    ...(purpose !== 'later' && { earlier: page.more ? 'maybe' : 'none' }),
-    ...(purpose !== 'earlier' && { later: page.moreAfter ? 'maybe' : 'none' }),
-    ...(purpose === 'first' && { scrolled: firstScrolled(merged, page) }),
+    ...(part !== 'later' && { earlier: page.more ? 'maybe' : 'none' }),
+    ...(part !== 'earlier' && { later: page.moreAfter ? 'maybe' : 'none' }),
+    ...(part === 'first' && { scrolled: firstScrolled(merged, page) }),
     readThrough: before.readThrough ?? page.root,
   };
   return noEffects(
     changeThread(
       model,
-      purpose === 'earlier' ? withoutNewest(thread) : { ...thread, ...dropOldest(thread, MAX_ENTRIES_SCROLLED) },
+      part === 'earlier' ? withoutNewest(thread) : { ...thread, ...dropOldest(thread, MAX_ENTRIES_SCROLLED) },
     ),
   );
 }
@@ -277,8 +279,7 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
   const echoes = withoutEchoOf(thread.echoes, event, event.session === model.session);
   const [reply] = messagesOf([event], thread.root);
   if (!reply) return noEffects(changeThread(model, { echoes }));
-  const counted = changeTarget(thread, event);
-  const longer = thread.later === 'none' || thread.hasFailed ? addNewEntry(counted, reply) : counted;
+  const longer = thread.later === 'none' || thread.hasFailed ? addNewEntry(thread, reply) : thread;
   // Writing in a thread, or being notified there, may have made the user a follower.
   const mayFollow = !thread.isFollowed && (event.author === model.person || event.notifies !== undefined);
   return {
@@ -306,7 +307,8 @@ export function updateThread(before: ChatModel, model: ChatModel, visible: Visib
 function updateOpen(model: ChatModel, thread: ThreadModel, seen: number): Updated {
   const { key, name, people } = model.current;
   const isSame = thread.name === name && thread.people === people;
-  const read = markRead(isSame ? model : changeThread(model, { key, name, people }), seen);
+  const marked = markRead(isSame ? model : changeThread(model, { key, name, people }), seen);
+  const read = thread.outdated.size > 0 ? andThen(marked, (next) => inThread(next, fetchSingleMessages)) : marked;
   if (thread.hasFailed) return read;
   const later =
     (thread.scrolled?.below ?? 0) <= PREFETCH_REPLIES ? andThen(read, (next) => fetchReplies(next, 'later')) : read;
@@ -344,5 +346,5 @@ function markRead(model: ChatModel, seen: number): Updated {
 function markerOf(thread: ThreadModel): readonly Effect[] {
   const { name: room, root, readThrough: index = 0, marked } = thread;
   if (index <= marked.index) return [];
-  return [sendCommand({ type: 'read-thread', room, root, index }, idOf(thread, 'read'))];
+  return [sendCommand({ type: 'read-thread', room, root, index }, THREAD_MARKER)];
 }

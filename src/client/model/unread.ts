@@ -2,17 +2,17 @@
  * A room's read position and unread counts, without its threads. The server counts up to some message (`room.counted`). This file
  * subtracts what the user has read since, and adds later messages. While the read position is unknown, nothing is unread. Pure.
  */
+import { canBeUnread } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent } from '../session/events';
-import { concerns, isOfOthers, type Viewer } from '../text/relevance';
+import { concerns, isIgnored, isOwn, type Viewer } from '../text/relevance';
 import { findAfter, lastLoggedEntry } from './messages';
 import type { RoomModel } from './room';
 
 type Counts = Pick<RoomModel, 'unread' | 'mentions'>;
 type ReadPosition = Partial<Pick<RoomModel, keyof Counts | 'readThrough' | 'divider' | 'opensAtUnread'>>;
 
-/** Whether a message is unread if it follows the read position. server/clients/sidebar.ts must agree. */
 function countsAsUnread(message: MessageEvent, viewer: Viewer): boolean {
-  return !message.deleted && !message.threadOnly && isOfOthers(viewer, message);
+  return canBeUnread(message, { isAuthor: isOwn(viewer, message), ignoresAuthor: isIgnored(viewer.ignored, message) });
 }
 
 /** The index of the room's last message, whether or not it is loaded. */

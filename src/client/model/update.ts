@@ -13,10 +13,10 @@ import { NO_ATTENTION, tellTyping } from './attention';
 import { NO_COMPLETION } from './completion';
 import { fetchPeople, firstConnection } from './connection';
 import type { Drafts } from './drafts';
-import { andThen, joinRoom, noEffects, type Updated } from './effects';
+import { andThen, joinFirstRoom, noEffects, sendCommand, type Updated } from './effects';
 import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
 import { goToPlace } from './goto';
-import { fetchQuoted } from './message-changes';
+import { fetchSingleMessages } from './message-changes';
 import type { ChatModel } from './model';
 import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessages } from './read-markers';
 import { newRoom, withoutOldDivider } from './room';
@@ -55,7 +55,9 @@ export function opening(options: Opening, time: number): Updated {
   const opened = showRoom(names.reduce(openRoom, emptyModel(options, time)), room);
   const joining: Updated = {
     model: notice(opened, ...greeting),
-    effects: isDefaultRoom ? [] : [room, ...otherRooms].map((name) => joinRoom(name)),
+    effects: isDefaultRoom
+      ? []
+      : [joinFirstRoom(room), ...otherRooms.map((name) => sendCommand({ type: 'join', room: name }))],
   };
   return link === undefined ? joining : andThen(joining, (model) => goToPlace(model, link));
 }
@@ -74,6 +76,8 @@ function emptyModel(options: Opening, time: number): ChatModel {
     rooms: new Map(),
     current: newRoom(NO_ROOM, 0),
     previous: fold(room),
+    firstRoom: room,
+    leftRooms: [],
     defaultRoom: options.isDefaultRoom ? room : undefined,
     assumedRooms: [],
     joinedFrom: undefined,
@@ -115,7 +119,7 @@ export function afterChange(
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const filled = isJoinHistory ? fetched : andThen(fetched, fetchToFillScreen);
-  const quoted = andThen(filled, (model) => fetchQuoted(before, model));
+  const quoted = andThen(filled, fetchSingleMessages);
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
   return andThen(

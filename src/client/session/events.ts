@@ -31,13 +31,15 @@ export interface Origin {
   readonly id: string;
   /** The input line number, from 1; 0 for none. */
   readonly line: number;
+  /** Any data by which the caller tells what a query was for. It stays in this process. */
+  readonly purpose?: unknown;
 }
 
 export const NO_ORIGIN: Origin = { id: '', line: 0 };
 
-/** The `id` field to spread into an event; an empty object if the request has no ID. */
-export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
-  return id === '' ? {} : { id };
+/** The fields that an event repeats from its request. */
+export function idOf({ id, purpose }: Origin = NO_ORIGIN): Partial<Pick<Origin, 'id' | 'purpose'>> {
+  return { ...(id !== '' && { id }), ...(purpose !== undefined && { purpose }) };
 }
 
 /** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */

@@ -7,7 +7,7 @@ import { isConversation, nicksIn } from '../../chat/names';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
 import { andThen, noEffects, sendQuery } from '../model/effects';
-import { answeredBy, changeMessages } from '../model/message-changes';
+import { answeredBy, changeMessages, changeOf } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
@@ -200,5 +200,5 @@ function purgeDeleted(state: WindowState, event: RoomEvent): WindowState {
   if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
   if (chat.thread && answeredBy(chat.thread, event)?.author === chat.person) editors.delete(chat.thread.draftId);
   const isFrozen = bareRoom && bareRoom.key === room?.key;
-  return { ...state, editors, bareRoom: isFrozen ? focusOf(changeMessages(chat, event)) : bareRoom };
+  return { ...state, editors, bareRoom: isFrozen ? focusOf(changeMessages(chat, changeOf(event))) : bareRoom };
 }

@@ -16,7 +16,7 @@ import { levelOf } from '../../chat/notifications/notification-levels';
 import { isReachable } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
 import { conversationNumber, type Room } from '../../chat/rooms/rooms';
-import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import { canBeUnread, type SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { ChatState } from '../../chat/state/state';
 import type { SidebarRequest } from '../../protocol/wire/sidebar';
 import { runsOf } from '../../store/history/block';
@@ -148,12 +148,17 @@ export class SidebarPage {
     return { unread: Math.max(1, Math.min(unread, MAX_COUNTED)), firstUnread: read + 1, capped: true };
   }
 
-  /** Whether these events are unread if they follow the marker. `countsAsUnread` in client/model must agree. */
+  /** Whether these events are unread if they follow the marker. */
   private counts(run: EventRun): boolean {
     const { chat } = this.context;
     const { kind, author, target, details } = run;
-    if (!isPostedMessage(run) || kind === 'deleted' || (target && replyDetailsIn(details).threadOnly)) return false;
-    return author !== chat.people.get(this.person)?.number && !ignores(chat, this.person, author);
+    const message = {
+      deleted: kind === 'deleted',
+      threadOnly: !!target && replyDetailsIn(details).threadOnly === true,
+    };
+    const isAuthor = author === chat.people.get(this.person)?.number;
+    const ignoresAuthor = ignores(chat, this.person, author);
+    return isPostedMessage(run) && canBeUnread(message, { isAuthor, ignoresAuthor });
   }
 }
 

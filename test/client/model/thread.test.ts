@@ -53,10 +53,10 @@ class Scene {
     return this;
   }
 
-  private answer({ query, id }: Extract<Effect, { type: 'query' }>): void {
+  private answer({ query, purpose }: Extract<Effect, { type: 'query' }>): void {
     const rows = [{ room: 'lobby', root: 2, read: this.read, unread: 502 - this.read, muted: false }];
     if (query.type === 'query' && query.what === 'threads')
-      this.hear({ type: 'answer', what: 'threads', args: {}, rows, id });
+      this.hear({ type: 'answer', what: 'threads', args: {}, rows, ...{ purpose } });
     if (query.type !== 'thread') return;
     const page = query.after
       ? range(query.after + 1, 502).slice(0, 100)
@@ -64,7 +64,7 @@ class Scene {
     const messages = [ROOT, ...page.map((index) => reply(index))];
     this.hear({
       type: 'thread',
-      id,
+      ...{ purpose },
       room: 'lobby',
       root: 2,
       messages,
@@ -154,12 +154,14 @@ test('closing a thread loses neither its draft nor a reply that fails', () => {
   expect(scene.open().thread.draft).toBe('unsent');
 });
 
-test('the thread summary counts each reply once, and drops deleted ones', () => {
+test('the thread summary counts each reply once, and is fetched again when one is deleted', () => {
   const nested = reply(4, { target: 3, root: 2, nick: 'carol' });
   const story = Story.online().hear(ROOT, reply(3), nested, nested);
   expect(messageAt(story.chat.current, 2)?.thread).toMatchObject({ count: 2, nicks: ['carol', 'bob'] });
   story.hear(roomEvent({ event: 'delete', position: 9, index: 4, target: 4 } as RoomEvent));
-  expect(messageAt(story.chat.current, 2)?.thread).toEqual({ count: 1, nicks: ['bob'], lastTime: TIME, lastIndex: 3 });
+  const thread = { count: 1, nicks: ['bob'], lastTime: TIME, lastIndex: 3 };
+  story.answer('message', { type: 'history', room: 'lobby', more: true, messages: [{ ...ROOT, thread }] });
+  expect(messageAt(story.chat.current, 2)?.thread).toEqual(thread);
 });
 
 test('a room that has only hidden replies loaded fetches earlier messages', () => {

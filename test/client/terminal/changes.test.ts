@@ -49,12 +49,13 @@ test('a reply quotes its parent, and the parent shows a reply count', () => {
 
 test('the parent of a reply is fetched once if it is not loaded, and follows later changes', () => {
   const story = Story.online().hear(message({ index: 2000, text: 'an answer', target: 7 }), message({ index: 2001 }));
-  const requested = story.effects().flatMap((one) => (one.type === 'query' && one.id.startsWith('quote') ? [one] : []));
+  const requested = story
+    .effects()
+    .flatMap((one) => (one.type === 'query' && one.purpose?.type === 'message' ? [one] : []));
   expect(requested).toMatchObject([{ query: { type: 'history', before: 8, limit: 1 } }]);
-  story.hear({
+  story.answer('message', {
     type: 'history',
     room: 'lobby',
-    id: requested[0]?.id ?? '',
     more: true,
     messages: [message({ index: 7, text: 'long ago' })],
   });
@@ -91,14 +92,9 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
   story.hear(chatMessage, reply);
-  story.enter('/search teh').hear({
-    type: 'found',
-    id: 'search 0 teh',
-    room: '',
-    text: 'teh',
-    messages: [{ ...chatMessage, matches: [] }],
-    before: 0,
-  });
+  story
+    .enter('/search teh')
+    .answer('search', { type: 'found', room: '', text: 'teh', messages: [{ ...chatMessage, matches: [] }], before: 0 });
   story.press('escape');
   expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
   story.change(openThread(story.chat, 'lobby', 2).model);

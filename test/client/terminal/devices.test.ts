@@ -31,7 +31,6 @@ describe('a new window', () => {
       room,
       messages: messages(room, 1, 5),
       more: false,
-      id: `earlier ${room}`,
     }),
   );
 

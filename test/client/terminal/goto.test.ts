@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { linkTo } from '../../../src/client/commands/history-location';
+import { FIRST_JOIN } from '../../../src/client/model/effects';
 import { appendEntry, insertEntries } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { MessageEvent } from '../../../src/client/session/events';
@@ -100,7 +101,7 @@ test('many notices hide neither a gap nor the messages of a room', () => {
   expect(rows(story)).toContain(' -- loading 3 messages');
   const words = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) words.happen({ type: 'notice', text: `word ${at}`, time: TIME });
-  words.enter('/goto 1').hear({ type: 'place', room: 'lobby', time: 0, index: 0, position: 0, id: 'goto 1 lobby' });
+  words.enter('/goto 1').answer('jump', { type: 'place', room: 'lobby', time: 0, index: 0, position: 0 });
   expect(rows(words).join('\n')).not.toContain('#lobby has no messages yet');
 });
 
@@ -108,28 +109,33 @@ describe('a gap in the loaded messages', () => {
   test('is fetched as soon as it appears, and filled in place', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 10, text: 'line 10' }));
     expect(story.effects()).toEqual([
-      { type: 'query', query: { type: 'history', room: 'lobby', before: 10, limit: 5 }, id: 'gap lobby' },
+      {
+        type: 'query',
+        query: { type: 'history', room: 'lobby', before: 10, limit: 5 },
+        id: '',
+        purpose: expect.objectContaining({ type: 'gap' }),
+      },
     ]);
     expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10        bob: line 10']);
-    story.hear({ type: 'history', room: 'lobby', messages: messages(5, 9), more: true, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages: messages(5, 9), more: true });
     expect(indexes(story)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(story.effects()).toEqual([]);
   });
 
   test('that could not be loaded shows its size, and Enter loads it', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 10, text: 'line 10' }));
-    story.hear({ type: 'error', code: 'x', message: 'not now', id: 'gap lobby' });
+    story.answer('gap', { type: 'error', code: 'x', message: 'not now' });
     story.effects();
     expect(rows(story)).toContain(' -- 5 messages not loaded: Enter loads them');
     expect(story.press('return').effects()).toMatchObject([{ query: { before: 10, limit: 5 } }]);
-    story.hear({ type: 'history', room: 'lobby', messages: messages(8, 9), more: true, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages: messages(8, 9), more: true });
     expect(story.effects()).toMatchObject([{ query: { before: 8, limit: 3 } }]);
   });
 
   test('of one message is described in the singular', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 6 }));
     expect(rows(story)).toContain(' -- loading 1 message');
-    story.hear({ type: 'error', code: 'x', message: 'not now', id: 'gap lobby' });
+    story.answer('gap', { type: 'error', code: 'x', message: 'not now' });
     expect(rows(story)).toContain(' -- 1 message not loaded: Enter loads it');
   });
 
@@ -142,7 +148,7 @@ describe('a gap in the loaded messages', () => {
 
   test('whose messages were deleted says so, and is not fetched again', () => {
     const story = Story.online().hear(...messages(2, 4), message({ index: 10 }));
-    story.hear({ type: 'history', room: 'lobby', messages: messages(9, 9), more: false, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages: messages(9, 9), more: false });
     story.effects();
     expect(rows(story)).toContain(' -- 4 messages were deleted');
     expect(story.press('return').effects()).toEqual([]);
@@ -152,7 +158,7 @@ describe('a gap in the loaded messages', () => {
     const story = Story.online().hear(...messages(2, 60), ...messages(70, 90));
     story.press('pageup');
     const before = rows(story).slice(0, -1);
-    story.hear({ type: 'history', room: 'lobby', messages: messages(61, 69), more: true, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages: messages(61, 69), more: true });
     expect(rows(story).slice(-3, -1)).toEqual(before.slice(-2));
     expect(indexes(story)).toEqual(messages(2, 90).map(({ index }) => index));
   });
@@ -161,29 +167,23 @@ describe('a gap in the loaded messages', () => {
     const story = Story.online().hear(...messages(2, 60), ...messages(70, 90));
     story.press('pageup', 'pageup', 'pageup');
     const before = rows(story).slice(0, -1);
-    story.hear({ type: 'history', room: 'lobby', messages: messages(61, 69), more: true, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages: messages(61, 69), more: true });
     expect(rows(story).slice(0, -1)).toEqual(before);
   });
 });
 
 describe('the row above the first message', () => {
-  const emptyPage = { type: 'history', room: 'dev', messages: [], more: true, id: 'earlier dev' } as const;
+  const emptyPage = { type: 'history', room: 'dev', messages: [], more: true } as const;
 
   test('says how many earlier messages there are', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 41 }))
       .press('M-2')
-      .hear(emptyPage);
+      .answer('earlier', emptyPage);
     expect(rows(story)[0]).toBe(' -- 40 earlier messages: PgUp loads them');
     story.press('pageup');
     expect(rows(story)[0]).toBe(' -- loading earlier messages');
-    story.hear({
-      type: 'history',
-      room: 'dev',
-      messages: messages(39, 40, { room: 'dev' }),
-      more: false,
-      id: 'earlier dev',
-    });
+    story.answer('earlier', { type: 'history', room: 'dev', messages: messages(39, 40, { room: 'dev' }), more: false });
     expect(rows(story)[0]).toBe(' -- 38 earlier messages were deleted');
   });
 
@@ -191,7 +191,7 @@ describe('the row above the first message', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 2 }))
       .press('M-2')
-      .hear(emptyPage);
+      .answer('earlier', emptyPage);
     expect(rows(story)[0]).toBe(' -- 1 earlier message: PgUp loads it');
   });
 
@@ -219,14 +219,13 @@ function linked(room: string, position: number, name = room) {
     what: 'rooms',
     args: { room, position },
     rows,
-    id: `goto ?${position} ${room}`,
   } as const;
 }
 
 test('a link leads to the room that had its name, also if a newer room has taken that', () => {
   const story = Story.online().enter('/goto synod://lobby/7');
-  story.hear({ type: 'place', room: 'lobby', time: 0, index: 0, id: 'goto 7 lobby' }).effects();
-  expect(story.hear(linked('lobby', 7, 'attic')).effects()).toMatchObject([
+  story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 0 }).effects();
+  expect(story.answer('jump', linked('lobby', 7, 'attic')).effects()).toMatchObject([
     { command: { type: 'join', room: 'attic' } },
     { query: { type: 'place', room: 'attic', position: 7 } },
   ]);
@@ -256,7 +255,7 @@ test('fetched messages are inserted in order, whatever is loaded already', () =>
 
 describe('/goto', () => {
   const place = (story: Story, index: number) =>
-    story.hear({ type: 'place', room: 'lobby', time: TIME, index, id: story.chat.destination?.id ?? '' });
+    story.answer('jump', { type: 'place', room: 'lobby', time: TIME, index });
 
   test('shows a message that is loaded', () => {
     const story = Story.online()
@@ -280,15 +279,20 @@ describe('/goto', () => {
       .hear(...messages(9000, 9060))
       .enter('/goto #300');
     expect(story.effects()).toEqual([
-      { type: 'query', query: { type: 'history', room: 'lobby', before: 360, limit: 100 }, id: 'goto #300 lobby' },
+      {
+        type: 'query',
+        query: { type: 'history', room: 'lobby', before: 360, limit: 100 },
+        id: '',
+        purpose: expect.objectContaining({ type: 'jump' }),
+      },
     ]);
-    story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
+    story.answer('jump', { type: 'history', room: 'lobby', messages: messages(260, 359), more: true });
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 300');
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
     expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
     expect(story.press('escape', 'return').effects()).toMatchObject([
-      { query: { before: 9000, limit: 500 }, id: 'gap lobby' },
+      { query: { before: 9000, limit: 500 }, id: '', purpose: expect.objectContaining({ type: 'gap' }) },
     ]);
   });
 
@@ -297,14 +301,17 @@ describe('/goto', () => {
       .hear(...messages(2, 90))
       .enter('/goto 1042');
     expect(story.effects()).toEqual([
-      { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
+      {
+        type: 'query',
+        query: { type: 'place', room: 'lobby', time: 0, position: 1042 },
+        id: '',
+        purpose: expect.objectContaining({ type: 'jump' }),
+      },
     ]);
-    story.hear({ type: 'place', room: 'lobby', time: 0, index: 40, position: 1040, id: 'goto 1042 lobby' });
+    story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 40, position: 1040 });
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 40');
     story.enter('/goto 09:00');
-    expect(story.effects()).toMatchObject([
-      { query: { type: 'place', room: 'lobby' }, id: expect.stringMatching(/^goto @\d+ lobby$/) },
-    ]);
+    expect(story.effects()).toMatchObject([{ query: { type: 'place', room: 'lobby' }, purpose: { type: 'jump' } }]);
     expect(rows(place(story, 20))[0]).toBe('09:10      ▸ bob: line 20');
   });
 
@@ -314,9 +321,9 @@ describe('/goto', () => {
     expect(rows(story.enter('/goto nowhere')).join(' ')).toMatch(
       /nowhere is not a message or a time to go to: use a[ ┊]+position/,
     );
-    story.enter('/goto #7').hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #7 lobby' });
+    story.enter('/goto #7').answer('jump', { type: 'history', room: 'lobby', messages: [], more: false });
     expect(rows(story).slice(-2).join(' ')).toMatch(/-- #lobby has no message #7 yet: the last[ ┊]+one is #1$/);
-    story.enter('/goto 5').hear({ type: 'error', code: 'x', message: 'not now', id: 'goto 5 lobby' });
+    story.enter('/goto 5').answer('jump', { type: 'error', code: 'x', message: 'not now' });
     expect(rows(story).at(-1)).toBe('09:10 !! error: not now');
   });
 
@@ -338,8 +345,8 @@ describe('/goto', () => {
     expect(story.effects()).toEqual([]);
   });
 
-  const found = (requested: number, index: number, position = index) =>
-    ({ type: 'place', room: 'lobby', time: 0, index, position, id: `goto ${requested} lobby` }) as const;
+  const found = (index: number, position = index) =>
+    ({ type: 'place', room: 'lobby', time: 0, index, position }) as const;
   const told = (story: Story) => {
     const last = story.chat.current.entries.at(-1);
     return last?.type === 'notice' ? last.text : '';
@@ -347,22 +354,22 @@ describe('/goto', () => {
 
   test('shows the message before a position that is not in the room, and says so', () => {
     const story = Story.online().hear(...messages(2, 90));
-    story.enter('/goto 99999').hear(found(99_999, 90));
+    story.enter('/goto 99999').answer('jump', found(90));
     expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
-    story.enter('/goto 30').hear(found(30, 30));
+    story.enter('/goto 30').answer('jump', found(30));
     expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
-    story.enter('/goto 31').hear(found(31, 30));
+    story.enter('/goto 31').answer('jump', found(30));
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 30');
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
   });
 
   test('says when a room has no message at or before a position', () => {
-    const story = Story.online().enter('/goto 1').hear(found(1, 0));
+    const story = Story.online().enter('/goto 1').answer('jump', found(0));
     expect(told(story)).toBe('#lobby has no messages that early: /goto #1 shows its first message');
-    const none = new Story().enter('/goto 5').hear(found(5, 0));
+    const none = new Story().enter('/goto 5').answer('jump', found(0));
     expect(told(none)).toBe('#lobby has no messages yet');
     const empty = new Story().enter('/goto #1');
-    empty.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #1 lobby' });
+    empty.answer('jump', { type: 'history', room: 'lobby', messages: [], more: false });
     expect(told(empty)).toBe('#lobby has no messages yet');
   });
 
@@ -371,12 +378,12 @@ describe('/goto', () => {
       .hear(...messages(9900, 9950))
       .enter('/goto 5')
       .enter('/goto 1042')
-      .hear(found(5, 5));
+      .answer('jump', found(5), 0);
     expect(told(story)).toBe('');
-    story.enter('/goto #70').enter('/goto #5000').hear(found(1042, 1040));
-    story.hear({ type: 'history', room: 'lobby', more: true, messages: messages(30, 129), id: 'goto #70 lobby' });
+    story.enter('/goto #70').enter('/goto #5000').answer('jump', found(1040), 1);
+    story.answer('jump', { type: 'history', room: 'lobby', more: true, messages: messages(30, 129) }, 2);
     expect(told(story)).toBe('');
-    story.hear({ type: 'history', room: 'lobby', more: true, messages: messages(4960, 5059), id: 'goto #5000 lobby' });
+    story.answer('jump', { type: 'history', room: 'lobby', more: true, messages: messages(4960, 5059) });
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5000');
   });
 
@@ -386,22 +393,21 @@ describe('/goto', () => {
       room: 'lobby',
       more: true,
       messages: messages(30, 129),
-      id: 'goto #70 lobby',
     } as const;
     const story = Story.online()
       .hear(...messages(9900, 9950))
       .enter('/goto #70')
       .enter('/goto #70')
-      .hear(answer)
+      .answer('jump', answer)
       .press('M-end');
     const end = rows(story);
-    expect(rows(story.hear(answer))).toEqual(end);
+    expect(rows(story.answer('jump', answer))).toEqual(end);
   });
 
   test('reports a room that cannot be joined once', () => {
     const story = Story.online().enter('/goto synod://%20bad/5');
     story.hear({ type: 'error', code: 'bad-room', message: 'no name' });
-    story.hear({ type: 'error', code: 'no-such-room', message: 'there is none', id: 'goto 5  bad' });
+    story.answer('jump', { type: 'error', code: 'no-such-room', message: 'there is none' });
     expect(told(story)).toBe('error: no name');
   });
 
@@ -409,7 +415,7 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
-    story.hear({ type: 'history', room: 'lobby', messages: messages(40, 64), more: false, id: 'goto #5 lobby' });
+    story.answer('jump', { type: 'history', room: 'lobby', messages: messages(40, 64), more: false });
     expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10      ▸ bob: line 40']);
     expect(rows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
   });
@@ -419,8 +425,10 @@ describe('/goto', () => {
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.effects();
-    story.hear({ type: 'history', room: 'lobby', messages: messages(40, 64), more: true, id: 'goto #5 lobby' });
-    expect(story.effects()).toMatchObject([{ query: { type: 'history', before: 6 }, id: 'goto #5 lobby' }]);
+    story.answer('jump', { type: 'history', room: 'lobby', messages: messages(40, 64), more: true });
+    expect(story.effects()).toMatchObject([
+      { query: { type: 'history', before: 6 }, id: '', purpose: expect.objectContaining({ type: 'jump' }) },
+    ]);
   });
 
   test('asks the server for the oldest message that is left', () => {
@@ -428,12 +436,17 @@ describe('/goto', () => {
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.effects();
-    story.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'goto #5 lobby' });
+    story.answer('jump', { type: 'history', room: 'lobby', messages: [], more: false });
     expect(story.effects()).toEqual([
-      { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 0 }, id: 'goto first lobby' },
+      {
+        type: 'query',
+        query: { type: 'place', room: 'lobby', time: 0, position: 0 },
+        id: '',
+        purpose: expect.objectContaining({ type: 'jump' }),
+      },
     ]);
-    story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
-    story.hear({ type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false, id: 'goto #1793 lobby' });
+    story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 1793 });
+    story.answer('jump', { type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false });
     expect(rows(story)[1]).toBe('09:10      ▸ bob: line 1793');
     expect(rows(story).join(' ')).toMatch(
       /message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/,
@@ -443,19 +456,24 @@ describe('/goto', () => {
   test('joins the room of a link first', () => {
     const story = Story.online();
     story.enter('/goto synod://old/7').effects();
-    expect(story.hear(linked('old', 7, 'dev')).effects()).toMatchObject([
+    expect(story.answer('jump', linked('old', 7, 'dev')).effects()).toMatchObject([
       { type: 'post', command: { type: 'join', room: 'dev' } },
-      { type: 'query', query: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
+      {
+        type: 'query',
+        query: { type: 'place', room: 'dev', time: 0, position: 7 },
+        id: '',
+        purpose: expect.objectContaining({ type: 'jump' }),
+      },
     ]);
     story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...messages(4, 60, { room: 'dev' }));
-    story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
+    story.press('M-1').answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
     expect(story.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5');
   });
 
   test('highlights the linked message if its lookup finishes before the join', () => {
-    const story = Story.online().enter('/goto synod://dev/7').hear(linked('dev', 7));
-    story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
+    const story = Story.online().enter('/goto synod://dev/7').answer('jump', linked('dev', 7));
+    story.answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
     story.hear(...messages(4, 60, { room: 'dev', earlier: true }));
     story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
     expect(story.chat.current).toMatchObject({ name: 'dev', highlighted: 5 });
@@ -467,14 +485,16 @@ describe('/goto', () => {
         .hear(message({ index: 2, text: `see ${link}` }))
         .enter('/open');
       expect(story.current).toBe('@bob');
-      expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'goto 7 @bob' }));
+      expect(story.effects()).toContainEqual(
+        expect.objectContaining({ query: { type: 'place', room: '@bob', time: 0, position: 7 } }),
+      );
     }
     expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/between other people/);
   });
 
   test('closes a first room that cannot be joined', () => {
     const story = new Story();
-    story.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: 'join lobby' });
+    story.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: FIRST_JOIN });
     expect([story.rooms.map(({ name }) => name), told(story)]).toEqual([[''], 'error: it is private']);
   });
 
@@ -494,7 +514,7 @@ test('a user who switches rooms while /goto is pending stays in the new room', (
     .enter('/goto #300')
     .press('M-2')
     .type('secr');
-  story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
+  story.answer('jump', { type: 'history', room: 'lobby', messages: messages(260, 359), more: true });
   expect(story.current).toBe('dev');
   expect(rows(story).slice(-2).join('')).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
   expect(rows(story.press('M-1'))[0]).toBe('09:10      ▸ bob: line 300');
@@ -505,7 +525,7 @@ test('messages that were fetched last are not dropped when there are too many', 
     .hear(...messages(90_000, 90_060))
     .press('pageup', 'pageup');
   story.hear(...messages(90_061, 110_000));
-  story.hear({ type: 'history', room: 'lobby', messages: messages(89_900, 89_999), more: true, id: 'earlier lobby' });
+  story.answer('earlier', { type: 'history', room: 'lobby', messages: messages(89_900, 89_999), more: true });
   expect(indexes(story)).toContain(89_900);
   expect(indexes(story)).not.toContain(109_999);
   expect(indexes(story).at(-1)).toBe(110_000);
@@ -537,16 +557,10 @@ describe('direct conversations', () => {
 
   test('fetch their history once, when they are first shown while online', () => {
     const query = { type: 'history', room: '@bob', before: 0, limit: 100 } as const;
-    const requested = { type: 'query', query, id: 'earlier @bob' };
+    const requested = { type: 'query', query, id: '', purpose: expect.objectContaining({ type: 'earlier' }) };
     const story = Story.online().enter('/query bob');
     expect(story.effects()).toContainEqual(requested);
-    story.hear({
-      type: 'history',
-      room: '@bob',
-      messages: messages(1, 3, { room: '@bob' }),
-      more: false,
-      id: 'earlier @bob',
-    });
+    story.answer('earlier', { type: 'history', room: '@bob', messages: messages(1, 3, { room: '@bob' }), more: false });
     expect(story.press('M-1', 'M-2').effects()).not.toContainEqual(requested);
     expect(rows(story).at(-1)).toBe('09:10        bob: line 3');
     const away = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' }).enter('/query bob');
@@ -557,6 +571,8 @@ describe('direct conversations', () => {
   test('have missing messages fetched, as rooms have', () => {
     const story = Story.online().hear(message({ room: '@bob', index: 1 }), message({ room: '@bob', index: 9 }));
     const query = { type: 'history', room: '@bob', before: 9, limit: 7 };
-    expect(story.effects().slice(1)).toEqual([{ type: 'query', query, id: 'gap @bob' }]);
+    expect(story.effects().slice(1)).toEqual([
+      { type: 'query', query, id: '', purpose: expect.objectContaining({ type: 'gap' }) },
+    ]);
   });
 });

@@ -76,9 +76,8 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   'what was found': {
     own: (row, column) => row === 2 && column >= CONVERSATION.from,
     tell: (story, text) =>
-      story.enter('/search x').hear({
+      story.enter('/search x').answer('search', {
         type: 'found',
-        id: 'search 0 x',
         room: '',
         text: 'x',
         messages: [{ ...message({ text, index: 3 }), matches: [[0, 1]] }],

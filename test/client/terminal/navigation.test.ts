@@ -1,5 +1,5 @@
 /** Getting around by keys alone: the thread pane, the switcher and the inbox. */
-import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import { type ClientEvent, idOf, type MessageEvent } from '../../../src/client/session/events';
 import { needsTick } from '../../../src/client/terminal/update';
 import { cellsOf } from '../../../src/client/terminal/view/cells';
 import { CODES } from '../../../src/client/terminal/view/links';
@@ -24,11 +24,11 @@ function serve(story: Story, last = 3): Story {
   const rows = [{ room: 'lobby', root: 2, read: 2, unread: last - 2, muted: false }];
   const answers = story.effects().flatMap((effect): ClientEvent[] => {
     if (effect.type !== 'query') return [];
-    const { query, id } = effect;
+    const [{ query }, origin] = [effect, idOf({ ...effect, line: 0 })];
     if (query.type === 'thread')
-      return [{ type: 'thread', id, room: 'lobby', root: 2, messages, more: false, moreAfter: false }];
+      return [{ type: 'thread', ...origin, room: 'lobby', root: 2, messages, more: false, moreAfter: false }];
     return query.type === 'query' && query.what === 'threads'
-      ? [{ type: 'answer', what: 'threads', args: {}, rows, id }]
+      ? [{ type: 'answer', what: 'threads', args: {}, rows, ...origin }]
       : [];
   });
   return answers.length > 0 ? serve(story.hear(...answers), last) : story;

@@ -1,5 +1,7 @@
 /** How far a person has read is shared by all their windows. */
+
 import { linkTo } from '../../../src/client/commands/history-location';
+import { idOf } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, Story, sidebar } from './window-model';
@@ -109,7 +111,13 @@ describe('a room with 300 unread messages', () => {
       const older = all.slice(0, (effect.query.before || 401) - 1);
       const messages = older.slice(-effect.query.limit);
       served(
-        story.hear({ type: 'history', room: 'lobby', messages, more: older.length > messages.length, id: effect.id }),
+        story.hear({
+          type: 'history',
+          room: 'lobby',
+          messages,
+          more: older.length > messages.length,
+          ...idOf({ ...effect, line: 0 }),
+        }),
       );
     }
     return story;
@@ -157,7 +165,7 @@ describe('a room with 300 unread messages', () => {
     story
       .hear({ type: 'status', state: 'online', server: 1, reason: '' }, counts)
       .enter(`/goto ${linkTo('lobby', 200)}`);
-    served(story.hear({ type: 'place', room: 'lobby', time: 0, index: 200, id: 'goto 200 lobby' }));
+    served(story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 200 }));
     expect([shown(story)[0], story.chat.current.unread]).toEqual([200, 300]);
     expect(shown(story.enter('/latest')).at(-1)).toBe(400);
   });

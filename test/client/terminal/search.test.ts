@@ -16,7 +16,7 @@ function found(positions: readonly number[], more: Partial<FoundEvent> = {}): Fo
     ...message({ room: 'dev', position, text, time: TIME - 9e7 }),
     matches: [[226, 229] as const],
   }));
-  return { type: 'found', id: 'search 0 tea', room: '', text: 'tea', before: 0, messages, ...more };
+  return { type: 'found', room: '', text: 'tea', before: 0, messages, ...more };
 }
 
 function searching(): Story {
@@ -28,7 +28,7 @@ function searching(): Story {
 test('results show room, date and highlighted match; Enter jumps there, and /search returns', () => {
   const story = searching();
   expect(queries(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
-  story.hear(found([50, 30])).press('down');
+  story.answer('search', found([50, 30])).press('down');
   expect(rows(story).slice(1)).toEqual([
     '  2026-11-22 #dev bob: …far before green tea',
     '> 2026-11-22 #dev bob: …far before green tea',
@@ -42,19 +42,18 @@ test('results show room, date and highlighted match; Enter jumps there, and /sea
 });
 
 test('reaching the last result fetches older ones, and results of an earlier search are ignored', () => {
-  const story = searching().hear(found([50, 30], { before: 30 }));
+  const story = searching().answer('search', found([50, 30], { before: 30 }));
   story.effects();
   expect(queries(story.press('down', 'down'))).toMatchObject([{ before: 30 }]);
-  story.hear(found([20], { id: 'search 30 tea' }));
+  story.answer('search', found([20]));
   expect(story.chat.search?.messages).toHaveLength(3);
-  expect(rows(story.enter('/search milk').hear(found([1]))).slice(1)).toEqual(['  searching']);
+  expect(rows(story.enter('/search milk').answer('search', found([1]), 0)).slice(1)).toEqual(['  searching']);
 });
 
 test('an incomplete index is reported, and the results do not hide an error', () => {
-  expect(rows(searching().hear(found([], { indexed: 40 })))[1]).toContain('the index is only 40 % built');
-  const failed = searching().hear({
+  expect(rows(searching().answer('search', found([], { indexed: 40 })))[1]).toContain('the index is only 40 % built');
+  const failed = searching().answer('search', {
     type: 'error',
-    id: 'search 0 tea',
     code: 'bad-text',
     message: 'the filter has: must be has:file or has:link',
   });

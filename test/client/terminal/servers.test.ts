@@ -107,14 +107,14 @@ describe('missing messages', () => {
     expect(shown(story).banner).toEqual([]);
     expect(statusOf(story)).toMatch(/\| 2 messages not loaded +F1 help$/);
     const messages = [message({ index: 2, position: 2 }), message({ index: 3, position: 3 })];
-    story.hear({ type: 'history', room: 'lobby', messages, more: true, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages, more: true });
     expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
   });
 
   test('raise no alarm if they were deleted', () => {
     const story = Story.online();
     story.hear(message({ index: 1, position: 1 }), message({ index: 4, position: 4 }));
-    story.hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'gap lobby' });
+    story.answer('gap', { type: 'history', room: 'lobby', messages: [], more: false });
     expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
   });
 });

@@ -179,9 +179,7 @@ describe('/ignore', () => {
     const story = ignoringBob();
     const messages = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
     const found = messages.map((message) => ({ ...message, matches: [] }));
-    story
-      .enter('/search spam')
-      .hear({ type: 'found', id: 'search 0 spam', room: '', text: 'spam', before: 0, messages: found });
+    story.enter('/search spam').answer('search', { type: 'found', room: '', text: 'spam', before: 0, messages: found });
     expect(foundItems(story.chat)).toMatchObject([{ nick: 'carla' }]);
   });
 

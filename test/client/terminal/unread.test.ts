@@ -1,5 +1,7 @@
 /** Unread messages and the divider, compared with what the screen has shown. */
+
 import fc from 'fast-check';
+import type { Purpose } from '../../../src/client/model/effects';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -40,7 +42,7 @@ class Reader {
   /** The expected position of each room's divider, if any. */
   readonly mark: Record<RoomName, number | undefined> = { lobby: undefined, dev: undefined };
   private readonly delivered: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
-  private readonly requested: { room: string; before: number; limit: number; id: string }[] = [];
+  private readonly requested: { room: string; before: number; limit: number; purpose: Purpose | undefined }[] = [];
   private positions = 1;
   /** Whether the last response made the window jump to a message. */
   isGoing = false;
@@ -108,15 +110,21 @@ class Reader {
   /** Answers the oldest pending query. */
   answer(): void {
     const query = this.requested.shift();
-    this.isGoing = query?.id.startsWith('goto') ?? false;
+    this.isGoing = query?.purpose?.type === 'jump';
     if (!query) return;
-    this.page(query.room as RoomName, query.before, query.limit, query.id);
+    this.page(query.room as RoomName, query.before, query.limit, query.purpose);
   }
 
   /** Delivers a history page, which may include undelivered messages. */
-  page(room: RoomName, before: number, limit: number, id: string): void {
+  page(room: RoomName, before: number, limit: number, purpose?: Purpose): void {
     const all = this.said[room].filter(({ index }) => before === 0 || index < before);
-    const event: HistoryEvent = { type: 'history', room, messages: all.slice(-limit), more: all.length > limit, id };
+    const event: HistoryEvent = {
+      type: 'history',
+      room,
+      messages: all.slice(-limit),
+      more: all.length > limit,
+      ...(purpose && { purpose }),
+    };
     this.story.hear(event);
   }
 
@@ -154,7 +162,7 @@ class Reader {
     this.seesArrival = false;
     for (const effect of this.story.effects()) {
       if (effect.type === 'query' && effect.query.type === 'history')
-        this.requested.push({ ...effect.query, id: effect.id });
+        this.requested.push({ ...effect.query, purpose: effect.purpose });
       if (effect.type !== 'read') continue;
       expect(effect.index).toBeGreaterThan(this.told[effect.room] ?? 0);
       // The user's own messages count as read.
@@ -200,7 +208,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
   if (what === 'burst') return reader.burst(room);
   if (what === 'come') return reader.come(room);
   if (what === 'answer') return reader.answer();
-  if (what === 'page') return reader.page(room, reader.said[room].length + 1 - back, 8, '');
+  if (what === 'page') return reader.page(room, reader.said[room].length + 1 - back, 8);
   if (what === 'focus') {
     reader.story.happen({ type: 'focus', focused: rest.focused === true });
     return;

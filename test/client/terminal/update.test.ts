@@ -1,3 +1,4 @@
+import { FIRST_JOIN } from '../../../src/client/model/effects';
 import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/messages';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
 import type { Presence } from '../../../src/client/session/events';
@@ -36,7 +37,7 @@ function ack(id: string, seq: number) {
 
 test('the window first joins its room', () => {
   const story = new Story();
-  expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: 'join lobby' }]);
+  expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: FIRST_JOIN }]);
   expect(story.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, connection: { state: 'connecting' } });
 });
 
@@ -279,7 +280,11 @@ describe('people', () => {
     expect(nicks(story)).toEqual([]);
     story.effects();
     story.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
-    expect(story.effects()).toMatchObject([{ query: { what: 'names', args: { room: 'lobby' } } }, {}]);
+    expect(story.effects()).toMatchObject([
+      { query: { what: 'names', args: { room: 'lobby' } } },
+      {},
+      { query: { type: 'history' } },
+    ]);
   });
 
   test('are not asked for after a kick, which the servers would refuse', () => {
@@ -438,7 +443,7 @@ describe('earlier messages', () => {
   }
 
   const query = { type: 'history', room: 'lobby', before: 51, limit: 100 };
-  const requested = { type: 'query', query, id: 'earlier lobby' };
+  const requested = { type: 'query', query, id: '', purpose: expect.objectContaining({ type: 'earlier' }) };
 
   test('are fetched once, before they are visible', () => {
     const story = late().press('pageup', 'pageup');
@@ -492,7 +497,7 @@ describe('earlier messages', () => {
   test('are not fetched when there are none', () => {
     const story = late()
       .press('pageup')
-      .hear({ type: 'history', room: 'lobby', messages: [], more: false, id: 'earlier lobby' });
+      .answer('earlier', { type: 'history', room: 'lobby', messages: [], more: false });
     story.effects();
     story.press('pageup');
     expect(story.effects()).toEqual([]);
@@ -500,7 +505,7 @@ describe('earlier messages', () => {
 
   test('are fetched again after an error', () => {
     const story = late().press('pageup');
-    story.hear({ type: 'error', code: 'too-many-queries', message: 'no', id: 'earlier lobby' });
+    story.answer('earlier', { type: 'error', code: 'too-many-queries', message: 'no' });
     expect(room(story).earlier).toBe('unrequested');
     expect(notices(story)).toEqual(['error: no']);
     story.effects();
@@ -509,8 +514,10 @@ describe('earlier messages', () => {
 
   test('of a new conversation do not exist, which is no error', () => {
     const story = Story.online().enter('/msg @zed').press('pageup');
-    expect(story.effects()).toMatchObject([{ query: { type: 'history', room: '@zed' }, id: 'earlier @zed' }]);
-    story.hear({ type: 'error', code: 'no-such-room', message: 'there is none', id: 'earlier @zed' });
+    expect(story.effects()).toMatchObject([
+      { query: { type: 'history', room: '@zed' }, id: '', purpose: expect.objectContaining({ type: 'earlier' }) },
+    ]);
+    story.answer('earlier', { type: 'error', code: 'no-such-room', message: 'there is none' });
     expect(notices(story)).toEqual([]);
     expect(story.press('pageup').effects()).toEqual([]);
   });

@@ -4,6 +4,7 @@ import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/s
 import { findMentions } from '../../../src/chat/notifications/mentions';
 import { usualLevel } from '../../../src/chat/notifications/notification-levels';
 import type { SidebarRow } from '../../../src/chat/rooms/sidebar-row';
+import type { Purpose } from '../../../src/client/model/effects';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
@@ -90,6 +91,8 @@ export class Story {
   private wanted: WindowEffect[] = [];
   /** The effects that tell others who is typing. Nearly every story has some. */
   readonly hints: WindowEffect[] = [];
+  /** The purposes of all queries so far. */
+  readonly purposes: Purpose[] = [];
   private entered = '';
 
   constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice') {
@@ -139,7 +142,15 @@ export class Story {
     const { model, effects } = update(this.state, event);
     this.state = model;
     for (const effect of effects) (effect.type === 'typing' ? this.hints : this.wanted).push(effect);
+    for (const effect of effects) if (effect.type === 'query' && effect.purpose) this.purposes.push(effect.purpose);
     return this;
+  }
+
+  /** Responds to a query with this purpose. @param at which of them, as for `Array.at` */
+  answer(type: Purpose['type'], event: ClientEvent, at = -1): this {
+    const purpose = this.purposes.filter((one) => one.type === type).at(at);
+    if (!purpose) throw new Error(`no query has the purpose ${type}`);
+    return this.hear({ ...event, ...{ purpose } });
   }
 
   hear(...events: readonly ClientEvent[]): this {
