@@ -50,7 +50,7 @@ const SCHEMA_CALL = /(?<=[=:,] |\()(record|nested|typed|checked|listOf|oneOf|tex
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
-    build.onLoad({ filter: /src\/chat\/[\w/-]+\.ts$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /src\/(chat|client\/commands)\/[\w/-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
@@ -59,7 +59,7 @@ const withoutRules = {
     }),
 };
 
-/** The `apply` of each command, the `summary`, `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
+/** The `apply` of each command, the `summary`, `advice`, `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
 function rulesIn(node) {
   // Servers put refusals into words, so the web app needs only their names.
   if (ts.isVariableDeclaration(node) && node.name.text === 'REFUSAL_TEXTS') return functionsIn(node);
@@ -67,9 +67,11 @@ function rulesIn(node) {
   const name = ts.isCallExpression(node) && node.expression.text;
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];
+  // The web app reads no `--json` input.
+  if (name === 'jsonForm') return [node];
   if (name === 'query')
     return node.arguments[1].properties.flatMap(({ name, initializer }) =>
-      initializer && ['summary', 'answer', 'scans'].includes(name.text) ? [initializer] : [],
+      initializer && ['summary', 'advice', 'answer', 'scans'].includes(name.text) ? [initializer] : [],
     );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
