@@ -59,7 +59,7 @@ const withoutRules = {
     }),
 };
 
-/** The `apply` of each command, the `summary`, `advice`, `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
+/** The `apply` and summary of each command, the `summary`, `advice`, `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
 function rulesIn(node) {
   // Servers put refusals into words, so the web app needs only their names.
   if (ts.isVariableDeclaration(node) && node.name.text === 'REFUSAL_TEXTS') return functionsIn(node);
@@ -69,6 +69,8 @@ function rulesIn(node) {
     return [node.arguments[2]];
   // The web app reads no `--json` input.
   if (name === 'jsonForm') return [node];
+  if (ts.isCallExpression(node) && node.expression.name?.text === 'publish')
+    return [...rulesIn(node.expression), node.arguments[0]];
   if (name === 'query')
     return node.arguments[1].properties.flatMap(({ name, initializer }) =>
       initializer && ['summary', 'advice', 'answer', 'scans'].includes(name.text) ? [initializer] : [],

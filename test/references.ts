@@ -109,8 +109,7 @@ export function operations(): string {
   const rows = OPERATIONS.map(({ method, name, fields, more, summary }) => [
     code(`${method} ${name}`),
     fieldsOf(fields, more).join(' '),
-    // An operation without a summary of its own has one that only repeats its name.
-    new RegExp(`^the \\w+ ${name}\\b`).test(summary) ? '' : prose(summary),
+    prose(summary),
   ]);
   return table(
     ['operation', 'fields', 'summary'],

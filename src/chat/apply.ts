@@ -248,7 +248,7 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, refuse('session-gone'));
   } else if (!state.people.has(session.person)) {
     if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
-    const { applyForGateway } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
+    const { applyForGateway } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields>;
     if (applyForGateway && isFromGateway({ state, ...session }))
       return addOutcome(1, position, applyForGateway(application, command));
     const isEnd = command.type === 'close';
@@ -303,7 +303,7 @@ function applyCommand(
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !isForWebhooks(one)) return refuse('webhook-only-posts');
     if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return refuse('not-for-guests');
-    return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
+    return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields>).apply(request, one);
   };
   const run = (one: PlainCommand): Result => {
     const { position } = state;

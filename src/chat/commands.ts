@@ -87,8 +87,8 @@ export const Command = withSay(COMMANDS, () => true) as Schema<Command>;
 export type CommandOf<Type extends Command['type']> = Extract<Command, { readonly type: Type }>;
 
 /** The commands that programs may send directly, through `--json` or the library. */
-export type PublicCommand = Extract<FeatureCommand, { readonly isPublic: true }>;
-export const PUBLIC_COMMANDS = GroupCommand.members.filter((one): one is PublicCommand => one.isPublic);
+export type PublicCommand = Extract<FeatureCommand, { readonly summary: string }>;
+export const PUBLIC_COMMANDS = GroupCommand.members.filter((one): one is PublicCommand => 'summary' in one);
 
 /** Unwraps `once` and `advance` to the commands inside them. Any other command is returned as is. */
 export function carriedBy<One extends Command | GroupCommand>(

@@ -41,12 +41,10 @@ export function numbered<Item>(features: readonly (readonly Item[])[]): Readonly
 /** Why a command was refused, or undefined if it was applied. A refused command changes nothing. */
 export type Result = Refusal | undefined;
 
-export interface CommandDescription<Type extends string, Described extends Fields, IsPublic>
+export interface CommandDescription<Type extends string, Described extends Fields>
   extends TypedSchema<Typed<Type, Described>> {
   readonly type: Type;
   readonly fields: Described;
-  /** Whether programs may send this command directly, through `--json` or the library. */
-  readonly isPublic: IsPublic;
   /** Whether the server looks up the message named by the command's `room` and `index` before proposing the command. */
   readonly isAboutMessage?: true;
   /** Set if older servers cannot decode the command. It is not proposed until the log has enabled this version (ADR 26). */
@@ -54,6 +52,11 @@ export interface CommandDescription<Type extends string, Described extends Field
   apply(request: Request, command: ValuesOf<Described>): Result;
   /** Runs instead of `apply` if a gateway has sent the command with its own key. */
   applyForGateway?(application: Application, command: ValuesOf<Described>): Result;
+  /**
+   * Offers the command in the HTTP API, `--json` and the library, with a summary for their reference. Do not publish a command that
+   * the client must prepare first, for example by generating a secret.
+   */
+  publish(summary: string): Omit<CommandDescription<Type, Described>, 'publish'> & { readonly summary: string };
 }
 
 /** @param apply annotate its return type as `Result`, or type inference becomes circular */
@@ -61,8 +64,9 @@ export function command<const Type extends string, const Described extends Field
   type: Type,
   fields: Described,
   apply: (request: Request, command: ValuesOf<Described>) => Result,
-): CommandDescription<Type, Described, true> {
-  return { ...typed(type, fields), type, fields, isPublic: true, apply };
+): CommandDescription<Type, Described> {
+  const described = { ...typed(type, fields), type, fields, apply };
+  return { ...described, publish: (summary) => ({ ...described, summary }) };
 }
 
 /** Declares a command that only a gateway may send, in a session that it has opened with `people.gatewayKey`. */
@@ -70,21 +74,13 @@ export function gatewayCommand<const Type extends string, const Described extend
   type: Type,
   fields: Described,
   applyForGateway: (application: Application, command: ValuesOf<Described>) => Result,
-): CommandDescription<Type, Described, false> {
-  const refused = command(type, fields, (): Result => refuse('only-gateways'));
-  return { ...internal(refused), applyForGateway };
+): CommandDescription<Type, Described> {
+  return { ...command(type, fields, (): Result => refuse('only-gateways')), applyForGateway };
 }
 
 /** Whether a query or a session is a gateway's own. */
 export function isFromGateway({ state, person, device }: QueryContext): boolean {
   return device === state.access.gatewayKey && !state.people.has(person);
-}
-
-/** Hides a command from the public API, because the client must prepare it first, for example by generating a secret. */
-export function internal<Type extends string, Described extends Fields>(
-  described: CommandDescription<Type, Described, true>,
-): CommandDescription<Type, Described, false> {
-  return { ...described, isPublic: false };
 }
 
 /**

@@ -5,9 +5,10 @@ import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
 
 export const DESCRIPTIONS = new Map<string, Schema<unknown>>(
-  [Say, ...GroupCommand.members.filter(({ type, isPublic }) => isPublic || type === 'direct' || type === 'retain')].map(
-    (one) => [one.type, one],
-  ),
+  [
+    Say,
+    ...GroupCommand.members.filter((one) => 'summary' in one || one.type === 'direct' || one.type === 'retain'),
+  ].map((one) => [one.type, one]),
 );
 
 /** The names that exist when a command is sent. */

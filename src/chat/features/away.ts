@@ -14,13 +14,12 @@ import { type Person, PersonState } from '../people/people';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, namedLike, PROFILE_ROW, profileRow } from './profiles';
 
-/** Sets the away text. An empty text clears the away status. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
   const refusal = refuseNote(text, state.limits) ?? (text === '' ? undefined : refuseMuted(state, person.key));
   if (refusal) return refusal;
   if (person.away !== text) application.onChanged(person);
   person.away = text;
-});
+}).publish('mark yourself away; an empty text marks you as back');
 
 const people = query('people', {
   summary: 'who is online, the oldest account first; `mask` is a pattern for usernames, with `*` and `?`',

@@ -16,7 +16,7 @@ import {
 } from '../access/preconditions';
 import { hasAccess, mayRead } from '../access/visibility';
 import type { Request } from '../application';
-import { command, type DateOf, feature, internal, listed, type QueryContext, query, type Result } from '../feature';
+import { command, type DateOf, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, syntheticKey } from '../ids';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../people/bot-owners';
@@ -83,10 +83,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   if (!hadToken) forgetHiddenPast(state, bot);
 }
 
-/**
- * Makes an admin the owner of a bot or webhook, keeping its token or URL. A revoked one stays revoked. The bot of a suspended
- * owner needs a new token too, because that owner knows it and could read messages with it.
- */
+/** A revoked token stays revoked. The bot of a suspended owner needs a new one too, because that owner could read with it. */
 const takeOver = adminCommand('take-over-bot', { nick: text }, ({ state, person }, { nick }): AdminResult => {
   const found = findBot(state, nick);
   if (!('key' in found)) return found;
@@ -94,9 +91,8 @@ const takeOver = adminCommand('take-over-bot', { nick: text }, ({ state, person 
   if (bot.devices.length === 0 || !hasAccess(state, bot.key)) return refuse('nothing-to-take-over', bot.nick, bot.role);
   state.updatePerson(bot, { inviter: person.key });
   return `took over the ${kindOfBot(bot)} ${bot.nick}`;
-});
+}).publish('become the owner of a bot or webhook, which keeps its token or URL; for admins');
 
-/** With `own`, a bot or webhook gets its own rate limits and quotas, equal to a person's. Otherwise it shares its owner's. */
 const setBudget = adminCommand(
   'set-bot-budget',
   { nick: text, own: withDefault(flag, true) },
@@ -107,7 +103,7 @@ const setBudget = adminCommand(
     else state.table(OwnBudgets).delete(bot.key);
     return `gave the ${kindOfBot(bot)} ${bot.nick} ${own ? 'a budget of its own' : 'the budget of its owner'}`;
   },
-);
+).publish("give a bot or webhook a person's limits; with own: false it shares its owner's; for admins");
 
 /** Enforces a member's limits of bots and of their names. A bot with its own budget uses only a name. */
 function refuseOneMore(state: ChatState, { key }: Person, isNewName: boolean): Refusal | undefined {
@@ -126,13 +122,12 @@ function findBot(state: ChatState, nick: string): Person | Refusal {
   return refuse('no-such-bot', nick);
 }
 
-/** Removes a bot or webhook: its token is revoked and it leaves its rooms. Its messages stay. */
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
   const found = state.personNamed(nick);
   if (!found || found.state === 'removed' || !mayManageBot(state, person, found)) return refuse('not-your-bot', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
-});
+}).publish('remove a bot or webhook from its rooms, and revoke its token; its messages stay');
 
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room | undefined, name: string): Result {
   if (!room) return key === HOST_ADMIN ? refuse('no-room-for-bot', name) : notInRoom(name);
@@ -234,7 +229,7 @@ const owned = query('owned-bots', {
 });
 
 export const bots = feature({
-  commands: [internal(add('add-bot', 'bot')), internal(add('add-webhook', 'webhook')), removeBot, takeOver, setBudget],
+  commands: [add('add-bot', 'bot'), add('add-webhook', 'webhook'), removeBot, takeOver, setBudget],
   queries: [list('bots', 'bot'), list('webhooks', 'webhook'), owned],
   tables: [OwnBudgets],
 });

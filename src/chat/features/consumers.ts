@@ -5,19 +5,18 @@ import { ConsumerName, MAX_CONSUMERS } from '../people/people';
 import { refuse } from '../refusals';
 import { releaseKeys, UsedKeys } from '../sessions/exactly-once';
 
-/** Creates a consumer at the end of the log. If it already exists, its position is unchanged. */
 const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
   const { consumers } = person;
   if (consumers.some((one) => one.name === name)) return undefined;
   if (consumers.length >= MAX_CONSUMERS) return refuse('own-list-full', MAX_CONSUMERS, 'consumers');
   person.consumers = [...consumers, { name, position: state.position }];
-});
+}).publish('create a consumer at the end of the log; one that exists keeps its position');
 
 const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ person }, { name }): Result => {
   const others = person.consumers.filter((one) => one.name !== name);
   person.consumers = others;
   return undefined;
-});
+}).publish('remove one of your consumers, and forget its position');
 
 const list = query('consumers', {
   summary: 'your consumers, or one of them, each with the position of the last event that it has handled',

@@ -2,7 +2,7 @@
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
 import { refuseCode } from '../access/preconditions';
 import { endSessionsOf } from '../access/sign-in';
-import { command, feature, internal, listed, query, type Result } from '../feature';
+import { command, feature, listed, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people/people';
 import { cancelLinksOf } from '../people/temporary-accounts';
@@ -33,7 +33,6 @@ function addSecret<const Type extends string>(type: Type, defaultName: string) {
   });
 }
 
-/** Removes a device, by its name or the beginning of its key. */
 const remove = command(
   'remove-device',
   { device: text },
@@ -50,7 +49,7 @@ const remove = command(
     else if (person.codeBy === person.key) state.endCode(person);
     endSessionsOf(application, person, matching, refuse('device-removed', person.nick));
   },
-);
+).publish('remove one of your devices, passwords or tokens, by its name or the beginning of its key');
 
 /** `since`: when the device was added. `lastUse`: when it last connected or disconnected; 0 if never. */
 export const DEVICE_ROW = { name: text, key: PersonKey, since: count, lastUse: count, online: flag };
@@ -82,11 +81,6 @@ const ownDevices = query('devices', {
 });
 
 export const devices = feature({
-  commands: [
-    internal(invite),
-    remove,
-    internal(addSecret('add-password', 'IRC password')),
-    internal(addSecret('add-token', 'token')),
-  ],
+  commands: [invite, remove, addSecret('add-password', 'IRC password'), addSecret('add-token', 'token')],
   queries: [ownDevices],
 });

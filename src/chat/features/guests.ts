@@ -8,7 +8,7 @@ import { count, listOf, optional, text, withDefault } from '../../lib/schema';
 import { signInRules } from '../access/identity-state';
 import { notInRoom, requireAdmin, roomOf } from '../access/preconditions';
 import type { Application } from '../application';
-import { command, feature, internal, listed, query, type Result } from '../feature';
+import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { nickName } from '../names';
 import { ownedBy } from '../people/bot-owners';
@@ -55,7 +55,6 @@ const inviteGuest = command(
   },
 );
 
-/** Turns a member into a guest of the rooms that they are in, or changes a guest's end date. `role` turns a guest into a member. */
 const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { who, until }): AdminResult => {
   const { application, state } = request;
   const found = findPerson(state, who);
@@ -78,7 +77,7 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
   if (until > 0) state.table(GuestEndDates).put({ key, until });
   else state.table(GuestEndDates).delete(key);
   return `made ${nick} a guest${formatEndDate(until)}`;
-});
+}).publish("turn a member into a guest of their present rooms, or change a guest's end date; for admins");
 
 function refuseEndDate({ time }: Application, until: number): Result {
   if (until === 0 || (until > time && until < YEAR_10000)) return undefined;
@@ -126,7 +125,7 @@ const list = query('guests', {
 });
 
 export const guests = feature({
-  commands: [internal(inviteGuest), makeGuest],
+  commands: [inviteGuest, makeGuest],
   queries: [list],
   tables: [GuestEndDates],
 });

@@ -270,7 +270,7 @@ function tell(application: Application, person: PersonKey, text: string): void {
 
 // ---- For admins ---------------------------------------------------------------------------------------------------
 
-/** Sets the address by which a sign-in claims an unused account; '' deletes it. The audit room omits it, so that it can be erased. */
+/** The audit room omits the address, so that it can be erased. */
 const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return refuse('no-such-person', who);
@@ -280,9 +280,9 @@ const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state 
   if (email === '') addresses.delete(person.key);
   else addresses.put({ person: person.key, id });
   return `${email === '' ? 'deleted' : 'set'} the e-mail address of ${person.nick}`;
-});
+}).publish('set the address by which single sign-on claims an unused account, or clear it; for admins');
 
-/** Detaches an account from the provider. A suspended person's devices are revoked, so that this does not let them back in. */
+/** A suspended person's devices are revoked, so that unlinking does not let them back in. */
 const unlink = adminCommand('unlink-identity', { who: text }, (request, { who }): AdminResult => {
   const { application, state, author } = request;
   const person = findPerson(state, who);
@@ -294,7 +294,7 @@ const unlink = adminCommand('unlink-identity', { who: text }, (request, { who })
   }
   state.table(Identities).delete(person.key);
   return `unlinked ${person.nick} from single sign-on`;
-});
+}).publish('detach an account from single sign-on; for admins');
 
 const SignOnStatus = oneOf(['not linked', 'linked', 'must sign in again', 'suspended']);
 

@@ -9,7 +9,7 @@ import { count, countTo, text } from '../../lib/schema';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../access/preconditions';
 import type { Request } from '../application';
-import { command, feature, internal, listed, query, type Result } from '../feature';
+import { command, feature, listed, query, type Result } from '../feature';
 import { syntheticKey } from '../ids';
 import { MAX_INVITATIONS } from '../limits';
 import { nickName } from '../names';
@@ -59,7 +59,6 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   application.audit(author, `invited ${person.nick}${detail}`);
 }
 
-/** Revokes an invitation link. If the account was created by that invitation, it is deleted and its nick becomes free. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const invited = state.personNamed(nick);
   const isAdmin = state.isAdmin(person.key);
@@ -69,9 +68,8 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     return refuse(invited.devices.length === 0 ? 'no-open-invitation' : 'already-joined', invited.nick);
   application.audit(author, `took back the link for ${invited.nick}`);
   cancelLink(application, state.editPerson(invited.key));
-});
+}).publish('revoke an invitation link; an account that it created is deleted, which frees the username');
 
-/** Sets how many more people a member may invite, including those with an open link. It cancels no link. */
 const setInvitations = adminCommand(
   'set-invitations',
   { who: text, count: countTo(MAX_INVITATIONS) },
@@ -82,7 +80,7 @@ const setInvitations = adminCommand(
     state.editPerson(found.key).allowance = spentInvitations(state, found) + count;
     return `gave ${found.nick} ${counted(count, 'invitation')}`;
   },
-);
+).publish('set how many more people a member may invite, open links included; for admins');
 
 const openLinks = query('invitations', {
   summary: "your open invitation links for other people, newest first; admins get everybody's",
@@ -109,7 +107,7 @@ const openLinks = query('invitations', {
 });
 
 export const invitations = feature({
-  commands: [internal(invitePerson), uninvite, setInvitations],
+  commands: [invitePerson, uninvite, setInvitations],
   queries: [openLinks],
 });
 

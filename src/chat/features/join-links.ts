@@ -4,7 +4,7 @@ import { count, listOf, oneOf, text } from '../../lib/schema';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { JoinLinks, roomsOfLink, statusOfLink } from '../access/join-link-table';
 import { refuseCode } from '../access/preconditions';
-import { feature, internal, listed, query } from '../feature';
+import { feature, listed, query } from '../feature';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
@@ -41,7 +41,7 @@ const revoke = adminCommand('revoke-join-link', { number: count }, ({ state }, {
   if (!link) return refuse('no-such-join-link', number);
   table.put({ ...link, isRevoked: true });
   return `revoked join link ${number}`;
-});
+}).publish('revoke a join link; the people who came by it stay; for admins');
 
 const list = query('join-links', {
   summary: 'the join links, newest first, each with the people who came by it; for admins',
@@ -85,7 +85,7 @@ function dropRoom(state: ChatState, key: string): void {
 }
 
 export const joinLinks = feature({
-  commands: [internal(add), revoke],
+  commands: [add, revoke],
   queries: [list],
   tables: [JoinLinks],
   triggers: { roomDeleted: dropRoom, roomRemoved: dropRoom },

@@ -108,11 +108,7 @@ function clearRoom(state: ChatState, room: string): void {
 
 const CLAIM_FIELDS = { name: text, claim: withDefault(ClaimId, '') };
 
-/**
- * Acquires a lock or queues for it; with `wait: false` it is refused instead of queued. `text`: the reason. `room` defaults to
- * the holder's room, or else the person's first room. A lease needs a unique `claim` ID; repeating the command with that ID
- * renews it.
- */
+/** `room` defaults to the holder's room, or else the person's first. A lease needs a unique `claim`; repeating it renews the lease. */
 const lock = command(
   'lock',
   {
@@ -148,9 +144,8 @@ const lock = command(
       announce(application, next, claim, { kind: 'lock-wanted', lock: name, holder: state.nickOf(holder.person) });
     settle(application, next);
   },
-);
+).publish('take a lock, or queue for it unless wait is false; with leaseMs the claim ends unless it is renewed');
 
-/** Renews a lease. A program must do so both while it holds the lock and while it waits for it. */
 const renew = command(
   'renew',
   CLAIM_FIELDS,
@@ -160,12 +155,11 @@ const renew = command(
     if (!existing || existing.isRevoked) return refuse('claim-ended', name);
     return renewClaim(application, { name, claims }, existing);
   },
-);
+).publish('restart the time of a lease, both while you hold the lock and while you wait for it');
 
 /**
- * Releases a lock, or leaves its queue. With `nick`, it revokes that person's first claim, if permitted; with the name `*`, all
- * claims of that person and their bots. If the sender gives no `nick` and has no claim, it revokes the holder's, but only while
- * nobody waits: otherwise, when two moderators unlock at once, the second would revoke the next holder.
+ * With the name `*`, all claims of `nick` and their bots end. A sender who gives no `nick` and has no claim revokes the holder's,
+ * but only while nobody waits: otherwise, when two moderators unlock at once, the second would revoke the next holder.
  */
 const unlock = command(
   'unlock',
@@ -187,7 +181,7 @@ const unlock = command(
     if (next && mayEnd(request, holder)) return refuse('unlock-needs-nick', found.name, state.nickOf(holder.person));
     return end(request, found, holder);
   },
-);
+).publish("release a lock, or stop waiting for it; with nick, end that person's first claim");
 
 function end(request: Request, found: Lock, claim: Claim): Result {
   const { application, state, person } = request;

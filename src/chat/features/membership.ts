@@ -15,17 +15,7 @@ import {
 } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import { roomOfKey } from '../application';
-import {
-  command,
-  event,
-  feature,
-  type Happened,
-  internal,
-  listed,
-  type QueryContext,
-  query,
-  type Result,
-} from '../feature';
+import { command, event, feature, type Happened, listed, type QueryContext, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
@@ -37,10 +27,7 @@ import { refuse } from '../refusals';
 import { listenersOf, type Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 
-/**
- * Joins a room. `create`: whether to create the room if it does not exist. If omitted, the room is created unless the name is a
- * former name of another room, or belongs to a deleted private room.
- */
+/** If `create` is omitted, no room is created under a former name of another room, or the name of a deleted private room. */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
   const { application, state, person, author } = request;
   const name = roomName(requested, state.limits);
@@ -64,7 +51,7 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   if (refusal) return refusal;
   state.releaseName(name);
   return application.enter(person, roomOfKey(state, key, name, person), author);
-});
+}).publish('join a room; a missing one is created, unless create is false');
 
 /** The room of this person that a former name leads to. Joining by that name succeeds, so that scripts survive a rename. */
 export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: string): Room | undefined {
@@ -83,7 +70,7 @@ const leave = command('leave', { room: text, text: withDefault(text, '') }, (req
   request.emit(room, { kind: 'leave', text: blocked ? '' : text });
   application.remove(person, room);
   removeStrayBots(application, [room.key]);
-});
+}).publish('leave a room; text is a parting note');
 
 /** Ends the session. The person stays in their rooms. */
 const close = command('close', {}, ({ application, state, author }): Result => {
@@ -243,7 +230,7 @@ const roomDirectory = query('room-directory', {
 const hasLeft = ({ nick, text }: Happened) => withReason(`${nick} has left`, text);
 
 export const membership = feature({
-  commands: [join, leave, internal(close), internal(depart)],
+  commands: [join, leave, close, depart],
   events: [
     event('join', {
       // The detail `guest` is taken: it is the stored name of `anonymous`.

@@ -30,7 +30,6 @@ import { refuse } from '../refusals';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-/** Replaces the text of the sender's own message at `index`. The earlier text is erased. */
 const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
@@ -56,7 +55,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
     text,
     details,
   });
-});
+}).publish('replace the text of your own message, and erase the earlier text');
 
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
@@ -72,7 +71,7 @@ function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, t
   return fits ? undefined : refuse('too-many-edits');
 }
 
-/** Deletes a message. Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
+/** Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
 const deleteMessage = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
   const { state, person } = request;
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
@@ -88,7 +87,7 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
   state.table(DeletedMessages).put({ room: room.key, index: found.index, position: found.position, by: person.number });
   state.trigger('messageDeleted', found);
   return request.emit(room, { kind: 'delete', target: found.index });
-});
+}).publish('delete a message, and erase it from all servers');
 
 /** Whether the limits on deleted messages that await erasure from disk allow this person one more deletion. */
 function hasCapacityToDelete({ state, person }: Request): boolean {

@@ -3,7 +3,7 @@
 import { checked, count, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
 import { type Application, roomOfKey } from '../application';
-import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
+import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
 import { ALERT_SENDER } from '../ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { Attachment } from '../messages/attachments';
@@ -40,7 +40,7 @@ export const Say = typed('say', { room: text, text, kind: MessageKind, tags, ...
 const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, ...REPLY_FIELDS };
 /** A batch of messages. Each text has its own sequence number and result, so apply.ts handles this command specially. */
 const Messages = checked(
-  { ...typed('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
+  { ...typed('messages', MESSAGES_FIELDS), type: 'messages' } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
   'a reply or a message with IRC tags cannot be batched with other messages',
 );
@@ -91,7 +91,7 @@ const conversations = query('conversations', {
 });
 
 export const messages = feature({
-  commands: [Messages, internal(direct), internal(sendTags)],
+  commands: [Messages, direct, sendTags],
   events: [
     messageKind('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
     messageKind('action', 'posted', DETAILS),

@@ -40,7 +40,6 @@ const kickAnywhere = adminCommand(
   },
 );
 
-/** Kicks a person from a room. Admins may do that in any room, moderators in their own. */
 const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
   const { state, person } = request;
   if (state.isAdmin(person.key)) return kickAnywhere.apply(request, given);
@@ -48,7 +47,7 @@ const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
   if ('code' in found) return found;
   const done = refuseNote(given.text, state.limits) ?? removeFrom(request, found.room, given.who, given.text);
   return typeof done === 'string' ? undefined : done;
-});
+}).publish('remove somebody from a room; for its moderators, and for admins');
 
 /** Removes somebody from a room, or withdraws their invitation. They cannot return to an invite-only room by themselves. */
 function removeFrom(
@@ -70,7 +69,6 @@ function removeFrom(
   return `${isIn ? 'kicked' : 'uninvited'} ${person.nick} from #${room.name}`;
 }
 
-/** Mutes or unmutes a person in the whole chat. Each of their rooms gets an event. */
 const mute = adminCommand(
   'mute',
   { who: text, on: withDefault(flag, true), text: reason },
@@ -87,7 +85,7 @@ const mute = adminCommand(
     if (on) announceStopped(application, author, workingBotsOf(state, key), why);
     return `${on ? 'muted' : 'unmuted'} ${nick}`;
   },
-);
+).publish('mute somebody in the whole chat, which their rooms are told; on: false ends that; for admins');
 
 export const moderation = feature({
   commands: [kick, mute],

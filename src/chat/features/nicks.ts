@@ -11,7 +11,7 @@ const takeNick = command('nick', { nick: text }, ({ application, state, person, 
   const refusal = refuseNick(state, nick, person.key) ?? refuseMuted(state, person.key);
   if (!refusal) application.rename(person, shown as string, author);
   return refusal;
-});
+}).publish('change your username');
 
 export const nicks = feature({
   commands: [takeNick],

@@ -14,7 +14,6 @@ import { refuse } from '../refusals';
 import { listenersOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 
-/** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
 const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
@@ -25,7 +24,7 @@ const setLevel = command('level', { room: text, level: Level }, (request, { room
   person.levels = isUsual ? others : [...others, { room: room.key, level }];
   application.newLevels.add(person.key);
   application.work.addOutcomes(person.levels.length);
-});
+}).publish('choose which messages of a room notify you; nobody else sees your choice');
 
 /** The person's notification levels, without those for rooms that they have left. */
 function levelsOf({ roomsByKey }: ChatState, { levels, rooms }: Person): Person['levels'] {

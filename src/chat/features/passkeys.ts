@@ -3,7 +3,7 @@ import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema'
 import { refuseOtherSignIn } from '../access/identity-state';
 import { refuseCode } from '../access/preconditions';
 import { hasProvider, revokeRecoveryCode } from '../access/sign-in';
-import { command, feature, internal, query, type Result } from '../feature';
+import { command, feature, query, type Result } from '../feature';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
 import { type Device, freeDeviceName, isBot, type Person, refuseDevice, refuseNewKey } from '../people/people';
 import { refuse } from '../refusals';
@@ -99,7 +99,7 @@ const signInMethods = query('sign-in-methods', {
 });
 
 export const passkeys = feature({
-  commands: [internal(addPasskey), internal(addRecoveryCode)],
+  commands: [addPasskey, addRecoveryCode],
   queries: [signInMethods],
   tables: [Passkeys],
 });

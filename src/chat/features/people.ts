@@ -19,7 +19,7 @@ import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
 import { refuseCode } from '../access/preconditions';
 import { hasAccess } from '../access/visibility';
 import { type Application, type Author, type Request, roomOfKey } from '../application';
-import { event, feature, internal, listed, type QueryContext, query } from '../feature';
+import { event, feature, listed, type QueryContext, query } from '../feature';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
@@ -69,7 +69,7 @@ const setRole = adminCommand(
       refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
     return refusal ?? changeRole(application, request.author, found, role);
   },
-);
+).publish('make somebody an admin or a member; for admins');
 
 /** @returns the text for the audit room */
 export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
@@ -98,7 +98,7 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
   return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
-/** Removes a person but keeps their messages and nick. The account of an anonymous user, or of an invitee who never joined, is deleted. */
+/** The account of an anonymous user, or of an invitee who never joined, is deleted. */
 const removePerson = adminCommand(
   'remove-person',
   { who: text, text: reason },
@@ -108,7 +108,7 @@ const removePerson = adminCommand(
     if (!('key' in found)) return found;
     return refuseLastAdmin(state, found) ?? remove(request, state.editPerson(found.key), text);
   },
-);
+).publish('remove somebody from the chat, keeping their messages and username; for admins');
 
 /** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
@@ -150,7 +150,6 @@ export function announceOwnerGone(application: Application, by: Author, { key, n
   announceStopped(application, by, workingBotsOf(application.state, key), why);
 }
 
-/** Removes a person and deletes all their messages, edits and reactions. Without `confirmed`, it is refused with the message count. */
 const erasePerson = adminCommand(
   'erase-person',
   { who: text, confirmed: withDefault(flag, false) },
@@ -178,7 +177,7 @@ const erasePerson = adminCommand(
     const warning = `; in ${unnotified} of their conversations, an open window may show them until it is reloaded`;
     return `erased ${nick} with ${counted(written, 'message')}${unnotified > 0 ? warning : ''}`;
   },
-);
+).publish('remove somebody, and erase all their messages, edits and reactions; needs confirmed; for admins');
 
 const erased = event('erased', {
   details: { person: count },
@@ -406,7 +405,7 @@ const account = query('account', {
 });
 
 export const people = feature({
-  commands: [setRole, internal(recover), removePerson, erasePerson],
+  commands: [setRole, recover, removePerson, erasePerson],
   events: [erased],
   queries: [accounts, account],
 });

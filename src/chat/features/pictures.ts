@@ -5,7 +5,7 @@
 
 import { type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
 import { refuseMuted, requireAdmin } from '../access/preconditions';
-import { command, feature, internal, query, type Result } from '../feature';
+import { command, feature, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { FileId } from '../messages/attachments';
 import { cleanProfileText, MAX_PROFILE_UNITS } from '../people/display-names';
@@ -72,7 +72,6 @@ const setPicture = command(
   },
 );
 
-/** With `who`, an admin removes the photo of somebody else, who may have left the chat. */
 const removePhoto = command(
   'remove-photo',
   { who: withDefault(text, '') },
@@ -84,18 +83,18 @@ const removePhoto = command(
     replacePicture(state, undefined, found.key);
     application.audit(author, `removed the photo of ${found.nick}`);
   },
-);
+).publish("remove your photo; with `who`, an admin removes anybody's, even if they have left the chat");
 
 const setChatName = adminCommand('set-chat-name', { name: text }, ({ state }, { name }): AdminResult => {
   if (name.length > MAX_PROFILE_UNITS) return refuse('chat-name-too-long', MAX_PROFILE_UNITS);
   state.table(Branding).merge({ name: cleanProfileText(name) });
   return `named the chat ${state.table(Branding).of().name || 'Synod'}`;
-});
+}).publish("set the chat's name; for admins");
 
 const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminResult => {
   replacePicture(state, undefined);
   return "removed the chat's icon";
-});
+}).publish("remove the chat's icon; for admins");
 
 /** Needs no session. The server also sends it unasked, when a session opens and after each change. */
 const branding = query('branding', {
@@ -106,7 +105,7 @@ const branding = query('branding', {
 });
 
 export const pictures = feature({
-  commands: [internal(setPicture), removePhoto, setChatName, removeChatIcon],
+  commands: [setPicture, removePhoto, setChatName, removeChatIcon],
   queries: [branding],
   tables: [Branding],
 });

@@ -44,7 +44,6 @@ export const Pins = table('pins', {
   deleteOn: { personErased: ['author', 'by'] },
 });
 
-/** Pins the message at `index`. It has no effect if the message is pinned already. */
 const pin = command('pin', { room: text, index: count }, (request, { room: name, index }): Result => {
   const { state, person } = request;
   const room = roomToPinIn(request, name);
@@ -57,12 +56,9 @@ const pin = command('pin', { room: text, index: count }, (request, { room: name,
   if (refusal) return refusal;
   state.table(Pins).put({ room: room.key, index, author: message.author, by: person.number });
   return request.emit(room, { kind: 'pin', target: index });
-});
+}).publish('pin a message in its room; pinning it again has no effect');
 
-/**
- * Unpins the message at `index`, whoever pinned it. The event is emitted even if the table has no such pin: erasing a person also
- * erases their `unpin` events, which can leave a message marked as pinned.
- */
+/** The event is emitted even without a pin: erasing a person erases their `unpin` events, which can leave a message marked as pinned. */
 const unpin = command('unpin', { room: text, index: count }, (request, { room: name, index }): Result => {
   const room = roomToPinIn(request, name);
   if ('code' in room) return room;
@@ -70,7 +66,7 @@ const unpin = command('unpin', { room: text, index: count }, (request, { room: n
   if (typeof target !== 'number') return target;
   request.state.table(Pins).delete(messageKey({ room: room.key, index: target }));
   return request.emit(room, { kind: 'unpin', target });
-});
+}).publish('unpin a message, whoever pinned it');
 
 /** The room that a command names, if the sender may change its pins. Anonymous users may not: they could evade the quota by reconnecting. */
 function roomToPinIn({ state, person }: Request, name: string): Room | Refusal {

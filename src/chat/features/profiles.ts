@@ -141,10 +141,7 @@ export function changedProfiles(state: ChatState): ReadonlySet<PersonKey> {
   return changed;
 }
 
-/**
- * Changes the given fields; '' clears one. With `who`, an admin changes anybody's profile, and a member that of their bot, or of
- * an invitee whose unused link they created.
- */
+/** '' clears a field. A member may also change the profile of an invitee whose unused link they created. */
 const setProfile = command(
   'set-profile',
   { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(text, '') },
@@ -172,7 +169,7 @@ const setProfile = command(
     // The audit room is never erased, so it must not quote the profile.
     if (!isOwn) application.audit(author, `changed the profile of ${found.nick}`);
   },
-);
+).publish('set your display name, title or time zone; with `who`, those of your bot or, as an admin, of anybody');
 
 /** What clients know about a person. `name` is as the person entered it, and `displayName` as `displayNameOf` shows it. */
 export const PROFILE_ROW = {

@@ -5,7 +5,7 @@
  */
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed } from '../../lib/schema';
 import type { Application } from '../application';
-import { command, feature, internal, query, type Result } from '../feature';
+import { command, feature, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
 import { isBot, People } from '../people/people';
 import { refuse } from '../refusals';
@@ -216,13 +216,7 @@ const ownPush = query('push', {
 });
 
 export const push = feature({
-  commands: [
-    internal(subscribe),
-    internal(unsubscribe),
-    internal(sendPushes),
-    internal(addNotification),
-    internal(pushed),
-  ],
+  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed],
   queries: [ownPush],
   tables: [Pushes, PushSender],
   triggers: {

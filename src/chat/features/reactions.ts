@@ -25,7 +25,6 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
-/** Adds a reaction to the message at `index`. With `on: false` it removes the reaction. */
 const react = command(
   'react',
   { room: text, index: count, ...REACTION },
@@ -42,7 +41,7 @@ const react = command(
       request.emit(room, { kind: 'reaction', target, emoji, on })
     );
   },
-);
+).publish('react to a message; index 0 is the last one, and on: false removes the reaction');
 
 const reaction = event('reaction', {
   details: REACTION,

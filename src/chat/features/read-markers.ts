@@ -90,7 +90,6 @@ export function changeMarker(
   application.onAttentionChanged(person.key, room.key);
 }
 
-/** Moves a read marker forward. It has no effect if the person has already read farther on another device. */
 const read = command(
   'read',
   { room: text, index: count },
@@ -100,17 +99,15 @@ const read = command(
       advance(state, person.key, marker);
       state.trigger('roomRead', person, marker);
     }),
-);
+).publish('mark a room as read up to a message, unless you have already read farther');
 
-/** Moves a read marker back, so that this message and all later ones are unread. */
 const markUnread = command('mark-unread', { room: text, index: countFrom(1) }, (request, sent): Result => {
   const { state, person } = request;
   return changeMarker(request, sent, ({ room, index }) => {
     if (index <= (markerOf(state, person.key, room) ?? 0)) setMarker(state, person.key, room, index - 1);
   });
-});
+}).publish('mark a message and all later ones as unread');
 
-/** Marks a conversation as read up to `index`, and removes it from the sender's sidebar until it has a later message. */
 const closeConversation = command('close-conversation', { room: text, index: count }, (request, sent): Result => {
   const { state, person } = request;
   if (!isConversation(sent.room)) return refuse('not-a-conversation');
@@ -119,7 +116,7 @@ const closeConversation = command('close-conversation', { room: text, index: cou
     const { closed } = state.table(ConversationMarkers).of(marker.room);
     state.table(ConversationMarkers).merge({ room: marker.room, closed: withPair(closed, person.key, marker.index) });
   });
-});
+}).publish('mark a conversation as read up to a message, and hide it until it has a later one');
 
 const markers = query('markers', {
   summary: 'the last message that you have read in each room and conversation',

@@ -8,7 +8,7 @@ import {
   requireStrictModerator,
   roomOf,
 } from '../access/preconditions';
-import { command, event, feature, internal, type Result } from '../feature';
+import { command, event, feature, type Result } from '../feature';
 import { type Refusal, refuse } from '../refusals';
 import { forecast, retentionText } from '../rooms/retention';
 import type { EditableRoom } from '../rooms/rooms';
@@ -40,7 +40,7 @@ const retained = event('retain', {
   format: (change) => `${change.nick} set how long messages are kept here: ${retentionText(change.ageMs)}`,
 });
 
-export const retention = feature({ commands: [internal(retain)], events: [retained] });
+export const retention = feature({ commands: [retain], events: [retained] });
 
 /** Refuses a retention limit that existing messages already exceed, and says how many would be deleted; undefined if none would. */
 function refuseDeletion(room: EditableRoom, ageMs: number, monotonicTime: number): Refusal | undefined {

@@ -17,7 +17,6 @@ import { type EditableRoom, namesOf } from '../rooms/rooms';
 
 const MAX_SUGGESTED = 3;
 
-/** Renames a room. The old name stays an alias until another room takes it, so that links and in-flight posts still work. */
 const rename = command(
   'rename-room',
   { room: text, name: text },
@@ -41,9 +40,8 @@ const rename = command(
     state.renameRoom(room, name);
     application.audit(author, `renamed #${before} to #${name}`);
   },
-);
+).publish('rename a room; the old name still works in links and posts until another room takes it');
 
-/** Deletes a room. If it has messages, the command is refused without `confirmed`, and the refusal says how many. */
 const deleteRoom = command(
   'delete-room',
   { room: text, confirmed: withDefault(flag, false) },
@@ -66,7 +64,7 @@ const deleteRoom = command(
     Object.assign(room, { ...nobody, topic: '' });
     application.audit(author, `deleted ${what}`);
   },
-);
+).publish('delete a room; one that has messages needs confirmed, and the refusal says how many');
 
 /** The room that a command names, if the sender is in it and may rename or delete it. */
 function ownRoom({ state, person }: Request, name: string, what: Action): EditableRoom | Refusal {

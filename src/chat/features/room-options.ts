@@ -93,7 +93,9 @@ function changeList<Type extends keyof typeof TABLES>(type: Type) {
   });
 }
 
-/** Turns a room option on or off. Changing `invite-only` clears the room's open invitations. */
+const setModerator = changeList('set-moderator').publish('make somebody a moderator of a room; on: false ends that');
+const silence = changeList('silence').publish('mute somebody in one room; on: false ends that');
+
 const setRoomOption = command(
   'set-room-option',
   { room: text, option: RoomOption, on },
@@ -113,7 +115,7 @@ const setRoomOption = command(
     announceMuted();
     if (option === 'invite-only') removeStrayBots(application, [room.key]);
   },
-);
+).publish("turn an option of a room on or off; changing invite-only clears the room's open invitations");
 
 /**
  * Call before changing who may post in a room, so that their clients are told. The returned function posts a notice about the
@@ -145,19 +147,17 @@ function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOpti
   return refuse('too-many-auto-joins', MAX_AUTO_JOINED);
 }
 
-/** Invites a person into a room, with a direct message from the inviter. Bots and guests cannot join, so they are added instead. */
 const inviteToRoom = command(
   'invite-to-room',
   { room: text, nick: text },
   (request, { room, nick }): Result => letIn(request, room, nick, false),
-);
+).publish('invite somebody into a room by a direct message; a bot or guest is added at once');
 
-/** Adds a person to a room, without their having to accept. Where `refuseAdding` forbids that, they are invited instead. */
 const addToRoom = command(
   'add-to-room',
   { room: text, nick: text },
   (request, { room, nick }): Result => letIn(request, room, nick, true),
-);
+).publish('add somebody to a room without asking them; where that is not allowed, they are invited');
 
 function letIn(request: Request, name: string, nick: string, isAdding: boolean): Result {
   const { application, state, person } = request;
@@ -294,7 +294,7 @@ export function actorEvent<const Kind extends string>(kind: Kind, format: (nick:
 }
 
 export const roomOptions = feature({
-  commands: [changeList('set-moderator'), changeList('silence'), setRoomOption, inviteToRoom, addToRoom],
+  commands: [setModerator, silence, setRoomOption, inviteToRoom, addToRoom],
   events: [
     actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),
     actorEvent('no-moderator', (nick, by) => `${by} removed ${nick} as a moderator here`),

@@ -117,7 +117,7 @@ const favourite = command('favourite', { room: text, on }, (request, { room: nam
   // Another device may not list an old conversation yet.
   if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
-});
+}).publish('add a room to your favourites; on: false removes it');
 
 const keyword = command('keyword', { text, on }, (request, { text: word, on }): Result => {
   const { state, person } = request;
@@ -130,7 +130,7 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
   const others = keywords.filter((one) => fold(one) !== folded);
   if (on && others.length >= MAX_KEYWORDS) return refuse('own-list-full', MAX_KEYWORDS, 'keywords');
   return save(request, { keywords: on ? [...others, word] : others });
-});
+}).publish('add a word that notifies you; on: false removes it');
 
 /** What a guest's list shows for an ignored person whom the guest no longer sees. No real nick begins with `_`. */
 const hiddenNick = (number: number) => `_${number}`;
@@ -146,18 +146,14 @@ const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Re
   const others = ignored.filter((one) => one !== other.number && state.personNumbered(one));
   if (on && others.length >= MAX_IGNORED) return refuse('own-list-full', MAX_IGNORED, 'ignored');
   return save(request, { ignored: on ? [...others, other.number] : others });
-});
+}).publish('ignore somebody; on: false ends that');
 
-/** Pauses notifications from now on. 0 minutes ends the pause. */
 const pause = command('pause', { minutes: countTo(MAX_PAUSE_MINUTES) }, (request, { minutes }): Result => {
   const until = Math.min(request.application.time + 60_000 * minutes, Number.MAX_SAFE_INTEGER);
   return save(request, { pausedUntil: minutes === 0 ? 0 : until });
-});
+}).publish('pause your notifications; 0 minutes resumes them');
 
-/**
- * Sets the quiet hours, or removes them if `from` and `to` are empty. The client checks that the time zone exists: servers may have
- * different time zone databases, and must all come to the same result.
- */
+/** The client checks that the time zone exists: servers may have different time zone databases, and must all get the same result. */
 const quietHours = command(
   'quiet-hours',
   { from: withDefault(text, ''), to: withDefault(text, ''), timeZone: withDefault(TimeZone, '') },
@@ -167,7 +163,7 @@ const quietHours = command(
     const zone = timeZone || request.state.table(Settings).of(request.person.key).timeZone;
     return refuseTimeZone(zone, true) ?? save(request, { quietHours: { from, to }, timeZone: zone });
   },
-);
+).publish('pause your notifications each day, such as from 22:00 to 07:00; without times, end that');
 
 export function refuseTimeZone(timeZone: string, hasQuietHours: boolean): Refusal | undefined {
   if (timeZone === '' ? !hasQuietHours : /^[\w/+-]+$/.test(timeZone)) return undefined;

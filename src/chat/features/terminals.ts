@@ -13,7 +13,7 @@
  * Only the last has the form of a hash, so only it can open a session.
  */
 import { oneOf, text, textLike, textTo } from '../../lib/schema';
-import { command, feature, gatewayCommand, internal, query, type Result } from '../feature';
+import { command, feature, gatewayCommand, query, type Result } from '../feature';
 import { CODE_HASH } from '../ids';
 import { MAX_TERMINAL_NAME } from '../limits';
 import { refuseDevice } from '../people/people';
@@ -69,6 +69,6 @@ const progress = query('terminal-stage', {
 });
 
 export const terminals = feature({
-  commands: [internal(expect), announce],
+  commands: [expect, announce],
   queries: [waiting, progress],
 });

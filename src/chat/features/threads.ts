@@ -133,7 +133,6 @@ export function unreadReplies(state: ChatState, reader: Reader, ignored: readonl
   return replies.filter(({ index, author }) => index > reader.read && !skipped.has(author)).length;
 }
 
-/** Follows or unfollows the thread that has the message `index` as its root or as a reply. Earlier replies count as read. */
 const follow = command(
   'follow',
   { room: text, index: count, on: withDefault(flag, true) },
@@ -149,9 +148,8 @@ const follow = command(
     setReader(state, { room: room.key, root: thread.root, person: person.number, on, read, by: person.number });
     application.onAttentionChanged(person.key, room.key);
   },
-);
+).publish('follow the thread of a message, whose earlier replies count as read; on: false unfollows it');
 
-/** Marks a thread as read up to the reply `index`. With `root` 0 it marks all of the sender's threads in the room. */
 const readThread = command('read-thread', { room: text, root: count, index: count }, (request, sent): Result => {
   const { application, state, person } = request;
   return changeMarker(request, sent, ({ room, index }) => {
@@ -163,7 +161,7 @@ const readThread = command('read-thread', { room: text, root: count, index: coun
       application.work.chargeScan(person.key, readers.count('thread', threadKey(reader)));
     }
   });
-});
+}).publish('mark a thread as read up to a reply; root 0 stands for all your threads in the room');
 
 const followed = query('threads', {
   summary: 'the threads that you follow, the most recently active first; `read` is the last reply that you read',

@@ -5,7 +5,6 @@ import { command, event, feature, type Result } from '../feature';
 import { TOPIC } from '../messages/erasure';
 import { refuseNote } from '../messages/text';
 
-/** An empty text removes the topic. The previous topic is erased. */
 const setTopic = command('topic', { room: text, text }, (request, { room: name, text }): Result => {
   const { state, person } = request;
   const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
@@ -28,7 +27,7 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
   }
   room.topic = text;
   return request.emit(room, { kind: 'topic', text });
-});
+}).publish('set the topic of a room, and erase the previous one; an empty text removes it');
 
 const topicSet = event('topic', {
   format: ({ nick, text }) => (text === '' ? `${nick} removed the topic` : `${nick} set the topic: ${text}`),

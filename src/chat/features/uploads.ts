@@ -16,7 +16,7 @@ import {
   roomOf,
 } from '../access/preconditions';
 import { type Application, type Request, roomOfKey } from '../application';
-import { command, feature, internal, messageKind, type Result } from '../feature';
+import { command, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS, MIN_FILE_BYTES } from '../limits';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../messages/attachments';
@@ -175,7 +175,7 @@ const share = command(
 );
 
 export const uploads = feature({
-  commands: [internal(upload), internal(cancelUpload), internal(share)],
+  commands: [upload, cancelUpload, share],
   // The event kind under which the history stores a file chunk. It is never delivered to clients as an event.
   events: [{ ...messageKind('chunk', 'written', {}), isBinary: true }],
   tables: [Files],

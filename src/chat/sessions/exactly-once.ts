@@ -33,7 +33,7 @@ const ADVANCE = { consumer: ConsumerName, from: count, to: count };
  * `request` is a hash of the request and must match. The key is kept for `keepMs`, unless the command is refused.
  */
 export function describeOnce<Inner>(command: Schema<Inner>) {
-  return { ...typed('once', { ...ONCE, command }), type: 'once', isPublic: false } as const;
+  return { ...typed('once', { ...ONCE, command }), type: 'once' } as const;
 }
 
 /**
@@ -42,7 +42,7 @@ export function describeOnce<Inner>(command: Schema<Inner>) {
  */
 export function describeAdvance<Inner>(answer: Schema<Inner>) {
   const fields = { ...ADVANCE, answers: listOf(answer, MAX_ANSWERS) };
-  return { ...typed('advance', fields), type: 'advance', isPublic: false } as const;
+  return { ...typed('advance', fields), type: 'advance' } as const;
 }
 
 /** @returns the refusal; or, for a duplicate, the position of the first execution; undefined if the command was applied now */

@@ -80,48 +80,17 @@ function commandOf(action: Action): PlainCommand {
 const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
 const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 
-/** The OpenAPI summaries, by the name of a command or query. */
-const SUMMARIES: Readonly<Record<string, string>> = {
-  post: 'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
-  read: 'mark a room as read up to a message',
-  'mark-unread': 'mark a message and all later ones as unread',
-  'close-conversation': 'mark a conversation as read up to a message, and hide it until it has a later one',
-  follow: 'follow the thread of a message; on: false unfollows it',
-  'read-thread': 'mark a thread as read up to a reply; root 0 stands for all your threads in the room',
-  join: 'join a room; a missing one is created, unless create is false',
-  leave: 'leave a room',
-  topic: 'set the topic of a room; an empty text removes it',
-  away: 'mark yourself away; an empty text marks you as back',
-  nick: 'change your nick',
-  react: 'react to a message; index 0 is the last one, and on: false removes the reaction',
-  edit: 'replace the text of your own message',
-  delete: 'delete a message, and erase it from all servers',
-  pin: 'pin a message in its room',
-  unpin: 'unpin a message, whoever pinned it',
-  level: 'choose which messages of a room notify you',
-  favourite: 'add a room to your favourites; on: false removes it',
-  keyword: 'add a word that notifies you; on: false removes it',
-  ignore: 'ignore somebody; on: false ends that',
-  pause: 'pause your notifications; 0 minutes resumes them',
-  'set-profile': 'set your display name, title or time zone; with `who`, those of your bot or, as an admin, of anybody',
-  'quiet-hours': 'pause your notifications each day, such as from 22:00 to 07:00; without times, end that',
-  retain: 'set how long a room keeps messages, such as "30d" or "forever"; older messages are deleted at once',
-  invite: 'invite somebody into a room',
-  lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
-  renew: 'restart the time of a lease',
-  unlock: 'release a lock, or stop waiting for it',
-};
-
 /** @param extraResult returns more fields for the result, which always has the command's log `position` */
 function command(
   form: JsonForm,
+  summary: string,
   extraFields: Fields = {},
   extraResult?: (caller: Caller, values: Values, position: number) => Promise<object>,
 ): Operation {
   return {
     method: 'POST',
     name: form.type,
-    summary: SUMMARIES[form.type] ?? `the command ${form.type} of the chat`,
+    summary,
     fields: form.fields,
     takesKey: true,
     result: objectOf({ position: count, ...extraFields }),
@@ -175,12 +144,18 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
 const CLAIM = { holds: flag, fence: count };
 
 const COMMANDS = [
-  command(POST, { index: optional(count) }, indexOf),
-  ...[formOf('retain'), formOf('invite')].map((form) => command(form)),
-  ...PUBLIC_COMMANDS.map(({ type }) =>
+  command(
+    POST,
+    'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
+    { index: optional(count) },
+    indexOf,
+  ),
+  command(formOf('retain'), 'set how long a room keeps messages, such as "30d" or "forever"; older ones are deleted'),
+  command(formOf('invite'), 'invite somebody into a room'),
+  ...PUBLIC_COMMANDS.map(({ type, summary }) =>
     type === 'lock' || type === 'renew'
-      ? command(formOf(type), CLAIM, claimOf)
-      : command(formOf(type), {}, type === 'unlock' ? forgetClaim : undefined),
+      ? command(formOf(type), summary, CLAIM, claimOf)
+      : command(formOf(type), summary, {}, type === 'unlock' ? forgetClaim : undefined),
   ),
 ];
 
