@@ -37,7 +37,7 @@ export interface Schema<Value> {
   read(row: readonly unknown[], at: number, name: string): Value;
   /** Reads a value whose JSON form differs from its array form. `value` is undefined for an absent field. @throws SchemaError */
   readJson?(value: unknown, name: string): Value;
-  /** The row that stands for the value in the state's digest, if hashing all of it in each round would be too slow. */
+  /** The row that stands for the value in the state's digest, if encoding it in each round would be too slow. */
   digested?(value: Value): readonly unknown[];
 }
 

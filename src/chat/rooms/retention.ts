@@ -9,7 +9,7 @@
 
 import { packCounts, unpackCounts } from '../../lib/compact';
 import { counted } from '../../lib/format';
-import { converted, count, flatListOf, type Of, record } from '../../lib/schema';
+import { converted, count, flatListOf, type Of, record, type Schema } from '../../lib/schema';
 
 const markFields = {
   /** The log position of the event before the mark; 0 at the start. */
@@ -55,7 +55,10 @@ const SHORT_MS = 3_600_000;
  * into a string. It has the number of marks and then their fields in reverse, because most events need only the newest mark.
  */
 export type Marks = readonly Mark[] | string;
-export const Marks = converted(flatListOf(markFields, MAX_MARKS), packFields, fieldsOf);
+export const Marks: Schema<Marks> = {
+  ...converted(flatListOf(markFields, MAX_MARKS), packFields, fieldsOf),
+  digested: (marks) => [typeof marks === 'string' ? marks : packMarks(marks)],
+};
 
 function packFields(fields: readonly number[]): Marks {
   return packCounts(fields.concat(fields.length / Mark.width).reverse());

@@ -100,8 +100,7 @@ export function hasherOf(schema: Schema<unknown>, seed: string): (value: unknown
 }
 
 function adderOf(schema: Schema<unknown>): (digest: Digest, value: unknown) => Digest {
-  const { holds, digested } = schema;
-  if (digested) return (digest, value) => digest.row(digested(value));
+  const { holds, digested = (value) => toRow(schema, value) } = schema;
   if (holds.kind === 'count') return (digest, value) => digest.number(value as number);
   if (holds.kind === 'text' || holds.kind === 'one of') return (digest, value) => digest.text(value as string);
   if (holds.kind === 'flag') return (digest, value) => digest.word(Number(value));
@@ -113,8 +112,9 @@ function adderOf(schema: Schema<unknown>): (digest: Digest, value: unknown) => D
     };
   }
   const cache = new WeakMap<object, number>();
-  const hash = (value: unknown) => new Digest().row(toRow(schema, value)).integer();
+  const hash = (value: unknown) => new Digest().row(digested(value)).integer();
   return (digest, value) => {
+    if (value === undefined || (holds.kind === 'list' && (value as unknown[]).length === 0)) return digest.word(0);
     if (!Array.isArray(value) || value.length <= MAX_UNCACHED_ITEMS) return digest.number(hash(value));
     if (!cache.has(value)) cache.set(value, hash(value));
     return digest.number(cache.get(value) as number);
