@@ -11,6 +11,7 @@ import { revokeJoinLinks } from '../chat/access/join-link-table';
 import { revokeRecoveryCode } from '../chat/access/sign-in';
 import { recordBackup } from '../chat/features/alerts';
 import { Locks } from '../chat/features/locks';
+import { Terminals } from '../chat/features/terminals';
 import { newCluster } from '../chat/log/cluster';
 import { isRestored, restoredFrom } from '../chat/log/log-id';
 import { Digest } from '../chat/state/digest';
@@ -125,6 +126,7 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
+  chat.table(Terminals).deleteAll(chat.table(Terminals).rows());
   for (const person of [...chat.people.values()]) revokeRecoveryCode(chat, person);
   // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
   if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).merge({ suspectedAt: chat.monotonicTime + 1 });

@@ -273,6 +273,7 @@ const WHOLE = {
   after: 0,
   room: '',
   messageIndex: 0,
+  use: 'upload' as const,
   until: 1e15,
 };
 

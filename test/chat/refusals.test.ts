@@ -71,7 +71,7 @@ test('a refusal with long names and lists is cut, and is read back as it was sto
 test("a muted person is told the admin's reason, which is not kept in the stored outcome", () => {
   const world = World.withTwo();
   const session = () => world.state.sessions.get(BOB);
-  world.state.editPerson(session()?.person ?? '').muted = 'alice: too loud';
+  world.state.editPerson(session()?.person ?? '').muted = { by: 'alice', reason: 'too loud' };
   expect(world.say(BOB, 'lobby', 'x').outcomes[0]?.refusal?.message).toBe('you are muted by alice: too loud');
   expect([...(session()?.outcomes ?? [])].at(-1)?.refusal).toEqual(refuse('muted', 'alice'));
 });

@@ -78,6 +78,7 @@ function logOf(seed: number): readonly Round[] {
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
+    ...['A', 'B'].map((letter) => roundOf(1, [{ type: 'expect-terminal', code: letter.repeat(12) }])),
     roundOf(1, [addPasskey(1), addPasskey(2)]),
     roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
     ...[1, 2].map((round) => ({ ms: 1, entries: [{ type: 'backed-up', round } as const] })),

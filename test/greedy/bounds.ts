@@ -6,7 +6,7 @@
 
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
 import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
-import { type ChatLimits, MAX_KEYS, MAX_TERMINAL_NAME } from '../../src/chat/limits';
+import { type ChatLimits, MAX_KEYS } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { maxRoomKeyUnits, Rooms } from '../../src/chat/rooms/rooms';
 import { ChatFacts, TABLES } from '../../src/chat/state/snapshot';
@@ -26,9 +26,9 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'head.cluster.used': 65_535,
     'people.nick': name,
     'people.away': limits.topicBytes,
-    'people.muted': name + ': '.length + limits.topicBytes,
-    // A hash, followed by a name while a terminal waits for approval.
-    'people.code': 33 + MAX_TERMINAL_NAME,
+    'people.muted.by': name,
+    'people.muted.reason': limits.topicBytes,
+    'people.code': 32,
     'people.codeBy': KEY,
     'people.inviter': KEY,
     'people.devices': 64,

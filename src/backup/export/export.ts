@@ -143,7 +143,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
       ...signOnOf(chat, key),
-      ...(muted !== '' && { muted }),
+      ...(muted && { muted: muted.reason ? `${muted.by}: ${muted.reason}` : muted.by }),
       // A recovery code is left out, because it may be used after the export, and must not work again after an import.
       devices: devices
         .filter((device) => !isRecoveryCode(device.key))

@@ -166,7 +166,7 @@ export class NewChat {
       const place = this.roomOf(room);
       const details = { bot: bot || undefined, file: file && named && attachmentOf(file, named) };
       application.addEvent(place, author, { kind, text: part, ...reply, ...details });
-      if (file) state.table(Files).put({ ...file, room: place.key, messageIndex: place.messages });
+      if (file) state.table(Files).put({ ...file, use: 'attachment', room: place.key, messageIndex: place.messages });
       file = undefined;
     }
     if (person !== undefined) state.editPerson(person).messages += application.runs.length;
@@ -293,7 +293,9 @@ export class NewChat {
     }
     const nick = this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
-    const muted = this.fitText(record.muted ?? '', `why ${nick} is muted`);
+    // The export format, which is stable, has both facts in one text.
+    const [by = '', reason = ''] = this.fitText(record.muted ?? '', `why ${nick} is muted`).split(/: (.*)/s);
+    const muted = record.muted ? { by, reason } : undefined;
     const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
     renewDeviceAllowance(person);
     for (const { key: device, name, since, lastUse = since, origin, publicKey } of devices) {

@@ -215,10 +215,7 @@ export function refuseCode(state: ChatState, code: string): Refusal | undefined 
 /** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */
 export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefined {
   const muted = state.people.get(key)?.muted;
-  if (muted) {
-    const [by = '', note = ''] = muted.split(/: (.*)/s);
-    return { ...refuse('muted', by), note };
-  }
+  if (muted) return { ...refuse('muted', muted.by), note: muted.reason };
   const owner = ownerOf(state, key);
   return owner?.muted ? refuse('owner-muted', owner.nick) : undefined;
 }

@@ -78,8 +78,8 @@ const mute = adminCommand(
     if (!('key' in found)) return found;
     const { key, nick, role, muted } = found;
     if (on && role === 'admin') return refuse('is-admin', nick);
-    if (!on && muted === '') return refuse('not-muted', nick);
-    state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
+    if (!on && !muted) return refuse('not-muted', nick);
+    state.editPerson(key).muted = on ? { by: author.nick, reason: text } : undefined;
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);
     const why = () => `${author.nick} muted ${nick}, who owns it`;
     if (on) announceStopped(application, author, workingBotsOf(state, key), why);

@@ -82,7 +82,7 @@ export function changeRole(application: Application, author: Author, found: Pers
   application.onAttentionChanged(found.key);
   state.table(GuestEndDates).delete(found.key);
   announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
-  if (role === 'admin') state.editPerson(found.key).muted = '';
+  if (role === 'admin') state.editPerson(found.key).muted = undefined;
   else removeStrayBots(application, roomsOfAll(bots));
   return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
 }
@@ -225,7 +225,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   exemptFromChecks(state, key);
   state.setRights(person, 'admin');
   state.table(GuestEndDates).delete(key);
-  person.muted = '';
+  person.muted = undefined;
   application.audit(author, `${done} as an admin`);
 }
 
@@ -324,7 +324,7 @@ type AccountRow = ValuesOf<typeof ACCOUNT_ROW>;
 function accountRow(chat: ChatState, person: Person): AccountRow {
   const { key, nick: name, number, role, state, muted, inviter, devices, codeUntil } = person;
   return {
-    ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== '' },
+    ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== undefined },
     inviter: inviter && chat.nickOf(inviter),
     lastUse: Math.max(0, ...devices.map(({ lastUse }) => lastUse)),
     linkUntil: codeUntil > chat.monotonicTime ? chat.time + codeUntil - chat.monotonicTime : 0,

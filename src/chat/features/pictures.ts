@@ -20,9 +20,6 @@ import { Files, isWhole, type StoredFile, uploadOf } from './uploads';
 export const PictureUse = oneOf(['photo', 'chat-icon']);
 export type PictureUse = Of<typeof PictureUse>;
 
-/** The `room` of a file that is a photo or the icon. No real room key begins with `/`. */
-export const PHOTOS = '/photos';
-export const CHAT_ICON = '/icon';
 export const MAX_PICTURE_BYTES = 1024 * 1024;
 
 /** `icon` is a file ID. A field is '' if it is not set. */
@@ -49,7 +46,7 @@ export function replacePicture(state: ChatState, file: StoredFile | undefined, o
   const previous = pictureOf(state, owner);
   if (previous) state.table(Files).delete(previous.id);
   // The icon has no author, so that it stays if the admin who chose it is erased.
-  if (file) state.table(Files).put(owner ? { ...file, room: PHOTOS } : { ...file, room: CHAT_ICON, author: 0 });
+  if (file) state.table(Files).put(owner ? { ...file, use: 'photo' } : { ...file, use: 'chat-icon', author: 0 });
   if (owner) updateProfile(state, owner, { photo: file?.id ?? '' });
   else state.table(Branding).merge({ icon: file?.id ?? '' });
 }

@@ -2,41 +2,57 @@
  * Signs a terminal in by approval in a browser (ADR 55). The terminal makes up a secret, shows a short code that is derived from the
  * secret and its name, and polls a gateway. Nothing is stored until a member enters that code.
  *
- * The progress is kept in the member's one-time code (`Person.code`), so it expires and is cancelled like one:
- *
- * | stage       | `Person.code`                        | set by                                   |
- * | ----------- | ------------------------------------ | ---------------------------------------- |
- * | `expected`  | `?` and the short code               | the member, with `expect-terminal`       |
- * | `announced` | the secret's hash, a space, the name | a gateway, with `announce-terminal`      |
- * | `approved`  | the secret's hash                    | the member, with `invite` (devices.ts)   |
- *
- * Only the last has the form of a hash, so only it can open a session.
+ * The sign-in is then `expected`, and `announced` once a gateway has reported the terminal. It is `approved` when the member makes
+ * the secret their one-time code, with `invite` (devices.ts). Only then can the terminal open a session.
  */
-import { oneOf, text, textLike, textTo } from '../../lib/schema';
+
+import { count, oneOf, optional, record, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, gatewayCommand, query, type Result } from '../feature';
-import { CODE_HASH } from '../ids';
+import { CODE_HASH, PersonKey } from '../ids';
 import { MAX_TERMINAL_NAME } from '../limits';
 import { refuseDevice } from '../people/people';
 import { refuse } from '../refusals';
+import type { ChatState } from '../state/state';
+import { table } from '../state/table';
 import { CODE_MS } from './devices';
+
+/** `hash`: that of the terminal's secret. `device`: its name. */
+const TERMINAL = { hash: textLike(CODE_HASH, 'the hash of a code'), device: textTo(MAX_TERMINAL_NAME) };
+
+/** The sign-ins that await approval. Each takes the place of its member's one-time code, and expires or is cancelled like one. */
+export const Terminals = table('terminals', {
+  row: record({ person: PersonKey, code: textTo(12), announced: optional(record(TERMINAL)), until: count }),
+  key: ({ person }) => person,
+  indexes: { code: ({ code }) => code },
+  unique: ['code'],
+  bounds: (limits) => ({ rows: limits.people }),
+  expiresAt: ({ until }) => until,
+  deleteOn: { personForgotten: ['key'] },
+});
+
+function pendingWith(state: ChatState, code: string, monotonicTime: number) {
+  const row = state.table(Terminals).first('code', code);
+  return row && row.until >= monotonicTime ? row : undefined;
+}
 
 const expect = command('expect-terminal', { code: text }, ({ application, state, person }, { code }): Result => {
   const refusal = refuseDevice(person);
   if (refusal) return refusal;
   if (!/^[2-9A-HJ-NP-Z]{12}$/.test(code)) return refuse('bad-terminal-code');
-  const expected = `?${code}`;
-  if (state.hasCode(expected) && person.code !== expected) return refuse('terminal-code-taken');
-  state.setCode(person, expected, application.monotonicTime + CODE_MS, person.key);
+  const taken = state.table(Terminals).first('code', code);
+  if (taken && taken.person !== person.key) return refuse('terminal-code-taken');
+  state.endCode(person);
+  state.table(Terminals).put({ person: person.key, code, until: application.monotonicTime + CODE_MS });
 });
 
 /** A gateway reports the terminal that shows the short code. It has checked that `code` follows from the secret and `device`. */
 const announce = gatewayCommand(
   'announce-terminal',
-  { code: text, hash: textLike(CODE_HASH, 'the hash of a code'), device: textTo(MAX_TERMINAL_NAME) },
+  { code: text, ...TERMINAL },
   ({ state, monotonicTime }, { code, hash, device }): Result => {
-    const [person, announced] = [state.invitedBy(`?${code}`, monotonicTime), `${hash} ${device}`];
-    if (!person || state.hasCode(announced)) return refuse('terminal-not-expected');
-    state.setCode(state.editPerson(person.key), announced, person.codeUntil, person.key);
+    const row = pendingWith(state, code, monotonicTime);
+    if (!row || row.announced) return refuse('terminal-not-expected');
+    state.table(Terminals).put({ ...row, announced: { hash, device } });
   },
 );
 
@@ -44,26 +60,23 @@ const waiting = query('terminal', {
   summary: 'the terminal that waits for your approval to sign in, if there is one',
   row: { hash: text, device: text },
   answer: ({ state, person }) => {
-    const { code, codeUntil = 0 } = state.people.get(person) ?? {};
-    if (code === undefined) return 'this device has no account';
-    const [, hash, device = ''] = /^(\w+) (.*)$/s.exec(code) ?? [];
-    return hash && codeUntil >= state.monotonicTime ? [{ hash, device }] : [];
+    if (!state.people.has(person)) return 'this device has no account';
+    const row = state.table(Terminals).get(person);
+    return row?.announced && row.until >= state.monotonicTime ? [row.announced] : [];
   },
   format: (rows) => rows.map(({ device }) => device),
 });
 
 const progress = query('terminal-stage', {
   summary: "how far a terminal's sign-in has come",
-  args: { code: text, hash: text, device: text },
+  args: { code: text, hash: text },
   row: { stage: oneOf(['expected', 'announced', 'approved']), nick: text },
   isForGateways: true,
-  answer: ({ state }, { code, hash, device }) => {
-    const codes = { approved: hash, announced: `${hash} ${device}`, expected: `?${code}` };
-    for (const stage of ['approved', 'announced', 'expected'] as const) {
-      const person = state.invitedBy(codes[stage], state.monotonicTime);
-      if (person?.code === codes[stage] && person.codeBy === person.key) return [{ stage, nick: person.nick }];
-    }
-    return [];
+  answer: ({ state }, { code, hash }) => {
+    const person = state.invitedBy(hash, state.monotonicTime);
+    if (person?.code === hash && person.codeBy === person.key) return [{ stage: 'approved', nick: person.nick }];
+    const row = pendingWith(state, code, state.monotonicTime);
+    return row ? [{ stage: row.announced ? 'announced' : 'expected', nick: state.nickOf(row.person) }] : [];
   },
   format: (rows) => rows.map(({ stage }) => stage),
 });
@@ -71,4 +84,6 @@ const progress = query('terminal-stage', {
 export const terminals = feature({
   commands: [expect, announce],
   queries: [waiting, progress],
+  tables: [Terminals],
+  triggers: { codeChanged: (state, { key }) => state.table(Terminals).delete(key) },
 });

@@ -4,7 +4,7 @@
  * much of it has arrived, and which message it is attached to. The bytes are in the history.
  */
 
-import { bytes, count, countFrom, flag, type Of, optional, record, text, textTo, typed } from '../../lib/schema';
+import { bytes, count, countFrom, flag, type Of, oneOf, optional, record, text, textTo, typed } from '../../lib/schema';
 import {
   ANONYMOUS_BUDGET,
   budgetOf,
@@ -54,7 +54,8 @@ export const StoredFile = record({
   type: text,
   /** All chunks of the file have log positions above this one. */
   after: count,
-  /** The room key and index of the message that the file is attached to; '' and 0 until it is posted. See also pictures.ts. */
+  use: oneOf(['upload', 'attachment', 'photo', 'chat-icon']),
+  /** The room key and index of an attachment's message; '' and 0 for other files. */
   room: text,
   messageIndex: count,
   /** When the file is dropped if it has not been posted, on the log's monotonic clock. */
@@ -87,11 +88,11 @@ export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'pr
 export const Files = table('files', {
   row: StoredFile,
   key: ({ id }) => id,
-  indexes: { author: ({ author }) => author, uploading: ({ room, share }) => (room === '' ? share : undefined) },
+  indexes: { author: ({ author }) => author, uploading: ({ use, share }) => (use === 'upload' ? share : undefined) },
   owner: ({ share }) => share,
   cost: chargeOf,
   bounds: (limits) => ({ rows: limits.fileQuota / MIN_FILE_BYTES, share: 43, type: 32 }),
-  expiresAt: ({ room, until }) => (room === '' ? until : undefined),
+  expiresAt: ({ use, until }) => (use === 'upload' ? until : undefined),
   message: ({ room, messageIndex: index }) => (index > 0 ? { room, index } : undefined),
   deleteOn: { personErased: ['author'] },
   onDelete({ chunks, number, after }, state) {
@@ -170,7 +171,7 @@ const share = command(
       threadOnly,
       file: file && attachmentOf(file, sent),
     });
-    if (file) state.table(Files).put({ ...file, room: key, messageIndex: room.messages });
+    if (file) state.table(Files).put({ ...file, use: 'attachment', room: key, messageIndex: room.messages });
   },
 );
 
@@ -197,7 +198,7 @@ export function beginFile(
     messageIndex: 0,
     until: monotonicTime + UPLOAD_MS,
   };
-  state.table(Files).put({ ...file, ...whose, ...empty });
+  state.table(Files).put({ ...file, ...whose, ...empty, use: 'upload' });
 }
 
 /** The log entry for one chunk of a file; `index` starts at 1. The proposing server has already checked the sender. */
@@ -223,7 +224,7 @@ export function applyChunk(
 /** The file with this ID, if this person uploaded it and has not posted it yet. */
 export function uploadOf(state: ChatState, { number }: Person, id: string): StoredFile | undefined {
   const file = state.table(Files).get(id);
-  return file?.author === number && file.room === '' ? file : undefined;
+  return file?.author === number && file.use === 'upload' ? file : undefined;
 }
 
 export function attachmentOf(

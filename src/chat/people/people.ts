@@ -67,8 +67,8 @@ const PersonFields = record({
   until: count,
   /** The away text; '' if the person is not away. */
   away: text,
-  /** Who muted the person in the whole chat, and why; '' if they are not muted. */
-  muted: text,
+  /** Who muted the person in the whole chat, and why. */
+  muted: optional(record({ by: text, reason: text })),
   /** The hash of the one-time code that adds a device to this person; '' for none. It expires at `codeUntil`, on the monotonic clock. */
   code: text,
   codeUntil: count,
@@ -155,17 +155,15 @@ export const MAX_FORMER_NICKS = 4;
 /** The longest name of a device, in UTF-16 units. */
 const MAX_DEVICE_UNITS = 64;
 
-/** The fields of a person for whom no one-time code is outstanding. */
-export const NO_CODE = { code: '', codeUntil: 0, codeBy: '' };
-
 /** Creates a member who is invited and has no device yet. */
 export function newPerson(key: PersonKey, nick: string): Person {
   const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [], levels: [] };
   const unset = {
-    ...NO_CODE,
+    code: '',
+    codeUntil: 0,
+    codeBy: '',
     until: 0,
     away: '',
-    muted: '',
     inviter: '',
     allowance: undefined,
     number: 0,

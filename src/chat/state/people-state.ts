@@ -11,7 +11,6 @@ import {
   type EditablePerson,
   hasDevice,
   MAX_FORMER_NICKS,
-  NO_CODE,
   People,
   type Person,
   type Role,
@@ -119,10 +118,11 @@ export abstract class PeopleState extends LogState {
   /** Sets the one-time code that adds a device to the person. @param code its hash @param until its expiry, on the monotonic clock */
   setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
     this.updatePerson(person, { code, codeUntil: until, codeBy: by });
+    this.trigger('codeChanged', person);
   }
 
   endCode(person: EditablePerson): void {
-    this.updatePerson(person, NO_CODE);
+    this.setCode(person, '', 0, '');
   }
 
   addSession(session: Session): void {

@@ -14,6 +14,8 @@ export interface TriggerArguments {
   /** Everything that the person wrote was deleted. */
   personErased: [person: Person];
   deviceRevoked: [person: Person, device: PersonKey];
+  /** The person's one-time code was set, used or cancelled. */
+  codeChanged: [person: Person];
   roomLeft: [person: Person, room: string];
   /** A person has read a room up to this message, perhaps not for the first time. */
   roomRead: [person: Person, last: MessageId];

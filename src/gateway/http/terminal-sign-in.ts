@@ -29,7 +29,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
     const hash = hashOfCode(secret);
     const shown = codeOfBytes(Buffer.from(sha256(Buffer.from(`${hash} ${device}`)), 'hex').subarray(0, CODE_CHARS));
     const [code, session] = [shown.replaceAll('-', ''), gateway.get()];
-    const rows = await session.query('terminal-stage', { code, hash, device });
+    const rows = await session.query('terminal-stage', { code, hash });
     if (!rows) fail('unavailable', REFUSED);
     const { stage, nick = '' } = rows[0] ?? {};
     if (stage === 'expected') await session.post({ type: 'announce-terminal', code, hash, device });

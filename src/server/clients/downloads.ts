@@ -1,7 +1,6 @@
 /** Decides who may download a file, and reads a byte range of it. */
 
 import { hasAccess, mayRead, maySee } from '../../chat/access/visibility';
-import { CHAT_ICON, PHOTOS } from '../../chat/features/pictures';
 import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
 import { typeOf } from '../../chat/messages/attachments';
@@ -35,12 +34,12 @@ export function personOnDevice(state: ChatState, device: PersonKey): PersonKey {
 }
 
 /** @param reader '' for a client without a session */
-export function mayDownload(state: ChatState, reader: PersonKey, { room, author }: StoredFile): boolean {
-  if (room === CHAT_ICON) return true;
+export function mayDownload(state: ChatState, reader: PersonKey, { use, room, author }: StoredFile): boolean {
+  if (use === 'chat-icon') return true;
   if (reader === '') return false;
   const owner = state.personNumbered(author);
-  if (room === PHOTOS) return owner !== undefined && !state.isWebhook(reader) && maySee(state, reader, owner.key);
-  return room === '' ? owner?.key === reader : mayRead(state, reader, room);
+  if (use === 'photo') return owner !== undefined && !state.isWebhook(reader) && maySee(state, reader, owner.key);
+  return use === 'upload' ? owner?.key === reader : mayRead(state, reader, room);
 }
 
 /** Reads the requested range, capped at about `maxBytes` (rounded up to whole chunks). @returns undefined if a chunk is missing */

@@ -188,9 +188,9 @@ describe('JSON Lines', () => {
     expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
     expect(mayRead(chat, keyFor(id(4)), 'secret')).toBe(false);
     expect([...chat.people.values()].map(({ nick, role, state, muted }) => [nick, role, state, muted])).toEqual([
-      ['alice', 'admin', 'active', ''],
-      ['robert', 'member', 'active', 'alice: loud'],
-      ['mallory', 'member', 'removed', ''],
+      ['alice', 'admin', 'active', undefined],
+      ['robert', 'member', 'active', { by: 'alice', reason: 'loud' }],
+      ['mallory', 'member', 'removed', undefined],
     ]);
     const later = Object.assign(new World(), { state: chat, timeMs: chat.monotonicTime });
     expect([later.knock(id(3), 'mallory'), later.knock(id(4), 'mallory')]).toEqual(['removed', 'nick-in-use']);

@@ -69,6 +69,16 @@ test("a terminal's sign-in stores nothing until a member enters its code, and ne
 
 test.each<[string, (world: World) => unknown]>([
   ['is declined', (world) => world.does(BOB, { type: 'invite', code: '' })],
+  ['is replaced by a link', (world) => world.does(BOB, { type: 'invite', code: code('link') })],
+  [
+    'was entered before a device was removed',
+    (world) =>
+      world.does(
+        BOB,
+        { type: 'add-token', name: 'stolen', code: code('token') },
+        { type: 'remove-device', device: 'stolen' },
+      ),
+  ],
   ['expires', (world) => world.sweep(601_000)],
 ])('a code that %s is forgotten', async (_, end) => {
   const { world, rowsFor, poll, enter } = scene();
