@@ -21,8 +21,9 @@ import { explain, refuse } from './refusals';
 type Described = (typeof FEATURES)[number]['queries'][number];
 export type QueryKind = Described['what'];
 export type RowOf<What extends QueryKind> = ValuesOf<Extract<Described, { readonly what: What }>['row']>;
+export type RowsOf<What extends QueryKind> = readonly RowOf<What>[];
 export type QueryResult = {
-  [What in QueryKind]: { readonly what: What; readonly rows: readonly RowOf<What>[] };
+  [What in QueryKind]: { readonly what: What; readonly rows: RowsOf<What> };
 }[QueryKind];
 export type ArgsOf<What extends QueryKind> = object & ValuesOf<Extract<Described, { readonly what: What }>['args']>;
 /** The arguments as a function's last parameter, which may be left out if the query requires none. */

@@ -1,9 +1,11 @@
 /**
  * The wording of all refusals, by public code and then by reason. The replicated state holds only a reason and its arguments
  * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
- * Put advice after a semicolon: the web app leaves out advice that is meant for terminals.
  */
 import { counted, formatBytes } from '../lib/format';
+
+/** A text with advice to type a command. The web app leaves the hint out. */
+const hinted = (message: string, hint: string) => [message, hint];
 
 /** What somebody tried to do without the role for it. */
 export type Action = keyof typeof ACTIONS;
@@ -65,14 +67,14 @@ export const REFUSAL_TEXTS = {
   announcements: {
     announcements: (room: string) => `only moderators start messages in #${room}; react, or reply in a thread`,
   },
-  archived: { archived: (room: string) => `#${room} is archived; its moderators can /unarchive it` },
+  archived: { archived: (room: string) => hinted(`#${room} is archived`, 'its moderators can /unarchive it') },
   'bad-code': {
     'already-joined': (nick: string) => `${nick} has joined already; an admin can remove them`,
     'bad-terminal-code': () => 'enter the 12 letters and digits that your terminal shows',
     'join-link-ended': (status: 'revoked' | 'expired' | 'used up') =>
       `this join link is ${status}; ask an admin for a new one`,
     'no-open-invitation': (nick: string) => `${nick} has no open invitation from you`,
-    'no-such-join-link': (link: number) => `there is no join link ${link}; /people links lists them`,
+    'no-such-join-link': (link: number) => hinted(`there is no join link ${link}`, '/people links lists them'),
     'passkey-reused': () => 'this passkey was registered before; create a new one',
     'terminal-code-taken': () => 'somebody else has entered this code; start again in your terminal',
     'terminal-not-expected': () => 'nobody is waiting for this terminal',
@@ -93,10 +95,11 @@ export const REFUSAL_TEXTS = {
   },
   'bad-room': {
     'bad-room': (...problem: NameProblem) => `a room name ${nameRule(problem)}`,
-    'closed-auto-join': () => 'a room that new people start in (/autojoin) cannot be private or archived',
-    'no-room-for-bot': (room: string) => `there is no room ${room}; a member has to /join it first`,
-    'not-a-conversation': () => 'only a direct message can be closed; /leave a room instead',
-    'unknown-room': (room: string) => `there is no room ${room}; /rooms lists them`,
+    'closed-auto-join': () =>
+      hinted('a room that new people start in cannot be private or archived', '/autojoin sets that'),
+    'no-room-for-bot': (room: string) => hinted(`there is no room ${room}`, 'a member has to /join it first'),
+    'not-a-conversation': () => hinted('only a direct message can be closed', '/leave a room instead'),
+    'unknown-room': (room: string) => hinted(`there is no room ${room}`, '/rooms lists them'),
   },
   'bad-text': {
     'at-sign-in-name': () => 'a name cannot contain @',
@@ -137,9 +140,12 @@ export const REFUSAL_TEXTS = {
       `${by || 'somebody with the key of a server'} has recovered the account of ${nick}, so this device no longer works; use the new link`,
     'device-evicted': () => 'this device was signed out to make room for a newer one',
     'device-removed': (by: string) =>
-      `${by} has removed this device; to sign in again, use /devices add on another device`,
+      hinted(`${by} has removed this device`, 'to sign in again, use /devices add on another device'),
     'device-revoked': (nick: string) =>
-      `this device was removed from the account of ${nick}; to sign in again, get a link from another of your devices (/devices add) or from an admin`,
+      hinted(
+        `this device was removed from the account of ${nick}`,
+        'to sign in again, get a link from another of your devices (/devices add) or from an admin',
+      ),
     'host-token-expired': () => 'this command expired before it reached the cluster; run it again',
     'owner-locked-out': (owner: string) =>
       `this token was revoked together with the devices of its owner, ${owner}; an admin can renew it`,
@@ -165,10 +171,11 @@ export const REFUSAL_TEXTS = {
     'erasing-self': () => 'you cannot erase yourself; ask another admin',
     'only-device': () => 'you cannot remove your only device; add another one first',
     'recovering-self': () =>
-      'recovering your own account would lock you out; remove a lost device with /devices remove',
+      hinted('recovering your own account would lock you out', 'remove a lost device with /devices remove'),
   },
   'list-full': {
-    'cluster-full-of-locks': (max: number) => `there are ${max} locks, the most allowed; an admin can /unlock some`,
+    'cluster-full-of-locks': (max: number) =>
+      hinted(`there are ${max} locks, the most allowed`, 'an admin can /unlock some'),
     'cluster-full-of-pins': (max: number) => `this chat has ${max} pinned messages, the most allowed; unpin one first`,
     'lock-queue-full': (lock: string, waiting: number) =>
       `the queue for the lock ${lock} is full: ${waiting} are already waiting`,
@@ -178,9 +185,9 @@ export const REFUSAL_TEXTS = {
     'room-list-full': (room: string, max: number, list: List) =>
       `#${room} has ${max} ${LISTS[list]}, the most allowed; remove one first`,
     'too-many-auto-joins': (max: number) =>
-      `new people start in ${max} rooms, the most allowed; /autojoin off in one first`,
+      hinted(`new people start in ${max} rooms, the most allowed`, '/autojoin off in one first'),
     'too-many-claims': (max: number, ...budget: Budget) =>
-      `${usersOf(budget)} hold or wait for ${max} locks, the most allowed; /unlock one first`,
+      hinted(`${usersOf(budget)} hold or wait for ${max} locks, the most allowed`, '/unlock one first'),
     'too-many-deleted-files': () => 'too many deleted files are still being erased; try again in a minute',
     'too-many-deletions': () => 'too many deleted messages are still being erased; try again in a minute',
     'too-many-edits': () => 'too many messages were just edited; try again in a minute',
@@ -190,7 +197,10 @@ export const REFUSAL_TEXTS = {
     'too-many-pins': (max: number, ...budget: Budget) =>
       `${usersOf(budget)} have ${max} pinned messages, the most allowed; unpin one first`,
     'too-many-places': (lock: string, max: number, ...budget: Budget) =>
-      `${usersOf(budget)} have ${max} places in the queue for the lock ${lock}, the most allowed; /unlock one first`,
+      hinted(
+        `${usersOf(budget)} have ${max} places in the queue for the lock ${lock}, the most allowed`,
+        '/unlock one first',
+      ),
     'too-many-subscriptions': (max: number) => `the chat has ${max} push subscriptions, the most allowed`,
   },
   locked: { locked: (nick: string, lock: string) => `${nick} holds ${lock}` },
@@ -207,7 +217,10 @@ export const REFUSAL_TEXTS = {
     'only-moderators': (action: Action, room: string, moderators: Names) =>
       `only moderators of #${room} (${listed(moderators)}) may ${ACTIONS[action]}`,
     'no-invitations': (nick: string) =>
-      `you have no invitations; an admin can invite this person, or give you one with /people invitations ${nick} 1`,
+      hinted(
+        'you have no invitations',
+        `an admin can invite this person, or give you one with /people invitations ${nick} 1`,
+      ),
     'role-cannot-invite': (role: Role) =>
       `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people`,
   },
@@ -224,11 +237,14 @@ export const REFUSAL_TEXTS = {
     'nick-lookalike': (nick: string, other: string) =>
       `the username ${nick} looks like ${other}, which belongs to somebody else`,
     'nick-recoverable': (nick: string) =>
-      `the username ${nick} belongs to somebody else; for a new link to the same person: synod people recover ${nick}`,
+      hinted(
+        `the username ${nick} belongs to somebody else`,
+        `for a new link to the same person: synod people recover ${nick}`,
+      ),
   },
   'nick-needed': {
     'unlock-needs-nick': (lock: string, holder: string) =>
-      `others are waiting for the lock ${lock}; name the person to remove from it: /unlock ${lock} ${holder}`,
+      hinted(`others are waiting for the lock ${lock}`, `name the person to remove from it: /unlock ${lock} ${holder}`),
   },
   'no-anonymous-users': {
     'group-needs-members': (nick: string) =>
@@ -243,9 +259,12 @@ export const REFUSAL_TEXTS = {
   },
   'no-such-consumer': { 'no-such-consumer': (name: string) => `you have no consumer ${name}; add it first` },
   'no-such-device': {
-    'no-such-device': () => 'you have no such device; /devices lists them',
+    'no-such-device': () => hinted('you have no such device', '/devices lists them'),
     'nothing-to-take-over': (bot: string, role: Role) =>
-      `${bot} has no ${role === 'webhook' ? 'URL' : 'token'} left to take over; /${role} renew ${bot} gives it a new one`,
+      hinted(
+        `${bot} has no ${role === 'webhook' ? 'URL' : 'token'} left to take over`,
+        `/${role} renew ${bot} gives it a new one`,
+      ),
   },
   'no-such-file': {
     'no-upload': () => 'the upload was cancelled, or made no progress for an hour; send the file again',
@@ -266,24 +285,25 @@ export const REFUSAL_TEXTS = {
     'unknown-to-guest': (nick: string) => `none of your rooms has ${nick}; guests can write only to the people there`,
   },
   'no-such-person': {
-    'no-such-bot': (nick: string) => `there is no bot or webhook ${nick}; /bot and /webhook list them`,
+    'no-such-bot': (nick: string) => hinted(`there is no bot or webhook ${nick}`, '/bot and /webhook list them'),
     'no-such-person': (nick: string) => `nobody has the username ${nick}; check the spelling`,
     'not-a-person': (nick: string, role: Role) =>
-      `${nick} is a ${role}, not a person; /${role} renew gives it a new token`,
+      hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
     'not-muted': (nick: string) => `${nick} is not muted`,
     'not-your-bot': (nick: string, role?: Role) =>
-      `you have no ${role ?? 'bot or webhook'} ${nick}; /bot and /webhook list yours`,
+      hinted(`you have no ${role ?? 'bot or webhook'} ${nick}`, '/bot and /webhook list yours'),
     'not-your-invitee': (nick: string) => `you have not invited ${nick}`,
     'only-anonymous': (nick: string) => `${nick} is only an anonymous user; invite them instead`,
-    'other-not-in-room': (nick: string, room: string) => `${nick} is not in ${room}; /names lists who is`,
+    'other-not-in-room': (nick: string, room: string) => hinted(`${nick} is not in ${room}`, '/names lists who is'),
     'person-gone': (nick: string) => `${nick} is no longer in this chat`,
     'inviter-has-link': (nick: string, inviter: string) =>
       `${nick} has not joined yet, and ${inviter} has their invitation link; wait until they have joined`,
-    'promoting-removed': (nick: string) => `${nick} was removed; /people recover ${nick} restores the account`,
+    'promoting-removed': (nick: string) =>
+      hinted(`${nick} was removed`, `/people recover ${nick} restores the account`),
   },
   'no-such-room': {
     'no-room-for-link': (room: string) => `there is no room ${room}; create it first`,
-    'room-not-created': (room: string) => `there is no #${room}; /create ${room} makes it`,
+    'room-not-created': (room: string) => hinted(`there is no #${room}`, `/create ${room} makes it`),
   },
   'not-allowed': {
     'allowance-for-members': (nick: string) => `only members are given invitations, and ${nick} has another role`,
@@ -293,7 +313,7 @@ export const REFUSAL_TEXTS = {
     'anonymous-profile': () => 'anonymous users have no profile',
     'bad-end-date': () => 'the end date must be in the future, and before the year 10000',
     'bot-cannot-join': (owner: string, bot: string, room: string) =>
-      `a bot cannot join by itself; ${owner} can /invite ${bot} in #${room}`,
+      hinted('a bot cannot join by itself', `${owner} can /invite ${bot} in #${room}`),
     'bot-settings': () => 'only people have settings, not bots',
     'browser-has-other-identity': (nick: string) =>
       `this browser belongs to ${nick}, who has another account at the provider`,
@@ -308,14 +328,15 @@ export const REFUSAL_TEXTS = {
       'you cannot join this chat: the provider has not verified your e-mail address; ask an admin',
     'guest-as-moderator': (nick: string) => `${nick} is a guest, and cannot be a moderator`,
     'guest-owns-bot': (role: Role, bot: string) =>
-      `a guest cannot own the ${role} ${bot}; remove it, or give it a new token with /${role} renew ${bot}`,
+      hinted(`a guest cannot own the ${role} ${bot}`, `remove it, or give it a new token with /${role} renew ${bot}`),
     'has-admin': () => 'this chat has an admin',
     'identity-taken': (holder: string, nick: string) =>
       `that account at the provider belongs to ${holder}, not to ${nick}`,
     'ignoring-self': () => 'you cannot ignore yourself',
     'not-bot-owner': (owner: string, bot: string) => `only its owner, ${owner}, can let ${bot} into a room`,
     'not-for-guests': () => 'guests cannot do that; ask a member',
-    'not-for-server-key': () => 'a server key can only manage accounts; to chat, get a link with synod invite NICK',
+    'not-for-server-key': () =>
+      hinted('a server key can only manage accounts', 'to chat, get a link with synod invite NICK'),
     'not-push-sender': () => 'only one gateway sends push notifications at a time, and it is not this one',
     'only-gateways': () => 'only a gateway may do that',
     'only-members-get-pushes': () => 'only members can get push notifications',
@@ -344,11 +365,12 @@ export const REFUSAL_TEXTS = {
   'not-in-room': {
     'not-in-conversation': (nick: string) =>
       `this works only in rooms, or you have no direct messages with ${nick} yet`,
-    'not-in-room': (room: string) => `you are not in ${room || 'any room'}; /join it first`,
+    'not-in-room': (room: string) => hinted(`you are not in ${room || 'any room'}`, '/join it first'),
   },
   'not-invited': {
-    'no-account': () => 'this device has no account in this chat yet; run synod chat on it first',
-    'not-invited': () => 'only people who were invited get in; ask an admin for a link, and run synod chat LINK',
+    'no-account': () => hinted('this device has no account in this chat yet', 'run synod chat on it first'),
+    'not-invited': () =>
+      hinted('only people who were invited get in', 'ask an admin for a link, and run synod chat LINK'),
   },
   'other-lease': {
     'other-lease': (lock: string, leaseMs: number) =>
@@ -359,7 +381,10 @@ export const REFUSAL_TEXTS = {
     'cluster-over-quota': (used: number, quota: number) =>
       `the files of this cluster ${fill(used, quota)}; an admin can raise limits.fileQuota`,
     'over-quota': (used: number, quota: number, nick: string, ...budget: Budget) =>
-      `${budget[0] === 'own' ? 'your files' : `the files of ${usersOf(budget)}`} ${fill(used, quota)}; delete some: /search has:file from:${nick}`,
+      hinted(
+        `${budget[0] === 'own' ? 'your files' : `the files of ${usersOf(budget)}`} ${fill(used, quota)}`,
+        `delete some: /search has:file from:${nick}`,
+      ),
   },
   removed: {
     'guest-access-ended': (nick: string) => `the guest access of ${nick} has ended; an admin can restore it`,
@@ -395,7 +420,7 @@ export const REFUSAL_TEXTS = {
   'too-many-people': {
     'cluster-full-of-people': (max: number) =>
       `the cluster is full: it allows ${max} people; an admin can raise limits.clients`,
-    'group-too-large': (max: number) => `a direct message can have at most ${max} people; /create a room`,
+    'group-too-large': (max: number) => hinted(`a direct message can have at most ${max} people`, '/create a room'),
     'no-anonymous-accounts': () => 'the cluster is too full for anonymous users; an admin can raise limits.clients',
     'invitations-open': () => 'all your invitations are in use by open links; revoke one, or ask an admin',
     'too-many-bot-names': (max: number) =>
@@ -409,7 +434,7 @@ export const REFUSAL_TEXTS = {
       `the cluster is full: it has ${max} rooms and direct messages; an admin can raise limits.rooms`,
     'created-too-many-rooms': (max: number, ...budget: Budget) =>
       `${usersOf(budget)} have created ${max} rooms and direct messages, the most allowed; an admin can raise limits.rooms`,
-    'in-too-many-rooms': (max: number) => `you are in ${max} rooms, the most allowed; /leave one first`,
+    'in-too-many-rooms': (max: number) => hinted(`you are in ${max} rooms, the most allowed`, '/leave one first'),
     'other-in-too-many-rooms': (nick: string, max: number) => `${nick} is in ${max} rooms, the most allowed`,
   },
   'too-many-sessions': {

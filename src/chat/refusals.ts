@@ -12,7 +12,7 @@ type Catalogue = typeof REFUSAL_TEXTS;
 type RefusalCode = keyof Catalogue;
 type Reason = { [Code in RefusalCode]: keyof Catalogue[Code] }[RefusalCode];
 type ArgumentsOf<One extends Reason, Texts = Catalogue[RefusalCode]> =
-  Texts extends Record<One, (...args: infer Arguments) => string> ? Arguments : never;
+  Texts extends Record<One, (...args: infer Arguments) => unknown> ? Arguments : never;
 /** A string is a name or an identifier. It is never a part of a sentence, or of a message that could be erased. */
 type Argument = string | number | boolean | readonly string[];
 
@@ -39,13 +39,17 @@ function bounded(value: Argument): Argument {
   return typeof value === 'string' ? excerpt(value) : value;
 }
 
-/** A refusal as clients get it. The message must not reach the replicated state. */
-export function explain({ code, reason, args, note }: Refusal): {
-  readonly code: RefusalCode;
-  readonly message: string;
-} {
-  const text = (REFUSAL_TEXTS[code] as Record<Reason, (...args: Argument[]) => string>)[reason](...args);
-  return { code, message: note ? `${text}: ${note}` : text };
+/** A refusal as clients get it. The words must not reach the replicated state. `hint` mentions a command to type. */
+export function wordsOf({ code, reason, args, note }: Refusal) {
+  const texts = REFUSAL_TEXTS[code] as Record<Reason, (...args: Argument[]) => string | readonly string[]>;
+  const [text = '', hint] = [texts[reason](...args)].flat();
+  return { code, message: note ? `${text}: ${note}` : text, hint };
+}
+
+/** A refusal in words, with the hint as a part of the message. */
+export function explain(refusal: Refusal): { readonly code: RefusalCode; readonly message: string } {
+  const { code, message, hint } = wordsOf(refusal);
+  return { code, message: hint ? `${message}; ${hint}` : message };
 }
 
 export function withoutNote({ code, reason, args }: Refusal): Refusal {

@@ -14,7 +14,7 @@ import { lastPositionOf } from '../chat/messages/events';
 import { hasDevice } from '../chat/people/people';
 import { payerOf } from '../chat/quotas/budgets';
 import { COMMAND_BYTES } from '../chat/quotas/work-budget';
-import { explain, type Refusal } from '../chat/refusals';
+import { type Refusal, wordsOf } from '../chat/refusals';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { pushTo } from '../lib/multimap';
@@ -236,7 +236,7 @@ export class Applier {
 
   /** Refuses or ends the client's session. The client stays connected to this server, so that it can open another one. */
   private refuse(client: AssignedClient, nick: string, refusal: Refusal): void {
-    this.context.sendTo(client, { type: 'refused', session: client.session, nick, ...explain(refusal) });
+    this.context.sendTo(client, { type: 'refused', session: client.session, nick, ...wordsOf(refusal) });
     this.context.clients.release(client);
   }
 }

@@ -3,7 +3,7 @@
 import type { Command } from '../chat/commands';
 import { rootOf } from '../chat/messages/replies';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
-import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
+import { type Action, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
@@ -143,7 +143,7 @@ export class Chat {
   /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
     const before = this.model;
-    const changed = change({ ...this.model, time: systemClock.wallMs() });
+    const changed = change({ ...this.model, time: systemClock.wallMs(), hidesHints: !this.drafts.hasTypedCommand });
     const { model, effects } = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
       afterChange(this.model, next, this.visibleMessages, cause),
     );
@@ -158,7 +158,7 @@ export class Chat {
     )
       this.drafts.syncInputs();
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
-    if (last && last.type === 'failed') this.announce(this.formatNotice(last.reason));
+    if (last && last.type === 'failed') this.announce(sentence(last.reason));
     this.showNotices(model.notices ?? [], cause);
     for (const effect of effects) this.execute(effect, cause);
     this.redraw();
@@ -199,21 +199,15 @@ export class Chat {
   /** Shows the model's notices as a toast. Lists and new invitation links or tokens get a dialog, so that they stay on screen. */
   private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
     const isAbsence = cause?.type === 'answer' && cause.what === 'absent';
-    // A banner names the mentioned people who are not in the room.
-    if (notices.length === 0 || (isAbsence && this.model.outsiders?.nicks.length === cause.rows.length)) return;
+    if (notices.length === 0) return;
     // Buttons and switches show a changed setting themselves.
     if (cause?.type === 'answer' && cause.what === 'own-settings' && cause.isNews && !this.drafts.hasTypedCommand)
       return;
-    const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
+    const lines = notices.flatMap((one) => one.text.split('\n'));
     const isError = notices.some((one) => one.isError);
     const isList = lines.length > 1 && !isError && !isAbsence;
     if (isList || cause?.type === 'invited') this.navigation.open({ type: 'text', text: lines.join('\n') });
-    else this.toasts.add(lines.map((line) => this.formatNotice(line)).join('\n'), isError);
-  }
-
-  /** Formats a notice as a sentence. Hints about slash commands are kept only if the user has typed a command before. */
-  formatNotice(notice: string): string {
-    return sentence(notice, this.drafts.hasTypedCommand);
+    else this.toasts.add(lines.map(sentence).join('\n'), isError);
   }
 
   private readonly visibleMessages: VisibleMessages = ({ current }) =>
@@ -240,7 +234,7 @@ export class Chat {
 
   /** Puts files into an input, where they wait until the user sends them. */
   attach(pane: Pane, files: readonly File[]): void {
-    if (this.model.current.name === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
+    if (this.model.current.name === NO_ROOM) return this.act((model) => errorNotice(model, 'join a room first'));
     if (this.drafts.isBlocked(pane)) return this.act((model) => errorNotice(model, REPLIES_ONLY));
     if (pane === 'room') this.navigation.uncover();
     this.attachments.add(this.drafts.keyOf(pane), files);
@@ -295,6 +289,7 @@ export class Chat {
       ...clientOptions(greeting, socket, signer),
       code,
       history: HISTORY_MESSAGES,
+      hidesHints: () => !this.drafts.hasTypedCommand,
       outbox,
       onEvent,
       onProfiles,

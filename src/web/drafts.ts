@@ -13,6 +13,7 @@ import { setInRoom } from '../client/model/thread';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { withEmoji } from '../client/text/emoji';
 import type { Chat } from './chat';
+import { sentence } from './notice-text';
 
 export const REPLIES_ONLY = 'Only moderators start messages here. You can react to a message, or reply in its thread.';
 
@@ -147,7 +148,7 @@ export class Drafts {
     const problem = tooLong(action, model.maxTextBytes);
     const obstacle = problem || (text === this.warnedOf ? '' : channelConfirmation(model, action));
     this.warnedOf = obstacle && text;
-    if (obstacle) toasts.add(this.chat.formatNotice(obstacle), problem !== '');
+    if (obstacle) toasts.add(sentence(obstacle), problem !== '');
     return obstacle === '';
   }
 }

@@ -118,6 +118,7 @@ export function clientOptions(greeting: Greeting, transport: GatewaySockets, sig
     limits: greeting.limits,
     transport,
     transportHasHeartbeat: true,
+    hidesHints: () => true,
     machine,
   };
 }

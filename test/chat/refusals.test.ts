@@ -55,6 +55,14 @@ test('every reason in the catalogue is used by some code', () => {
   expect(GROUPS.flatMap(Object.keys).filter((reason) => !code.includes(`'${reason}'`))).toEqual([]);
 });
 
+test('a refusal mentions slash commands and CLI commands only in its hint', () => {
+  const namesCommand = (text: unknown) => /[ (]\/[a-z]|synod [a-z]/.test(` ${text}`);
+  const anyArguments = new Array(8).fill(['own']);
+  const all = GROUPS.flatMap(Object.values).map((text) => [text(...anyArguments)].flat());
+  expect(all.filter(([, hint]) => namesCommand(hint)).length).toBeGreaterThan(15);
+  expect(all.filter(([message]) => namesCommand(message))).toEqual([]);
+});
+
 test('each refusal reason belongs to only one error code', () => {
   const reasons = GROUPS.flatMap(Object.keys);
   expect(reasons).toEqual([...new Set(reasons)]);

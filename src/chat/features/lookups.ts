@@ -62,11 +62,8 @@ const ownRooms = query('own-rooms', {
 });
 
 /** @returns undefined if the query fails */
-function roomKeysOf(
-  context: QueryContext,
-  sender: Person,
-  { room, position, id, people }: ValuesOf<typeof WHICH_ROOM>,
-) {
+function roomKeysOf(context: QueryContext, sender: Person, which: ValuesOf<typeof WHICH_ROOM>) {
+  const { room, position, id, people } = which;
   const { state } = context;
   if (people) return conversationWith(context, people);
   if (id !== undefined) return everJoined(sender, (key) => conversationNumber(key) === id);

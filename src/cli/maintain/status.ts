@@ -1,7 +1,7 @@
 /** `synod status`: requests the state of all servers and balancers, and prints it with the checks that fail. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatHealth, table, votes } from '../../client/text/cluster';
+import { healthFacts, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
@@ -173,7 +173,7 @@ export function showReport(report: ClusterReport): string[] {
   const { balancers } = report;
   const isRequested = report.servers.every(({ state }) => state !== 'not-queried');
   const health = isRequested
-    ? formatHealth(votersOf(report).length, report.members.length, report.leader)
+    ? healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ')
     : 'the servers were not queried, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const max = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));

@@ -1,5 +1,5 @@
 /** Runs the list of checks in each server, on the same report as `synod status`. The leader tells the admins what fails. */
-import { formatHealth } from '../../client/text/cluster';
+import { healthFacts } from '../../client/text/cluster';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { systemClock, systemTimers } from '../../lib/machine';
@@ -43,7 +43,7 @@ export class ClusterWatch {
     // Without a leader nothing can be said, and this server may be the one that is cut off.
     if (report.leader === 0) return;
     const { alerts, admins, status } = server.figures();
-    const health = formatHealth(votersOf(report).length, report.members.length, report.leader);
+    const health = healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ');
     const due = this.announcer.onChecks(this.checks, alerts, health);
     if (report.leader !== this.id) return;
     if (!status.backup) server.propose({ type: 'backed-up', round: 0 });

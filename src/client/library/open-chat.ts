@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import type { Command } from '../../chat/commands';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
 import { type Attachment, safeName } from '../../chat/messages/attachments';
-import { type ArgsParameter, problemIn, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { type ArgsParameter, problemIn, type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
 import { KnownAddresses } from '../../config/keys/known-addresses';
@@ -221,11 +221,11 @@ class OpenChat implements Chat {
     return (await this.request(() => this.session.sendQuery({ type: 'sidebar' }))).rows;
   }
 
-  async query<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<readonly RowOf<What>[]> {
+  async query<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<RowsOf<What>> {
     const problem = problemIn(queryOf(what, args));
     if (problem) throw new SynodError('bad-option', problem);
     const { rows, more } = await this.request(() => this.session.sendQuery(queryOf(what, args)));
-    return Object.assign(rows as readonly RowOf<What>[], more && { more });
+    return Object.assign(rows as RowsOf<What>, more && { more });
   }
 
   typing(room: string): void {

@@ -18,6 +18,7 @@ import {
   changeRoom,
   errorNotice,
   findRoom,
+  hint,
   NO_ROOM,
   notice,
   replaceRoom,
@@ -95,7 +96,7 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
   const model = event.type === 'history' ? addPage(before, event) : before;
   const room = findRoom(model, purpose.room);
   // If the room is not open, its join has failed, and that error is shown already.
-  if (event.type === 'error') return noEffects(room ? errorNotice(model, `error: ${event.message}`) : model);
+  if (event.type === 'error') return noEffects(room ? errorNotice(model, event.message, 'error') : model);
   if (purpose !== model.destination?.pending) return noEffects(model);
   if (event.type === 'place') return onPlace(model, event);
   if (event.type === 'answer' && event.what === 'rooms')
@@ -148,7 +149,9 @@ function onPlace(model: ChatModel, event: PlaceEvent): Updated {
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
   const when =
-    model.destination?.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
+    model.destination?.position === undefined
+      ? 'since then'
+      : `that early${hint(model, ': /goto #1 shows its first message')}`;
   return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
 }
 

@@ -11,6 +11,7 @@ import {
   changeRoom,
   closeRoom,
   findRoom,
+  hint,
   inDisplayOrder,
   inOrder,
   NO_ROOM,
@@ -56,10 +57,8 @@ export function onReturned(model: ChatModel, { room: name, position }: RoomEvent
 export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
   const { room } = event;
   const by = event.event === 'join' && event.by;
-  return (
-    showJoined(model, event) ??
-    notice(model, `${by ? `${by} added you to` : 'you joined'} ${roomLabel(room)}: /join ${room} shows it`)
-  );
+  const text = `${by ? `${by} added you to` : 'you joined'} ${roomLabel(room)}`;
+  return showJoined(model, event) ?? notice(model, text + hint(model, `: /join ${room} shows it`));
 }
 
 /**
@@ -105,7 +104,7 @@ function closeStaleRooms(model: ChatModel, joined: readonly string[]): ChatModel
   const stale = model.assumedRooms.filter(
     (name) => !joinedKeys.has(fold(name)) && findRoom(model, name)?.echoes.length === 0,
   );
-  const kept = stale.reduce((next, name) => notice(closeRoom(next, name), notIn(name)), model);
+  const kept = stale.reduce((next, name) => notice(closeRoom(next, name), notIn(model, name)), model);
   return { ...kept, assumedRooms: [] };
 }
 

@@ -53,6 +53,8 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly destination: Destination | undefined;
   /** Queued notices, for a UI that shows them outside the timeline. If undefined, notices go into the room's timeline. */
   readonly notices?: readonly NoticeEntry[];
+  /** Whether notices leave out hints about commands, for a user who has only used buttons. */
+  readonly hidesHints?: boolean;
   /** The open thread, which is in the current room. */
   readonly thread?: ThreadModel | undefined;
   /** The current room, while its thread stands in for it (`inThread`). */

@@ -82,7 +82,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
-      return noEffects(errorNotice({ ...model, alarm: event }, `error: ${missingText(event)}`));
+      return noEffects(errorNotice({ ...model, alarm: event }, missingText(event), 'error'));
     case 'outage': {
       const entry = { type: 'outage', outage: event, time: model.time } as const;
       return noEffects(changeCurrent(model, (room) => appendNotice(room, entry, outageText(event))));
@@ -157,7 +157,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
   // The initial room is shown before it is joined. Close it if the join fails, unless it has posts whose failure must be shown.
   if (id === FIRST_JOIN && JOIN_REFUSALS.includes(code) && findRoom(model, model.firstRoom)?.echoes.length === 0)
-    return errorNotice(leaveRoom(model, model.firstRoom), `error: ${message}`);
+    return errorNotice(leaveRoom(model, model.firstRoom), message, 'error');
   if (id === THREAD_MARKER) return model;
   const request = model.confirmation;
   if (needsConfirmation(code) && request?.id === id) {
@@ -169,7 +169,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(restoreRefusedInput(model, id), `error: ${message}`);
+  return failed ?? errorNotice(restoreRefusedInput(model, id), message, 'error');
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
@@ -212,7 +212,12 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
     const isRenamed = !model.connecting && next.branding?.name !== (model.branding?.name ?? '');
     return isRenamed ? notice(next, answerLines(event).join('\n')) : next;
   }
-  if (event.what === 'absent') return notice(onAbsent(model, event), answerLines(event).join('\n'));
+  if (event.what === 'absent') {
+    const next = onAbsent(model, event);
+    // A UI with its own place for notices names the outsiders in a banner.
+    const rows = event.rows.filter(({ name }) => !(model.notices && next.outsiders?.nicks.includes(name)));
+    return rows.length > 0 ? notice(next, answerLines({ ...event, rows }).join('\n')) : next;
+  }
   if (event.what === 'levels') {
     const next = onLevels(model, event);
     // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.

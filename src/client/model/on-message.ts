@@ -26,6 +26,7 @@ import {
   changeRooms,
   closeRoom,
   findRoom,
+  hint,
   inDisplayOrder,
   notice,
   renameRoom,
@@ -102,7 +103,7 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   const partner = name.slice(1);
   return notice(
     without,
-    `too many direct messages are open: closed ${name} with ${many}; /msg ${partner} opens it again`,
+    `too many direct messages are open: closed ${name} with ${many}${hint(model, `; /msg ${partner} opens it again`)}`,
   );
 }
 

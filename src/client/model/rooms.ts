@@ -153,8 +153,9 @@ export function notice(model: ChatModel, ...texts: readonly string[]): ChatModel
   return texts.reduce((next, text) => withNotice(next, { type: 'notice', text, time: model.time }), model);
 }
 
-/** Adds a notice that something was refused or has failed. Views make it stand out. */
-export function errorNotice(model: ChatModel, text: string): ChatModel {
+/** Adds a notice that something was refused or has failed. Views make it stand out. @param label precedes it only in a timeline */
+export function errorNotice(model: ChatModel, message: string, label = ''): ChatModel {
+  const text = label && !model.notices ? `${label}: ${message}` : message;
   return withNotice(model, { type: 'notice', text, time: model.time, isError: true });
 }
 
@@ -163,8 +164,13 @@ export function withNotice(model: ChatModel, entry: NoticeEntry): ChatModel {
   return changeCurrent(model, (room) => appendNotice(room, entry, entry.text));
 }
 
-export function notIn(room: string): string {
-  return `you are not in ${room}; /join ${room}`;
+/** The end of a notice that mentions a command to type; '' if the user gets no such hints. */
+export function hint({ hidesHints }: ChatModel, text: string): string {
+  return hidesHints ? '' : text;
+}
+
+export function notIn(model: ChatModel, room: string): string {
+  return `you are not in ${room}${hint(model, `; /join ${room}`)}`;
 }
 
 /** Whether the user can be assumed to see the messages: the UI is focused, not covered, and has finished connecting. */

@@ -45,6 +45,7 @@ import {
   changeRoom,
   errorNotice,
   findRoom,
+  hint,
   notIn,
   notice,
   openRoom,
@@ -283,7 +284,7 @@ function post(model: ChatModel, requested: Command): Updated {
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPostCommand(command)) return { model: next, effects: [sendCommand(command, id)] };
   const name = roomOfPost(command);
-  if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
+  if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(model, name)));
   const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};
   const message = { ...reply, ...command, text: withEmoji(command.text) };
   if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
@@ -297,7 +298,7 @@ function post(model: ChatModel, requested: Command): Updated {
   if (fold(name) === model.current.key) return { model: echoed, effects };
   // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
   const partner = name.slice(1);
-  const where = `your message goes to ${partner}: /msg ${partner} opens the direct message`;
+  const where = `your message goes to ${partner}${hint(model, `: /msg ${partner} opens the direct message`)}`;
   return { model: notice(echoed, where), effects };
 }
 
@@ -336,7 +337,7 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
 function closeConversation(model: ChatModel, name: string): Updated {
   const room = findRoom(model, name);
   if (room?.echoes.some(({ state }) => state !== 'committed')) {
-    const text = `your last message to ${name.slice(1)} is still being sent: /leave again in a moment, or /cancel it first`;
+    const text = `your last message to ${name.slice(1)} is still being sent${hint(model, ': /leave again in a moment, or /cancel it first')}`;
     return noEffects(notice(model, text));
   }
   const command = { type: 'close-conversation', room: name, index: room ? lastIndexOf(room) : 0 } as const;
@@ -345,7 +346,7 @@ function closeConversation(model: ChatModel, name: string): Updated {
 
 function switchTo(model: ChatModel, name: string): ChatModel {
   if (findRoom(model, name)) return showRoom(model, name);
-  if (name === '@' || !isConversation(name)) return errorNotice(model, notIn(name));
+  if (name === '@' || !isConversation(name)) return errorNotice(model, notIn(model, name));
   return showRoom(openRoom(model, name), name);
 }
 

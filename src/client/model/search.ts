@@ -41,7 +41,7 @@ export function continueSearch(model: ChatModel): Updated {
 export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>, event: ClientEvent): ChatModel {
   const { search } = model;
   if (!search?.isRequested || text !== search.text || before !== search.before) return model;
-  if (event.type === 'error') return errorNotice({ ...model, search: undefined }, `error: ${event.message}`);
+  if (event.type === 'error') return errorNotice({ ...model, search: undefined }, event.message, 'error');
   if (event.type !== 'found') return model;
   return {
     ...model,

@@ -64,7 +64,7 @@ const MARKER_INTERVAL_MS = 1000;
 
 /** Shows a room, and opens the thread of one of its messages: at that reply, or for a root at the first unread reply. */
 export function openThread(before: ChatModel, name: string, index: number): Updated {
-  if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(name)));
+  if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(before, name)));
   const model = showRoom(openRoom(closeThread(before), name), name);
   const message = messageAt(model.current, index);
   return openAt(model, (message && !message.thread && rootOf(message)) || index, index);
@@ -213,7 +213,7 @@ function onFollowed(
 }
 
 function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel, { message }: ErrorEvent): ChatModel {
-  if (entries.length === 0) return errorNotice(closeThread(model), `error: ${message}`);
+  if (entries.length === 0) return errorNotice(closeThread(model), message, 'error');
   const again = (state: string) => (state === 'none' ? 'none' : 'maybe');
   const failed = changeThread(model, { earlier: again(earlier), later: again(later), hasFailed: true });
   return inThread(failed, (same) => noEffects(errorNotice(same, `could not load the replies: ${message}`))).model;

@@ -3,7 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
 import type { Attachment } from '../../chat/messages/attachments';
-import { type ArgsParameter, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
 import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';
 import {
@@ -113,12 +113,9 @@ export class ChatSession {
   }
 
   /** @returns undefined if the room or person does not exist or the query fails */
-  async query<What extends QueryKind>(
-    what: What,
-    ...[args]: ArgsParameter<What>
-  ): Promise<readonly RowOf<What>[] | undefined> {
+  async query<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<RowsOf<What> | undefined> {
     const answer = await this.sendQuery(queryOf(what, args));
-    return answer.type === 'answer' ? (answer.rows as readonly RowOf<What>[]) : undefined;
+    return answer.type === 'answer' ? (answer.rows as RowsOf<What>) : undefined;
   }
 
   sendQuery<Sent extends Query>(query: Sent): Promise<AnswerTo<Sent> | ErrorEvent> {

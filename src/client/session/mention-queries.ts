@@ -3,7 +3,7 @@
 import { MAX_MENTIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
-import { type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
 import { isSendableName } from '../../config/client-limits';
 import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
@@ -86,11 +86,7 @@ export class Mentions {
     );
   }
 
-  private list<What extends QueryKind>(
-    what: What,
-    { origin }: QueryOptions,
-    then: (rows: readonly RowOf<What>[]) => void,
-  ): void {
-    this.queries.sendQuery(queryOf(what), { origin }, ({ rows }) => then(rows as readonly RowOf<What>[]));
+  private list<What extends QueryKind>(what: What, { origin }: QueryOptions, then: (rows: RowsOf<What>) => void): void {
+    this.queries.sendQuery(queryOf(what), { origin }, ({ rows }) => then(rows as RowsOf<What>));
   }
 }

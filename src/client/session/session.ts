@@ -50,6 +50,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly spareNicks?: readonly string[];
   /** Advice appended to the error when the nick is in use. */
   readonly nickAdvice?: string;
+  /** Whether errors leave out the servers' hints about commands to type. */
+  hidesHints?(): boolean;
   readonly random: Random;
   readonly limits: ClientLimits;
   /** Whether the transport detects a dead connection itself, as a shared connection does. If so, the session sends no pings. */
@@ -592,7 +594,7 @@ export class ClientSession {
         return message.session === this.identity.session ? this.onWelcome(message) : undefined;
       case 'refused': {
         const isOfNick = message.nick === '' || message.nick === this.identity.nick;
-        if (message.session === this.identity.session && isOfNick) this.onRefused(message.code, message.message);
+        if (message.session === this.identity.session && isOfNick) this.onRefused(message.code, this.textOf(message));
         return;
       }
       case 'cluster':
@@ -670,7 +672,12 @@ export class ClientSession {
     this.sendPosts();
   }
 
-  private onFailed({ seq, code, message }: MessageOf<'failed'>): void {
+  private textOf({ message, hint }: MessageOf<'refused' | 'failed'>): string {
+    return hint && !this.options.hidesHints?.() ? `${message}; ${hint}` : message;
+  }
+
+  private onFailed(failed: MessageOf<'failed'>): void {
+    const [{ seq, code }, message] = [failed, this.textOf(failed)];
     if (code === 'session-gone') return this.onRefused(code, message);
     this.stall.disarm();
     this.posts.onFailed(seq, code, message, this.nowMs);

@@ -32,7 +32,7 @@ const NUMBER_TEXTS = ['none', 'one', 'two', 'three', 'four', 'five', 'six', 'sev
 
 /** Whether posting works, and how many more servers may fail before it stops. */
 export function clusterHealth({ servers, leader }: Pick<ClusterEvent, 'servers' | 'leader'>): string {
-  return formatHealth(servers.filter(votes).length, servers.length, leader);
+  return healthFacts(servers.filter(votes).length, servers.length, leader).join('; ');
 }
 
 /** Whether a server in this state counts for a majority. */
@@ -44,13 +44,13 @@ export function votes({ state }: { readonly state: string }): boolean {
  * @param voting how many of `all` servers are up and vote
  * @param leader the leader's ID; 0 if there is none
  */
-export function formatHealth(voting: number, all: number, leader: number): string {
+export function healthFacts(voting: number, all: number, leader: number): readonly string[] {
   const majority = Math.floor(all / 2) + 1;
   const someUp = `${voting} of ${all} servers ${voting === 1 ? 'is' : 'are'} up`;
-  if (voting < majority) return `posting has stopped: ${someUp}, ${majority} ${majority === 1 ? 'is' : 'are'} needed`;
+  if (voting < majority) return [`posting has stopped: ${someUp}, ${majority} ${majority === 1 ? 'is' : 'are'} needed`];
   const allUp = all === 1 ? 'the only server is up' : `all ${all} servers are up`;
-  const text = `${voting === all ? allUp : someUp}; ${formatSpare(voting - majority, voting === all)}`;
-  return leader === 0 ? `${text}; no leader yet: posting waits for an election` : text;
+  const facts = [voting === all ? allUp : someUp, formatSpare(voting - majority, voting === all)];
+  return leader === 0 ? [...facts, 'no leader yet: posting waits for an election'] : facts;
 }
 
 function formatSpare(spare: number, all: boolean): string {

@@ -1,7 +1,7 @@
 /** Finds what Slack's identifiers name, with the rights of one bot. Its methods throw HttpError. */
 
 import { rootOf } from '../../chat/messages/replies';
-import { type ArgsParameter, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowOf, type RowsOf } from '../../chat/queries';
 import type { MessageEvent } from '../../client/session/events';
 import { pause } from '../../lib/machine';
 import type { Caller } from '../http/api/callers';
@@ -26,14 +26,9 @@ export class Lookup {
   }
 
   /** @returns undefined if there is no such thing, which unlike `ChatSession.query` never stands for a failure */
-  async rows<What extends QueryKind>(
-    what: What,
-    ...[args]: ArgsParameter<What>
-  ): Promise<readonly RowOf<What>[] | undefined> {
+  async rows<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<RowsOf<What> | undefined> {
     const answer = await this.caller.session.sendQuery(queryOf(what, args));
-    return answer.type === 'error' && answer.code === 'not-found'
-      ? undefined
-      : (orThrow(answer).rows as readonly RowOf<What>[]);
+    return answer.type === 'error' && answer.code === 'not-found' ? undefined : (orThrow(answer).rows as RowsOf<What>);
   }
 
   async room(channel: string): Promise<RoomRow> {

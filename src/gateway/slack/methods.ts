@@ -1,6 +1,8 @@
 /** The supported methods of Slack's Web API. docs/reference/slack.md lists them, and how they differ from Slack's. */
+
 import { idOfSecret, safeName } from '../../chat/messages/attachments';
 import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/messages/replies';
+import { queryOf } from '../../chat/queries';
 import { linkTo } from '../../client/commands/history-location';
 import { messageCommandOf } from '../../client/library/arguments';
 import type { MessageEvent } from '../../client/session/events';
@@ -79,9 +81,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   },
   'pins.list': async (call) => {
     const room = await call.channel();
-    const pins = orThrow(
-      await call.caller.session.sendQuery({ type: 'query', what: 'pins', args: { room: room.name } }),
-    );
+    const pins = orThrow(await call.caller.session.sendQuery(queryOf('pins', { room: room.name })));
     const messages = await call.toSlackMessages(room, pins.messages ?? []);
     return { items: messages.map((message) => ({ type: 'message', channel: channelId(room), message })) };
   },

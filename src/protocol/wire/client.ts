@@ -196,6 +196,9 @@ export type RoomState = Of<typeof RoomState>;
 const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
 export type Presence = Of<typeof Presence>;
 
+/** `hint` is advice that mentions a command to type. */
+const REFUSAL = { code: text, message: text, hint: optional(text) };
+
 /** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
 export const TOO_MANY_QUERIES = 'too-many-queries';
 
@@ -226,11 +229,10 @@ export const ServerMessage = union(
     session: text,
     /** The nick in the refused login request, so the client can tell which attempt failed. '' if an open session has ended. */
     nick: text,
-    code: text,
-    message: text,
+    ...REFUSAL,
   }),
   typed('acks', { runs: listOf(AckRun) }),
-  typed('failed', { seq: count, code: text, message: text }),
+  typed('failed', { seq: count, ...REFUSAL }),
   /**
    * Committed events, in order of position. The session's own messages come back here with the sequence number of their command,
    * which is their only acknowledgement. `epoch` is the epoch of the last event.

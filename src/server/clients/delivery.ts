@@ -12,7 +12,7 @@ import { isConversation } from '../../chat/names';
 import { hasNotified, storedDetails } from '../../chat/notifications/notified';
 import { detailsFor, reasonFor } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
-import { explain } from '../../chat/refusals';
+import { wordsOf } from '../../chat/refusals';
 import { conversationNumber } from '../../chat/rooms/rooms';
 import type { ChatState } from '../../chat/state/state';
 import { pushTo } from '../../lib/multimap';
@@ -94,7 +94,7 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   const messages: ServerMessage[] = [];
   const runs: AckRun[] = [];
   for (const { firstSeq, count, firstPosition, round, refusal } of outcomes) {
-    if (refusal) messages.push({ type: 'failed', seq: firstSeq, ...explain(refusal) });
+    if (refusal) messages.push({ type: 'failed', seq: firstSeq, ...wordsOf(refusal) });
     else runs.push({ firstSeq, count, firstPosition, round });
   }
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { AUDIT_ROOM } from '../../chat/names';
-import { clusterHealth, votes } from '../../client/text/cluster';
+import { healthFacts, votes } from '../../client/text/cluster';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
@@ -21,9 +21,9 @@ export function Servers() {
   const { servers, server: connectedTo, leader } = cluster;
   const up = servers.filter(votes).length;
   const health = up <= servers.length / 2 ? 'down' : up < servers.length || leader === 0 ? 'degraded' : 'healthy';
-  const [title = '', ...rest] = clusterHealth(cluster)
-    .split('; ')
-    .map((part) => part.charAt(0).toUpperCase() + part.slice(1));
+  const [title = '', ...rest] = healthFacts(up, servers.length, leader).map(
+    (part) => part.charAt(0).toUpperCase() + part.slice(1),
+  );
   return (
     <>
       <DialogHeader

@@ -18,7 +18,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 };
 
 export function formatRefusal({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): string {
-  return REFUSALS[code] ?? sentence(code === 'device-removed' ? message.replace(/; .*/, '') : message);
+  return REFUSALS[code] ?? sentence(message);
 }
 
 /** @param unsent the user's unposted text, so that they can copy it */

@@ -4,6 +4,7 @@ import type { Level } from '../../chat/notifications/notification-levels';
 import type { ChatModel } from '../../client/model/model';
 import { formatPauseEnd, isFavourite } from '../../client/model/settings';
 import type { Chat } from '../chat';
+import { sentence } from '../notice-text';
 import { load, save } from '../storage';
 import { focusRoom } from './focus';
 import { IconButton, type IconName } from './icon';
@@ -25,7 +26,7 @@ export function canNotify({ preferences }: ChatModel): boolean {
 
 async function turnOn(chat: Chat): Promise<void> {
   const problem = await chat.prefer('notify', 'desktop', true);
-  chat.toasts.add(chat.formatNotice(problem || 'notifications are on'), problem !== '');
+  chat.toasts.add(sentence(problem || 'notifications are on'), problem !== '');
 }
 
 export function Bell({ chat }: { chat: Chat }) {

@@ -24,6 +24,7 @@ import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
+import { sentence } from '../notice-text';
 import { Avatar, Nick, Profiles } from './avatar';
 import { Badges, MessageButton } from './badges';
 import { FileView } from './files';
@@ -140,7 +141,7 @@ function Failed({ chat, pane, entry }: { chat: Chat; pane: Pane; entry: FailedEn
       <Heading chat={chat} message={entry} />
       <Text message={entry} />
       <p class="reason">
-        <Icon name="alert" label="failed" /> {sanitize(chat.formatNotice(entry.reason))}{' '}
+        <Icon name="alert" label="failed" /> {sanitize(sentence(entry.reason))}{' '}
         <button type="button" class="link" onClick={retry}>
           Try again
         </button>{' '}

@@ -2,6 +2,7 @@
 
 import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';
+import { sentence } from '../notice-text';
 import type { ShownList } from '../pins';
 import { focusSoon } from './focus';
 import { Empty, MessageCard, Panel } from './panel';
@@ -18,7 +19,7 @@ export function PinsView({ chat, list: { messages, error } }: { chat: Chat; list
       <div class="cards">
         {error && (
           <Empty icon="alert" title="The list could not be loaded">
-            {chat.formatNotice(error)}
+            {sentence(error)}
           </Empty>
         )}
         {!error && messages && cards.length === 0 && (

@@ -98,3 +98,19 @@ describe('a message', () => {
     expect(rows()).toEqual(expected);
   });
 });
+
+test('a UI that hides hints gets notices without commands to type, and errors without a label', () => {
+  const absent = { room: 'Lobby', away: '', private: false };
+  const rows = [
+    { ...absent, name: 'carol', why: 'outside' },
+    { ...absent, name: 'bob', why: 'offline' },
+  ] as const;
+  const events: readonly ClientEvent[] = [
+    roomEvent({ room: 'ops', nick: 'alice', author: 1, event: 'join' }),
+    { type: 'answer', what: 'absent', args: { room: 'Lobby', nicks: ['carol', 'bob'] }, rows },
+    { type: 'error', code: 'muted', message: 'you are muted' },
+  ];
+  const model = { ...online(), notices: [], hidesHints: true };
+  const texts = events.flatMap((event) => hear(model, event).model.notices?.map(({ text }) => text));
+  expect(texts).toEqual(['you joined #ops', 'bob is offline', 'you are muted']);
+});

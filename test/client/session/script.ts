@@ -71,6 +71,7 @@ export class Script {
   constructor(
     options: {
       history?: number;
+      hidesHints?: () => boolean;
       after?: number;
       code?: string;
       limits?: Partial<ClientLimits>;
@@ -86,6 +87,7 @@ export class Script {
       endpoint: 'tcp://127.0.0.1:7300',
       nick: 'alice',
       nickAdvice: '; choose another',
+      hidesHints: options.hidesHints ?? (() => false),
       signer: person(1),
       newSalt: () => {
         this.salts += 1;

@@ -1,7 +1,7 @@
 /** Types and helpers for the handlers of IRC commands. */
 
 import { conversationName } from '../../../chat/names';
-import { type ArgsParameter, type QueryKind, queryOf, type RowOf } from '../../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../../chat/queries';
 import type { ErrorEvent } from '../../../client/session/events';
 import type { Connection } from '../connection';
 import type { Tags } from '../message';
@@ -67,9 +67,9 @@ export async function queryList<What extends QueryKind>(
   command: string,
   what: What,
   ...[args]: ArgsParameter<What>
-): Promise<readonly RowOf<What>[] | undefined> {
+): Promise<RowsOf<What> | undefined> {
   const answer = await session.sendQuery(queryOf(what, args));
-  if (answer.type === 'answer') return answer.rows as readonly RowOf<What>[];
+  if (answer.type === 'answer') return answer.rows as RowsOf<What>;
   if (answer.code !== 'not-found') refuse(reply, answer, command);
 }
 
