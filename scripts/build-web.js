@@ -44,7 +44,8 @@ const withoutUnused = {
 };
 
 /** A call that builds a schema. It has no side effects, so the schemas that only servers use can be left out. */
-const SCHEMA_CALL = /(?<=[=:,] |\()(record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault)\(/g;
+const SCHEMA_CALL =
+  /(?<=[=:,] |\()(flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault)\(/g;
 
 /** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
@@ -54,27 +55,34 @@ const withoutRules = {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
-        contents = contents.slice(0, rule.pos) + (Array.isArray(rule) ? '' : 'undefined') + contents.slice(rule.end);
+        contents = `${contents.slice(0, rule.pos)}undefined${contents.slice(rule.end)}`;
       return { contents: contents.replace(SCHEMA_CALL, '/* @__PURE__ */ $&'), loader: 'ts' };
     }),
 };
 
-/** The `apply` and summary of each command, the `summary`, `advice`, `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
+/** The properties of declarations that the web app does not read. */
+const SERVER_ONLY = new Map([
+  ['query', ['summary', 'advice', 'answer', 'scans']],
+  ['feature', ['tables', 'triggers']],
+]);
+
+/** The expressions that the web app does not need, such as the handler of each command, in the order of the text. */
 function rulesIn(node) {
   // Servers put refusals into words, so the web app needs only their names.
   if (ts.isVariableDeclaration(node) && node.name.text === 'REFUSAL_TEXTS') return functionsIn(node);
-  if (ts.isClassDeclaration(node) && node.members.some(({ name }) => name?.text === 'format')) return [node.members];
   const name = ts.isCallExpression(node) && node.expression.text;
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];
-  // The web app reads no `--json` input.
-  if (name === 'jsonForm') return [node];
+  // The web app keeps no tables, and reads no `--json` input.
+  if (['table', 'singleRow', 'jsonForm'].includes(name)) return [node];
   if (ts.isCallExpression(node) && node.expression.name?.text === 'publish')
     return [...rulesIn(node.expression), node.arguments[0]];
-  if (name === 'query')
-    return node.arguments[1].properties.flatMap(({ name, initializer }) =>
-      initializer && ['summary', 'advice', 'answer', 'scans'].includes(name.text) ? [initializer] : [],
-    );
+  if (SERVER_ONLY.has(name))
+    return node.arguments
+      .at(-1)
+      .properties.flatMap(({ name: key, initializer }) =>
+        initializer && SERVER_ONLY.get(name).includes(key.text) ? [initializer] : [],
+      );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
   return found;
