@@ -22,6 +22,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'messages/events',
   'messages/event-kinds',
   'queries',
+  'subscriptions',
   'limits',
   'state/digest',
   'log/log-id',

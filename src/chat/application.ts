@@ -70,7 +70,6 @@ export class Application implements Applied {
   readonly opened: Opened[] = [];
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
-  readonly newLevels = new Set<PersonKey>();
   readonly attention: AttentionChange[] = [];
   readonly work: WorkBudget;
   erasure: Erasure | undefined;

@@ -179,6 +179,9 @@ export interface QueryContext {
 /** Formats milliseconds since the epoch as a date in the reader's time zone, optionally with the time of day. */
 export type DateOf = (time: number, withClock?: boolean) => string;
 
+/** What a subscribed query is about: `#` and a room's key, a person's number, the sender's own key, or '' for nothing. */
+export type Scope = string | number;
+
 export interface QueryDescription<What extends string, Args extends Fields, Row extends Fields> {
   readonly what: What;
   /** What the query returns, for the API reference. */
@@ -197,6 +200,8 @@ export interface QueryDescription<What extends string, Args extends Fields, Row 
   answer(context: QueryContext, args: ValuesOf<Args>): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
   scans?(context: QueryContext, args: ValuesOf<Args>): number;
+  /** Subscribers with the same arguments and scope share one answer, so this must check access as `answer` does (ADR 65). */
+  scope?(context: QueryContext, args: ValuesOf<Args>): Scope | undefined;
   /** Formats the result as human-readable lines of text. */
   format(rows: readonly ValuesOf<Row>[], args: ValuesOf<Args>, dateOf: DateOf): readonly string[];
 }

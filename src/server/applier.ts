@@ -4,9 +4,8 @@
  */
 
 import { countOfAll, type Entry } from '../chat/commands';
-import { levelRows } from '../chat/features/notifications';
 import { listOwnRooms } from '../chat/features/read-markers';
-import type { PersonKey, SessionId } from '../chat/ids';
+import type { SessionId } from '../chat/ids';
 import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
 import { isPostedMessage } from '../chat/messages/event-kinds';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/messages/events';
@@ -15,6 +14,7 @@ import { hasDevice } from '../chat/people/people';
 import { payerOf } from '../chat/quotas/budgets';
 import { COMMAND_BYTES } from '../chat/quotas/work-budget';
 import { type Refusal, wordsOf } from '../chat/refusals';
+import { BRANDING, OWN_SETTINGS } from '../chat/subscriptions';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { pushTo } from '../lib/multimap';
@@ -25,9 +25,8 @@ import type { Bad } from '../protocol/wire/msgpack';
 import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { PresenceUpdates } from './clients/presence-updates';
-import type { ProfileUpdates } from './clients/profile-updates';
-import { sendBranding, sendChangedSettings, sendSettings } from './clients/settings-updates';
 import { sendSidebarChanges } from './clients/sidebar';
+import type { Sync } from './clients/sync';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
 import type { PushRequests } from './push/push-requests';
@@ -41,7 +40,7 @@ export class Applier {
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly presence: PresenceUpdates,
-    private readonly profiles: ProfileUpdates,
+    private readonly sync: Sync,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
     public applied: number,
@@ -101,22 +100,14 @@ export class Applier {
     }
     sendSidebarChanges(this.context, result);
     this.presence.onChanged(result.changed);
-    this.profiles.onApplied();
     this.pushes.onApplied(result);
-    for (const person of result.newLevels) this.sendLevels(person);
     this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
-    // Settings have names of rooms and people, so they must not reach a session that this round has ended.
-    sendChangedSettings(this.context, result);
+    // Rows must not reach a session that this round has ended.
+    this.sync.onApplied(batch.entries, result);
     return result;
-  }
-
-  private sendLevels(person: PersonKey): void {
-    const { chat, clients, sendToAll } = this.context;
-    const live = clients.liveOf(person);
-    if (live.length > 0) sendToAll(live, { type: 'answer', id: 0, what: 'levels', rows: levelRows(chat, person) });
   }
 
   /**
@@ -151,7 +142,7 @@ export class Applier {
     invariant(session, `session ${opened.session} was opened but does not exist`);
     clients.open(client, session.person);
     client.device = session.device;
-    sendSettings(this.context, session.person, [client]);
+    this.sync.subscribe(client, OWN_SETTINGS);
     this.context.sendTo(client, {
       type: 'welcome',
       session: session.id,
@@ -165,7 +156,7 @@ export class Applier {
       person: chat.people.get(session.person)?.number ?? 0,
       payer: chat.people.get(payerOf(chat, session.person))?.number ?? 0,
     });
-    sendBranding(this.context, [client]);
+    this.sync.subscribe(client, [BRANDING]);
   }
 
   /** The session was reopened on another server, so this server ends the client's assignment. */

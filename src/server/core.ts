@@ -37,10 +37,10 @@ import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
-import { ProfileUpdates } from './clients/profile-updates';
 import { checkLimits, QueryQueue } from './clients/query-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { Openings } from './clients/session-opening';
+import { Sync } from './clients/sync';
 import { TypingUpdates } from './clients/typing-updates';
 import { Uploads } from './clients/uploads';
 import type { ServerContext, ServerCoreOptions, ServerEffect } from './context';
@@ -92,7 +92,7 @@ export class ServerCore {
   private readonly fileSender: FileSender;
   private readonly restoring: Restoring;
   private readonly presence: PresenceUpdates;
-  private readonly profiles: ProfileUpdates;
+  private readonly sync: Sync;
   private readonly typing: TypingUpdates;
   private readonly applier: Applier;
   private readonly openings: Openings;
@@ -181,22 +181,22 @@ export class ServerCore {
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
     this.uploads = new Uploads(this.context, this.checkpoints);
     this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
-    this.profiles = new ProfileUpdates(this.context);
+    this.sync = new Sync(this.context);
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);
     const applied = stored.snapshot?.round ?? 0;
-    this.applier = new Applier(
-      this.context,
-      this.checkpoints,
-      this.presence,
-      this.profiles,
-      this.indexer,
-      pushes,
-      applied,
-    );
+    this.applier = new Applier(this.context, this.checkpoints, this.presence, this.sync, this.indexer, pushes, applied);
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
-    this.requests = new ClientRequests(this.context, this.openings, this.typing, this.uploads, this.indexer, pushes);
+    this.requests = new ClientRequests(
+      this.context,
+      this.openings,
+      this.typing,
+      this.uploads,
+      this.indexer,
+      pushes,
+      this.sync,
+    );
     this.housekeeping = new Housekeeping(this.context);
     this.leases = new Leases(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping);
@@ -402,7 +402,7 @@ export class ServerCore {
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.openings.tick();
     this.presence.tick(this.nowMs());
-    this.profiles.tick(this.nowMs());
+    this.sync.tick(this.nowMs());
     this.typing.tick(this.nowMs());
     this.context.queries.tick(this.nowMs());
     this.context.checks.tick(this.nowMs());

@@ -42,7 +42,6 @@ import { downloadLink } from './file-login';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
-import { Pins } from './pins';
 import { isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
 import { DRAFTS, load, save } from './storage';
@@ -93,11 +92,10 @@ export class Chat {
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly attachments: Attachments = new Attachments(this, (file, id) => this.client.transfers.upload(file, id));
-  readonly pins = new Pins(this);
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
-  private readonly client: Client;
+  readonly client: Client;
   /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
   private readonly orphanedOutboxes: readonly Outbox[];
   private readonly offlineCopy = new OfflineCopyStore(this);
@@ -191,7 +189,6 @@ export class Chat {
 
   private onRoomSwitch({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
     this.visible = undefined;
-    this.pins.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
     this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
   }
@@ -370,7 +367,7 @@ export class Chat {
       return hasPanel ? model : onEvent(model, event);
     }, event);
     this.attachments.onEvent(event);
-    this.pins.onEvent(event);
+    if (event.type === 'answer' && event.messages) this.navigation.open({ type: 'pins' });
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);

@@ -174,6 +174,8 @@ const QUERIES = `
   cluster            yes     yes    yes      yes      yes   yes  yes   yes    yes      yes    yes     yes
   people             yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   directory          yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
+  profile            yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
+  sync               R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   find-profiles      yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   directory:offline  yes     yes    yes      yes       .     .    .     .      .        .      .       .
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
@@ -644,6 +646,14 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'terminal-stage':
     case 'settings':
       return queriesWith(what, room).flatMap(runQuery).length > 0;
+    case 'profile':
+      return lists({ nick: 'dora' }, 'dora');
+    case 'sync':
+      return runQuery({
+        type: 'sync',
+        id: 1,
+        subscriptions: [{ call: { what: 'names', args: { room } }, digest: 0 }],
+      }).some((one) => one.type === 'sync' && one.updates[0]?.added.rows.length);
     case 'profiles':
       return lists({ room }, 'dora');
     case 'pins':

@@ -2,7 +2,7 @@
 
 import type { Command } from '../../src/chat/commands';
 import { Locks, MAX_CLAIMS, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
-import { changedProfiles, profileRow } from '../../src/chat/features/profiles';
+import { profileRow } from '../../src/chat/features/profiles';
 import { ReadMarkers, setMarker } from '../../src/chat/features/read-markers';
 import { Files } from '../../src/chat/features/uploads';
 import {
@@ -281,7 +281,6 @@ describe('an invitation allowance', () => {
     );
     expect(['alice', 'mal'].map((nick) => isOffered(team, nick))).toEqual([true, false]);
     team.does('alice', give('mal', 2));
-    expect([...changedProfiles(team.world.state)]).toEqual([team.person('mal').key]);
     expect(verdicts(team.does('mal', member('ivy'), guest('gus'), member('joe'), guest('joe')))).toEqual([
       'ok',
       'ok',
@@ -324,7 +323,6 @@ describe('an invitation allowance', () => {
       code: code('gus'),
     });
     world.open(id(1), '', { code: code('gus') });
-    expect(changedProfiles(world.state)).toContain(team.person('mal').key);
     world.timeMs += 2000;
     world.apply({ type: 'sweep' });
     expect([team.person('gus').state, team.tries('mal', guest('joe'))]).toEqual(['removed', 'missing-role']);

@@ -2,8 +2,7 @@
 
 import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
-import { levelRows } from '../../src/chat/features/notifications';
-import { formatQueryResult } from '../../src/chat/queries';
+import { answerQuery, formatQueryResult, queryOf } from '../../src/chat/queries';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, restored, verdicts, World } from './world';
@@ -64,11 +63,14 @@ describe('a group conversation', () => {
 test("a room's notification level is per person, is sent to their devices, and survives a snapshot", () => {
   const world = World.withTwo();
   const done = world.does(ALICE, { type: 'level', room: 'lobby', level: 'muted' });
-  expect([done.events, [...done.newLevels]]).toEqual([[], [keyFor(ALICE)]]);
-  expect([ALICE, BOB].map((one) => levelRows(restored(world.state), keyFor(one)))).toEqual([
-    [{ room: 'lobby', level: 'muted' }],
-    [],
-  ]);
+  expect(done.events).toEqual([]);
+  expect(
+    [ALICE, BOB].map(
+      (one) =>
+        Object(answerQuery(queryOf('levels'), { state: restored(world.state), person: keyFor(one), device: '' }).answer)
+          .rows,
+    ),
+  ).toEqual([[{ room: 'lobby', level: 'muted' }], []]);
   world.does(ALICE, { type: 'level', room: 'lobby', level: 'mentions' });
   expect(world.state.people.get(keyFor(ALICE))?.levels).toEqual([]);
 });

@@ -2,14 +2,13 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { changedProfiles, Profiles, profileRow } from '../../src/chat/features/profiles';
+import { Profiles, profileRow } from '../../src/chat/features/profiles';
 import { eventsOf } from '../../src/chat/messages/events';
 import { refuseNick } from '../../src/chat/people/nicks';
 import type { Person } from '../../src/chat/people/people';
 import { freeUsername } from '../../src/chat/people/usernames';
 import type { ChatState } from '../../src/chat/state/state';
 import { eventOf } from '../../src/client/session/rooms';
-import { keyFor } from '../people';
 import { ServerHarness, say } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
@@ -45,7 +44,6 @@ test('a profile is reported as changed when another name or username starts or s
   for (const [at, command] of steps.entries()) {
     world.does(BOB, command);
     expect(rowOf(world.state, 'alice').displayName).toBe(at % 2 ? 'Ann Lee' : 'Ann Lee (@alice)');
-    expect(changedProfiles(world.state)).toContain(keyFor(ALICE));
   }
 });
 
@@ -109,8 +107,8 @@ test('a display name is sent with messages, is searchable, and its changes reach
   for (const what of ['find-profiles', 'directory'] as const)
     server.request(1, { type: 'query', id: 2, what, args: { text: 'OKAF bob' } });
   const bob = { nick: 'bob', displayName: 'Bob Okáfor' };
-  expect(server.toldTo(1, 'answer').map(({ rows }) => rows)).toMatchObject([[], [bob], [bob], [{ name: 'bob' }]]);
-  expect(server.toldTo(2, 'answer')).toEqual([]);
+  expect(server.toldTo(1, 'answer').map(({ rows }) => rows)).toMatchObject([[], [bob], [{ name: 'bob' }]]);
+  expect(server.toldTo(1, 'presence').at(-1)?.people).toMatchObject([{ profile: bob }]);
   await server.work();
   server.request(1, searchRequest('', { from: 'okafor' }));
   await server.work();
@@ -132,6 +130,6 @@ test('an invitee who is in no room is not announced to those who watch profiles'
   const invite = { type: 'invite-person', nick: 'maria', code: code('x') } as const;
   server.submit(1, 1, 2, [invite, set({ who: 'maria', name: 'Maria Lopez' }), set({ name: 'Ann Lee' })]);
   server.pass(1000);
-  const sent = JSON.stringify(server.toldTo(2, 'answer'));
+  const sent = JSON.stringify(server.toldTo(2, 'presence'));
   expect(['Ann Lee', 'Maria Lopez'].filter((name) => sent.includes(name))).toEqual(['Ann Lee']);
 });

@@ -346,7 +346,6 @@ export function told(applied: Applied) {
     changed,
     erasure,
     attention,
-    newLevels,
     stale,
   } = applied;
   return {
@@ -363,7 +362,6 @@ export function told(applied: Applied) {
     changed,
     erasure: erasure?.stored,
     attention,
-    newLevels,
     stale,
   };
 }

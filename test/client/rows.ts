@@ -1,5 +1,7 @@
 /** Rows of answers, for tests. */
-import type { RowOf } from '../../src/chat/queries';
+
+import type { QueryCall, QueryResult, RowOf } from '../../src/chat/queries';
+import { digestOf } from '../../src/chat/subscriptions';
 
 export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): RowOf<'names'> {
   return {
@@ -28,4 +30,12 @@ export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowO
     mayInvite: false,
   };
   return { ...row, profile, admin, key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };
+}
+
+/** What a server sends when all rows of a subscribed query have changed. */
+export function syncOf(result: QueryCall & QueryResult) {
+  const call = { what: result.what, args: result.args } as QueryCall;
+  const digest = digestOf(result.rows.map((row) => JSON.stringify(row)));
+  const update = { call, digest, refusal: '', base: 0, kept: [], added: result };
+  return { type: 'sync', id: 0, updates: [update], more: false } as const;
 }

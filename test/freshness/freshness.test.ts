@@ -7,13 +7,12 @@ import type { Aspect } from './shown';
 /** Aspects that still differ, each with an example. Once one is fixed, its example belongs in `EXAMPLES`. */
 const STILL_DIFFERENT: readonly (readonly [readonly Aspect[], readonly Step[]])[] = [
   [
-    ['own name', 'authors', 'thread participants', 'members'],
+    ['thread participants'],
     [
       ['dan', { type: 'nick', nick: 'rob' }],
       ['ann', { type: 'nick', nick: 'dan' }],
     ],
   ],
-  [['following'], [['bea', { type: 'follow', room: 'dev', index: 1, on: false }]]],
   [
     ['sidebar'],
     [
@@ -31,6 +30,11 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
     ['sleep', 0],
     ['ann', { type: 'erase-person', who: 'dan', confirmed: true }],
   ],
+  'a username has passed to somebody else': [
+    ['dan', { type: 'nick', nick: 'rob' }],
+    ['ann', { type: 'nick', nick: 'dan' }],
+  ],
+  'unfollowing a thread on another device': [['bea', { type: 'follow', room: 'dev', index: 1, on: false }]],
   'returning to a room that changed meanwhile': [
     ['bea', { type: 'leave', room: 'dev', text: '' }],
     ['ann', { type: 'kick', room: 'dev', who: 'gus', text: '' }],

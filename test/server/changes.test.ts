@@ -364,8 +364,8 @@ test('a guest is sent changes only of the profiles of people in their rooms', ()
     .pass(1000);
   for (const query of [queryOf('profiles', { nicks: ['ann'] }), queryOf('find-profiles', { text: 'ann' })])
     scene.request(BOB, { ...query, id: 2 });
-  expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).toContain('Ann Lee');
-  expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).not.toContain(SECRET);
+  expect(JSON.stringify(scene.toldTo(BOB, 'presence'))).toContain('Ann Lee');
+  expect(JSON.stringify([scene.toldTo(BOB, 'answer'), scene.toldTo(BOB, 'presence')])).not.toContain(SECRET);
 });
 
 describe('threads', () => {

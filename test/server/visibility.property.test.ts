@@ -11,7 +11,7 @@ import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, GroupCommand } from '../../src/chat/commands';
 import { idOfSecret } from '../../src/chat/messages/attachments';
-import { QUERIES } from '../../src/chat/queries';
+import { QUERIES, queryOf } from '../../src/chat/queries';
 import { MAX_FORMER_NAMES } from '../../src/chat/rooms/rooms';
 import type { Schema } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
@@ -201,6 +201,7 @@ class Scene {
     gatewayKey: personKey(GATEWAY),
   });
   private readonly devices: Device[] = [];
+  private numbers: readonly number[] = [];
   private readonly gateway: Device = { number: GATEWAY, nick: '', sent: 0 };
   /** For each refusal, the secrets in the command that it refuses. */
   private readonly refused = new WeakMap<ServerMessage, readonly string[]>();
@@ -236,6 +237,10 @@ class Scene {
       this.giveToken(owner, bot, first);
       if (this.does(owner, { type: 'invite-to-room', room: second.name, nick: bot })) second.bots.add(bot);
     }
+    server.request(1, { ...queryOf('directory'), id: 1 });
+    this.numbers = server
+      .toldTo(1, 'answer')
+      .flatMap((one) => (one.what === 'directory' ? one.rows.map(({ person }) => person) : []));
     ACTS.leave(this, { act: 'leave', person: 'mal', bot: 'helper', on: true }, first);
     this.checkUpdates();
   }
@@ -297,6 +302,8 @@ class Scene {
   /** Takes a step, writes new secrets, and checks what the server sends unasked. */
   async take({ room, ...step }: Step): Promise<void> {
     const { model } = this;
+    for (const device of this.devices) if (!WRITERS.includes(device.nick)) this.subscribe(device);
+    this.check(this.server.told.splice(0));
     await ACTS[step.act](this, step, model.rooms[room] as Room);
     model.learn();
     for (const one of model.rooms) this.postSecrets(one);
@@ -335,6 +342,16 @@ class Scene {
       this.does(nick, { ...sample, ...valid } as unknown as Command);
       this.check(this.server.told.splice(0));
     }
+  }
+
+  /** Subscribes to the shared queries about every room and every account, and to one that is not shared. */
+  private subscribe({ number }: Device): void {
+    const calls = [
+      ...(['own-settings', 'levels', 'threads', 'rooms'] as const).map((what) => queryOf(what)),
+      ...this.model.rooms.map(({ name: room }) => queryOf('names', { room })),
+      ...this.numbers.map((person) => queryOf('profile', { person })),
+    ];
+    this.server.request(number, { type: 'sync', id: 1, subscriptions: calls.map((call) => ({ call, digest: 0 })) });
   }
 
   /** Waits for the batches of presence, profiles and typing. */
@@ -384,7 +401,7 @@ class Scene {
   /** Every request that a client can send in a session, about every room, and every query about every room and account. */
   private requests(): readonly ClientRequest[] {
     const { rooms } = this.model;
-    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk)$/.test(type));
+    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk|sync)$/.test(type));
     const { leaver } = this.nicks;
     const given = { text: 'needle', index: 1, limit: 20, length: 100, watch: true, watched: ['neighbour', leaver] };
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
@@ -405,7 +422,8 @@ class Scene {
     for (const { assignments, message } of told) {
       // A refusal may repeat the name that was asked for.
       const repeated = message.type === 'error' ? secretsIn(request) : (this.refused.get(message) ?? []);
-      const secrets = secretsIn(message).filter((secret) => !repeated.includes(secret));
+      const given = message.type === 'sync' ? message.updates.map(({ added }) => added) : message;
+      const secrets = secretsIn(given).filter((secret) => !repeated.includes(secret));
       for (const device of secrets.length > 0 ? devices.filter(({ number }) => assignments.includes(number)) : []) {
         const { nick } = device;
         const mayFind = (secret: string) => {
@@ -453,7 +471,7 @@ class Scene {
     server.pass(20);
     if (WRITERS.includes(nick)) return;
     server.request(device.number, { type: 'read', after: server.core.status().position });
-    server.request(device.number, { type: 'query', id: 1, what: 'profiles', args: {} });
+    this.subscribe(device);
     this.sends(device, subscribing(nick));
     // A consumer keeps an account's past memberships, so that it can replay them.
     this.sends(device, { type: 'add-consumer', name: 'main' });

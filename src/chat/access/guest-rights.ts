@@ -15,7 +15,7 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
 
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'settings', 'pins', 'similar', 'branding'],
-  ...['names', 'people', 'whois', 'directory', 'absent', 'profiles', 'find-profiles'],
+  ...['names', 'people', 'whois', 'directory', 'absent', 'profile', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'notifications', 'threads', 'consumers'],
   ...['levels', 'sign-on', 'own-settings', 'devices', 'terminal', 'sign-in-methods', 'push'],
 ]);

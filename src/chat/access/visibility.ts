@@ -77,6 +77,14 @@ export function visibleAuthor(state: ChatState, viewer: PersonKey, number: numbe
   return person && maySee(state, viewer, person.key) ? person : undefined;
 }
 
+/** The person whose number a client has sent, and may have guessed. Members also find removed and imported authors, but no invitees. */
+export function visibleNumbered(state: ChatState, viewer: PersonKey, number: number): Person | undefined {
+  const person = state.personNumbered(number);
+  if (!person) return undefined;
+  if (state.people.get(viewer)?.role === 'member' && (person.state !== 'invited' || person.until === 0)) return person;
+  return mayList(state, viewer, person.key) || areTogether(state, viewer, person.key) ? person : undefined;
+}
+
 /** Why an account may not use the chat now, whatever credential it shows. A suspension covers the person's bots, but not their webhooks. */
 export function refuseAccess(state: ChatState, person: Person): Refusal | undefined {
   if (person.state === 'removed') return refuse('removed', person.nick);

@@ -146,6 +146,11 @@ const names = query('names', {
       .filter((key) => context.state.people.has(key))
       .map((key) => memberRow(context.state, key, room.moderators.includes(key)));
   },
+  scope: (context, { room: name }) => {
+    const room = readableRoom(context, name);
+    // Each other spelling would be one more list to keep up to date, at nobody's expense.
+    return room?.name === name ? `#${room.key}` : undefined;
+  },
   scans: (context, { room }) => readableRoom(context, room)?.members.length ?? 0,
   format: (rows, { room }) => listed(`in ${roomLabel(room)}`, rows, formatPerson),
 });

@@ -22,7 +22,6 @@ const setLevel = command('level', { room: text, level: Level }, (request, { room
   const isUsual = level === usualLevel(room.key);
   if (!isUsual && others.length >= MAX_LEVELS) return refuse('too-many-levels', MAX_LEVELS);
   person.levels = isUsual ? others : [...others, { room: room.key, level }];
-  application.newLevels.add(person.key);
   application.work.addOutcomes(person.levels.length);
 }).publish('choose which messages of a room notify you; nobody else sees your choice');
 
@@ -31,16 +30,17 @@ function levelsOf({ roomsByKey }: ChatState, { levels, rooms }: Person): Person[
   return levels.filter(({ room }) => (isConversation(room) ? roomsByKey : rooms).has(room));
 }
 
-export function levelRows(state: ChatState, key: string): readonly { readonly room: string; readonly level: Level }[] {
-  const person = state.people.get(key);
-  return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({ room: state.nameFor(key, room), level }));
-}
-
-/** After a change, the server sends the result unprompted. */
 const levels = query('levels', {
   summary: 'your notification levels that differ from the default',
   row: { room: text, level: Level },
-  answer: ({ state, person }) => levelRows(state, person),
+  scope: ({ person }) => person,
+  answer: ({ state, person: key }) => {
+    const person = state.people.get(key);
+    return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({
+      room: state.nameFor(key, room),
+      level,
+    }));
+  },
   format: (rows) =>
     listed(
       'notification levels that differ from the default (mentions in rooms, all in direct messages)',

@@ -93,10 +93,11 @@ const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminRe
   return "removed the chat's icon";
 }).publish("remove the chat's icon; for admins");
 
-/** Needs no session. The server also sends it unasked, when a session opens and after each change. */
+/** Needs no session. */
 const branding = query('branding', {
   summary: "the chat's name and icon",
   row: BRANDING,
+  scope: () => '',
   answer: ({ state }) => [state.table(Branding).of()],
   format: (rows) => rows.map(({ name }) => `this chat is called ${name || 'Synod'}`),
 });

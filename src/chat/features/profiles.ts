@@ -17,14 +17,13 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../access/preconditions';
-import { visiblePerson } from '../access/visibility';
-import { command, feature, query, type Result } from '../feature';
+import { visibleNumbered, visiblePerson } from '../access/visibility';
+import { command, feature, type QueryContext, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';
 import { MAX_PROFILE_NICKS } from '../limits';
-import { skeletonsOf } from '../names';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../people/display-names';
 import { findPresent } from '../people/nicks';
-import { People, type Person } from '../people/people';
+import type { Person } from '../people/people';
 import { mayInvite } from '../quotas/allowances';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
@@ -120,27 +119,6 @@ export function namedLike(state: ChatState, text: string): ReadonlySet<PersonKey
   return found;
 }
 
-/** The people whose `profileRow` may have changed in the last round. */
-export function changedProfiles(state: ChatState): ReadonlySet<PersonKey> {
-  const { changes, customIndex } = state.table(Profiles);
-  const people = state.table(People).changesOf('nick', 'role', 'state', 'allowance');
-  const changed = new Set(
-    [...changes, ...people, ...state.table(Settings).changesOf('timeZone')].map(({ key }) => key),
-  );
-  // An invitee who joins may have used their inviter's last invitation.
-  for (const { before } of people) if (before?.until && before.inviter) changed.add(before.inviter);
-  const names = changes.flatMap(({ before, after }) => [before?.name ?? '', after?.name ?? '']);
-  const nicks = people.flatMap(({ before, after }) => [before?.nick ?? '', after?.nick ?? '']);
-  const skeletons = [
-    ...names.flatMap((name) => formsOf(name).skeletons),
-    ...nicks.flatMap((nick) => skeletonsOf(nick.replace(/[_.-]/g, ''))),
-  ];
-  // Somebody may have gained or lost their only lookalike. Names that more people share are shown with nicks anyway.
-  for (const keys of new Set(skeletons.map((one) => customIndex.bySkeleton.get(one))))
-    if (keys && keys.size <= 1 + changes.length) for (const key of keys) changed.add(key);
-  return changed;
-}
-
 /** '' clears a field. A member may also change the profile of an invitee whose unused link they created. */
 const setProfile = command(
   'set-profile',
@@ -210,7 +188,6 @@ export function formatProfiles(rows: readonly Profile[]): readonly string[] {
   return rows.length === 0 ? ['nobody was found'] : rows.map((row) => `${row.nick}: ${formatProfile(row)}`);
 }
 
-/** After this query, the server also sends the session each profile that changes (server/clients/profile-updates.ts). */
 const list = query('profiles', {
   summary: "the profiles of some people, of a room's members, or else your own",
   args: { nicks: optional(listOf(Name, MAX_PROFILE_NICKS)), room: optional(text) },
@@ -228,8 +205,23 @@ const list = query('profiles', {
   format: formatProfiles,
 });
 
+const WHO = { person: optional(count), nick: optional(Name) };
+
+function personIn({ state, person: viewer }: QueryContext, { person, nick = '' }: ValuesOf<typeof WHO>) {
+  return person ? visibleNumbered(state, viewer, person) : visiblePerson(state, viewer, nick);
+}
+
+const single = query('profile', {
+  summary: 'the profile of the person with a number or a username, if there is one',
+  args: WHO,
+  row: PROFILE_ROW,
+  scope: (context, who) => personIn(context, who)?.number ?? '',
+  answer: (context, who) => [personIn(context, who) ?? []].flat().map((person) => profileRow(context.state, person)),
+  format: formatProfiles,
+});
+
 export const profiles = feature({
   commands: [setProfile],
-  queries: [list],
+  queries: [list, single],
   tables: [Profiles],
 });

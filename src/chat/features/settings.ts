@@ -202,10 +202,10 @@ function formatSettings(own: OwnSettings, dateOf: DateOf): readonly string[] {
   ];
 }
 
-/** The server also sends the result unprompted (server/clients/settings-updates.ts). */
 const list = query('own-settings', {
   summary: 'your favourites, keywords, ignored people, pause and quiet hours',
   row: ROW,
+  scope: ({ person }) => person,
   answer: ({ state, person }) => [ownSettings(state, person)],
   format: (rows, _, dateOf) => rows.flatMap((row) => formatSettings(row, dateOf)),
 });

@@ -166,6 +166,7 @@ const readThread = command('read-thread', { room: text, root: count, index: coun
 const followed = query('threads', {
   summary: 'the threads that you follow, the most recently active first; `read` is the last reply that you read',
   row: { room: text, root: count, read: count, unread: count, muted: flag },
+  scope: ({ person }) => person,
   answer: ({ state, person }) => {
     const number = state.people.get(person)?.number ?? 0;
     return threadsOf(state, number)

@@ -137,8 +137,6 @@ export interface Applied {
   readonly closed: readonly Closed[];
   /** People whose online state, nick or away text changed, each with the nick that they had before the round. */
   readonly changed: ReadonlyMap<PersonKey, string>;
-  /** People who changed their notification level for a room. All their devices get the update. */
-  readonly newLevels: ReadonlySet<PersonKey>;
   readonly attention: readonly AttentionChange[];
   /** The deleted data that must now be erased from disk. */
   readonly erasure: Erasure | undefined;

@@ -74,7 +74,7 @@ export function plainFormat(now: number): LineFormat {
     parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
     show: (event, nick, recent) => {
       isOpen ||= event.type === 'welcome';
-      if (event.type === 'answer' && event.what === 'branding' && event.isNews) return '';
+      if (event.type === 'answer' && event.isNews && event.what === (isOpen ? 'branding' : 'levels')) return '';
       const isSettings = event.type === 'answer' && event.what === 'own-settings';
       const lines = isSettings ? onSettings(event) : linesOf(event, { nick, ignored: settings.ignored }, dated, recent);
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;

@@ -59,9 +59,6 @@ const MAX_UNCONFIRMED = 8192;
 /** How many recent messages are cached, for quoting in replies and for commands that default to the latest message. */
 const RECENT_MESSAGES = 1000;
 
-/** Tags the internal query for the rooms' notification levels, so that its result is not printed. */
-const LEVELS: Origin = { id: 'levels', line: 0 };
-
 /** A destructive command that the user may have to confirm by entering it again. */
 interface PendingConfirmation {
   readonly typed: string;
@@ -219,12 +216,9 @@ class Headless {
 
   private onEvent(event: ClientEvent): void {
     this.noteState(event);
-    if (event.type === 'welcome' && this.options.notify)
-      this.client.sendQuery({ type: 'query', what: 'levels', args: {} }, LEVELS);
     if (event.type === 'answer' && event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
-      if (event.id === LEVELS.id) return this.maybeClose();
     }
     // Only at a terminal: a script must not mark its user's direct messages as read.
     if (this.options.output.isTTY) this.showToReader(event);

@@ -49,16 +49,12 @@ const LEVEL_TEXTS: Readonly<Record<Level, string>> = {
 
 export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): ChatModel {
   const levels = new Map(rows.map(({ room, level }) => [fold(room), level]));
-  return changeRooms({ ...model, levels }, (room) => {
+  const next = changeRooms({ ...model, levels }, (room) => {
     const level = levels.get(room.key) ?? usualLevel(room.key);
     return level === room.level ? room : { ...room, level };
   });
-}
-
-/** Adds a notice if the current room's notification level has changed, here or on another device. */
-export function announceLevelChange({ current: before }: ChatModel, model: ChatModel): ChatModel {
-  const { level } = model.current;
-  return level === before.level ? model : notice(model, LEVEL_TEXTS[level]);
+  const { level } = next.current;
+  return level === model.current.level || model.session === '' ? next : notice(next, LEVEL_TEXTS[level]);
 }
 
 /** The counts to show in a room list, including followed threads; zero for a muted room. `isCapped`: there may be more. */

@@ -1,11 +1,8 @@
-/** The connection's status, and the queries that refresh the model after a reconnect. Pure. */
+/** The connection's status. Pure. */
 
-import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
-import { noEffects, sendQuery, type Updated } from './effects';
+import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { isJoined } from './room';
-import { changeRoom, changeRooms } from './rooms';
 import { querySidebar } from './sidebar';
 
 export interface Connection {
@@ -49,17 +46,7 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
     troubleSince: isOnline ? undefined : (model.troubleSince ?? model.time),
     connecting: isOnline ? undefined : model.connecting,
   };
-  if (!isOnline || model.connection.state === 'online') return noEffects(next);
+  if (!isOnline || !model.connecting) return noEffects(next);
   // The row of the room on screen comes first, so that opening it does not wait until all rooms are counted.
-  const effects = model.connecting ? [querySidebar(model.current.name), querySidebar('')] : [];
-  // The server does not replay changes of presence, so member lists are out of date.
-  return { model: changeRooms(next, (room) => (room.hasPeople ? { ...room, hasPeople: false } : room)), effects };
-}
-
-/** Fetches the members of a room, unless they are known. */
-export function fetchPeople(model: ChatModel, room = model.current): Updated {
-  const { name, hasPeople } = room;
-  if (hasPeople || !isJoined(room) || isConversation(name)) return noEffects(model);
-  const effects = [sendQuery({ type: 'query', what: 'names', args: { room: name } })];
-  return { model: changeRoom(model, name, () => ({ ...room, hasPeople: true })), effects };
+  return { model: next, effects: [querySidebar(model.current.name), querySidebar('')] };
 }

@@ -4,6 +4,7 @@ import type { Command } from '../../chat/commands';
 import type { PictureUse } from '../../chat/features/pictures';
 import type { Attachment } from '../../chat/messages/attachments';
 import type { ReplyFields } from '../../chat/messages/replies';
+import type { QueryCall } from '../../chat/queries';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
@@ -17,6 +18,8 @@ type SessionEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
   /** Send a query. `id` and `purpose` are echoed in the answer or error. */
   | { readonly type: 'query'; readonly query: Query; readonly id: string; readonly purpose?: Purpose }
+  /** Replace the model's subscriptions. */
+  | { readonly type: 'subscribe'; readonly calls: readonly QueryCall[] }
   /** Mark a room as read up to an index. */
   | { readonly type: 'read'; readonly room: string; readonly index: number }
   /** Start or stop the user's typing indicator in a room. */
@@ -58,8 +61,8 @@ export type Purpose =
 
 export type PurposeOf<Type extends Purpose['type']> = Purpose & { readonly type: Type };
 
-/** `open` and `follow` query the followed threads. The others are pages of replies; `first` and `last` replace the timeline. */
-export type ThreadPart = 'open' | 'follow' | 'first' | 'last' | 'earlier' | 'later';
+/** A page of replies. `first` and `last` replace the timeline. */
+export type ThreadPart = 'first' | 'last' | 'earlier' | 'later';
 
 export interface Updated<Model = ChatModel, Wanted = Effect> {
   readonly model: Model;
@@ -100,7 +103,10 @@ export function queryFor(purpose: Purpose, query: Query): Effect {
   return { ...sendQuery(query), purpose };
 }
 
-export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'sendQuery' | 'invite' | 'close'>;
+export type SessionOfView = Pick<
+  Client,
+  'post' | 'cancel' | 'markRead' | 'typing' | 'sendQuery' | 'subscribe' | 'invite' | 'close'
+>;
 
 /** Performs an effect on the session. Effects meant for the view are ignored. */
 export function passToSession(session: SessionOfView, effect: Effect): void {
@@ -115,6 +121,8 @@ export function passToSession(session: SessionOfView, effect: Effect): void {
       return session.typing(effect.room, effect.on);
     case 'query':
       return session.sendQuery(effect.query, { id: effect.id, line: 0, purpose: effect.purpose });
+    case 'subscribe':
+      return session.subscribe('model', effect.calls);
     case 'invite':
       return session.invite(effect.invitation);
     case 'close':

@@ -192,10 +192,11 @@ export function answeredBy(room: RoomModel, { target }: { readonly target?: numb
   return typeof found === 'string' ? undefined : found;
 }
 
-/** Fetches the outdated messages in view, and the parents of the replies in view that are not loaded. */
+/** Fetches the outdated messages in view, and the pinned ones and parents of replies in view that are not loaded. */
 export function fetchSingleMessages(model: ChatModel): Updated {
   const room = model.current;
-  const wanted = (room.hasReplies || room.outdated.size > 0) && isUpToDate(model) ? wantedInView(room) : [];
+  const wanted =
+    (room.hasReplies || room.outdated.size + room.pinned.length > 0) && isUpToDate(model) ? wantedInView(room) : [];
   if (wanted.length === 0) return noEffects(model);
   const requested = [...room.quoted.values()].filter((one) => one === 'requested');
   const indexes = wanted.slice(0, MAX_REQUESTED - requested.length);
@@ -212,7 +213,7 @@ export function fetchSingleMessages(model: ChatModel): Updated {
 
 function wantedInView(room: RoomModel): readonly number[] {
   const { entries, quoted, outdated } = room;
-  const wanted = new Set<number>();
+  const wanted = new Set(room.pinned.filter((index) => !quoted.has(index) && !messageAt(room, index)));
   for (let at = viewEnd(room) - 1, left = VISIBLE_ENTRIES; at >= 0 && left > 0; at -= 1) {
     const entry = entries.at(at);
     if (entry?.type !== 'message' || entry.threadOnly) continue;

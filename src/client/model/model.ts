@@ -5,6 +5,7 @@
 
 import type { BrandingRow } from '../../chat/features/pictures';
 import type { OwnSettings } from '../../chat/features/settings';
+import type { RowOf } from '../../chat/queries';
 import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { UploadEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
@@ -35,6 +36,10 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly previous: string;
   /** The settings that all devices of the person share. */
   readonly settings: OwnSettings;
+  /** The threads that the person follows. */
+  readonly followed: readonly RowOf<'threads'>[];
+  /** The names of the rooms whose members are subscribed to. */
+  readonly watchedRooms?: readonly string[];
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;
   /** People's names, photos and guest marks. Undefined until the session is open. */

@@ -15,7 +15,7 @@ import {
 import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { announceLevelChange, onAbsent, onInbox, onLevels, onTyping } from './attention';
+import { onAbsent, onInbox, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
@@ -28,7 +28,7 @@ import { dropExpired, onSingleMessage, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
-import { afterAnswer, forgetLog, type RoomModel } from './room';
+import { forgetLog, type RoomModel } from './room';
 import {
   changeCurrent,
   changeOpenThread,
@@ -41,8 +41,8 @@ import {
   replaceRoom,
   roomsOf,
 } from './rooms';
+import { onRows } from './rows';
 import { onFound } from './search';
-import { onSettings } from './settings';
 import { onSidebar } from './sidebar';
 import { closeThread, inThread, onReply, onThreadResponse, THREAD_MARKER } from './thread';
 import { onUpload } from './uploads';
@@ -203,34 +203,20 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
   return undefined;
 }
 
-/** Handles the answer to a query. Answers about open rooms update their topic and members, and are printed only on request. */
+/** Handles the answer to a query. Most answers are printed. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.messages) return showListing(model, { ...event, messages: event.messages });
-  if (event.what === 'own-settings') return onSettings(model, event);
-  if (event.what === 'branding' && event.isNews) {
-    const next = { ...model, branding: event.rows[0] };
-    const isRenamed = !model.connecting && next.branding?.name !== (model.branding?.name ?? '');
-    return isRenamed ? notice(next, answerLines(event).join('\n')) : next;
-  }
+  if (event.isNews) return onRows(model, event);
   if (event.what === 'absent') {
     const next = onAbsent(model, event);
     // A UI with its own place for notices names the outsiders in a banner.
     const rows = event.rows.filter(({ name }) => !(model.notices && next.outsiders?.nicks.includes(name)));
     return rows.length > 0 ? notice(next, answerLines({ ...event, rows }).join('\n')) : next;
   }
-  if (event.what === 'levels') {
-    const next = onLevels(model, event);
-    // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.
-    return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
-  }
   const completed = onFoundRooms(model, event);
   if (completed) return completed;
   const text = answerLines(event).join('\n');
-  const isTopic = event.what === 'rooms' && !!event.args.room;
-  const room = isTopic || event.what === 'names' ? findRoom(model, event.args.room ?? '') : undefined;
-  const next = room ? replaceRoom(model, room, afterAnswer(room, event)) : model;
-  if (isTopic) return notice(next, text + topicSetter(model, event));
-  return !room || room.namesRequested ? notice(next, text) : next;
+  return notice(model, event.what === 'rooms' ? text + topicSetter(model, event) : text);
 }
 
 /** A suffix that says who set the topic and when; '' if that event is not loaded. */

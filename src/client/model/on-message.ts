@@ -13,14 +13,14 @@ import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/releva
 import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
 import { leaveRoom } from './drafts';
-import { andThen, type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
 import { onEntered, onLeft, onReturned, showJoined } from './joining';
 import { changeMessages, changeOf } from './message-changes';
 import { appendNotice, lastLoggedEntry, messageAt } from './messages';
 import type { ChatModel } from './model';
-import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
+import { afterMessage, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
 import {
   changeCurrent,
   changeRooms,
@@ -147,10 +147,7 @@ function notifyOfEdit(before: ChatModel, model: ChatModel, event: RoomEvent): Up
 
 /** Applies a room event. The user may have caused it themselves, here or on another device. */
 export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
-  if (event.room === '') {
-    const nick = event.event === 'nick' ? event.text : before.nick;
-    return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
-  }
+  if (event.room === '') return noEffects(event.event === 'nick' ? { ...before, nick: event.text } : before);
   if (changesTarget(event.event) || event.event === 'erased') {
     const applied = changeMessages(before, changeOf(event));
     // Editing or deleting a message may add or remove an unread mention.
@@ -186,9 +183,8 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     return noEffects(renameRoom(moved, event.room, event.text));
   }
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
-  const effects = [sendQuery({ type: 'query', what: 'names', args: { room: event.room } }), querySidebar(event.room)];
-  // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
-  if (room?.people.length) return { model, effects };
+  const effects = [querySidebar(event.room)];
+  if (room?.wasEntered) return { model, effects };
   const entered = { model: onEntered(inDisplayOrder(model), event), effects };
   const isBack = room?.isKicked || model.leftRooms.includes(fold(event.room));
   const loaded = isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;

@@ -1,9 +1,10 @@
 /** The state of one room or direct conversation (timeline, members, read position, draft), and how events update it. Pure. */
 
+import type { MemberRow } from '../../chat/features/membership';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
-import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
+import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';
 import type { Viewer } from '../text/relevance';
@@ -51,10 +52,10 @@ export interface RoomModel {
   readonly level: Level;
   /** The indexes of the long messages that the user has expanded. */
   readonly unfolded: readonly number[];
-  /** The people in the room, in the order of joining. */
+  /** The people in the room, in the order of joining. Empty unless rows.ts has subscribed to them. */
   readonly people: readonly Person[];
-  /** Whether the members were queried since the last reconnect. That happens when the room is shown. */
-  readonly hasPeople: boolean;
+  /** Whether the members have been loaded since the last kick. A further join, as after a restore, is then not announced. */
+  readonly wasEntered: boolean;
   /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
   readonly latest: number;
   /** The server's latest count of the unread messages. */
@@ -85,6 +86,8 @@ export interface RoomModel {
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
   /** The indexes of the loaded messages whose reactions, pin or thread summary must be fetched again. */
   readonly outdated: ReadonlySet<number>;
+  /** The indexes of the pinned messages, once a view has subscribed to them. They are fetched like the parents of replies. */
+  readonly pinned: readonly number[];
   /** Whether the timeline has ever held a reply. If not, scanning it for replies is skipped. */
   readonly hasReplies: boolean;
   /** Whether the timeline has ever held a notice that lists messages, such as pins. If not, scanning for one is skipped. */
@@ -93,8 +96,6 @@ export interface RoomModel {
   readonly scrolled: Scrolled | undefined;
   /** Whether older messages can be fetched. `unrequested`: nothing was fetched yet, so the latest page is fetched automatically. */
   readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
-  /** Whether the user requested the member list. If so, the answer is printed; otherwise it only updates `people`. */
-  readonly namesRequested: boolean;
   /** The text that the user has typed in this room and not sent. */
   readonly draft: string;
   /** The cursor's offset in the draft, in UTF-16 units. */
@@ -137,7 +138,6 @@ const MAX_COLOURS = 20;
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
 const INITIAL_LOG_STATE = {
   isKicked: false,
-  hasPeople: false,
   latest: 0,
   counted: undefined,
   awaitsMarker: false,
@@ -154,6 +154,7 @@ const INITIAL_LOG_STATE = {
   earlier: 'unrequested',
   quoted: new Map(),
   outdated: new Set<number>(),
+  pinned: [],
   hasReplies: false,
   hasListing: false,
   unfolded: [],
@@ -171,8 +172,8 @@ export function newRoom(name: string, draftId: number): RoomModel {
     isPrivate: false,
     level: usualLevel(name),
     people: [],
+    wasEntered: false,
     scrolled: undefined,
-    namesRequested: false,
     draft: '',
     cursor: 0,
     draftId,
@@ -205,18 +206,17 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
       event,
     ),
     name: event.room,
-    // A user who was kicked no longer sees the member list.
-    people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
+    wasEntered: room.wasEntered && !(isOwn && event.event === 'kick'),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
     topic: event.event === 'topic' ? event.text : room.topic,
     isPrivate: 'option' in event && event.option === 'invite-only' ? event.event === 'option' : room.isPrivate,
   };
-  if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
+  if (!isOwn || event.event !== 'join' || room.wasEntered) return next;
   // If the user has never read this room, nothing from before the join counts as unread.
   const readThrough = next.readThrough || event.index;
   // The session has fetched the latest messages as part of the join.
   const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
-  return recountUnread({ ...next, readThrough, earlier, hasPeople: true }, viewer);
+  return recountUnread({ ...next, readThrough, earlier }, viewer);
 }
 
 /** The ID of a direct conversation, which stays the same when a participant changes their nick. */
@@ -251,15 +251,8 @@ export function afterHistory(
   return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
 
-/** Updates the member list or the topic from the answer to a query about this room. */
-export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
-  if (event.what === 'rooms')
-    return { ...room, topic: event.rows[0]?.topic ?? '', isPrivate: event.rows[0]?.private ?? false };
-  if (event.what !== 'names') return room;
-  const people = event.rows.map(({ name: nick, online, away, moderator, bot }) => {
-    return { nick, away: online && away !== '', offline: !online, moderator, bot };
-  });
-  return { ...room, people, namesRequested: false };
+export function personOf({ name, online, away, moderator, bot }: MemberRow): Person {
+  return { nick: name, away: online && away !== '', offline: !online, moderator, bot };
 }
 
 /** Merges two room models that turn out to be the same conversation. */
@@ -329,37 +322,4 @@ export function asPast(entry: RoomEntry): RoomEntry {
     ...marksOf(kindOf(entry)),
     time,
   };
-}
-
-/** Updates the member list when somebody comes online, goes offline or marks themselves away. */
-export function afterPresence(room: RoomModel, event: RoomEvent): RoomModel {
-  const isHere = room.people.some(({ nick }) => nick === event.nick);
-  return isHere ? { ...room, people: peopleAfter(room.people, event) } : room;
-}
-
-function peopleAfter(people: readonly Person[], happened: RoomEvent): readonly Person[] {
-  const { event, nick, text } = happened;
-  const others = () => people.filter((person) => person.nick !== nick);
-  const changed = (change: Partial<Person>) =>
-    people.map((person) => (person.nick === nick ? { ...person, ...change } : person));
-  switch (event) {
-    case 'join':
-      return [...others(), { nick, away: false, offline: false, moderator: false, bot: happened.bot === true }];
-    case 'leave':
-    case 'quit':
-    case 'kick':
-      return others();
-    case 'nick':
-      return changed({ nick: text });
-    case 'offline':
-      return changed({ offline: true });
-    case 'online':
-    case 'away':
-      return changed({ offline: false, away: event === 'away' });
-    case 'moderator':
-    case 'no-moderator':
-      return changed({ moderator: event === 'moderator' });
-    default:
-      return people;
-  }
 }

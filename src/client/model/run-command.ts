@@ -354,9 +354,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 function queryServer(model: ChatModel, query: Query): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
-  const room = query.type === 'query' && query.what === 'names' && findRoom(model, query.args.room);
-  const next = room ? changeRoom(model, room.name, () => ({ ...room, namesRequested: true })) : model;
-  return { model: next, effects: [sendQuery(query)] };
+  return { model, effects: [sendQuery(query)] };
 }
 
 /** Prints the help on one command. How the list of all commands is shown is up to the view. */

@@ -15,8 +15,8 @@ import { recountUnread } from './unread';
 export function onSettings(model: ChatModel, event: AnswerEvent<'own-settings'>): ChatModel {
   const changed = { ...model, settings: event.rows[0] ?? DEFAULT_SETTINGS };
   const next = changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
-  const lines = event.isNews && model.session === '' ? [] : settingsLines(event, model.settings);
-  return lines.length === 0 ? next : notice(next, lines.join(event.isNews ? '; ' : '\n'));
+  const lines = model.session === '' ? [] : settingsLines(event, model.settings);
+  return lines.length === 0 ? next : notice(next, lines.join('; '));
 }
 
 const keysOf = memoizeLast((names: readonly string[]) => new Set(names.map(fold)));

@@ -5,7 +5,7 @@
 
 import { rootOf } from '../../chat/messages/replies';
 import { fold, isConversation } from '../../chat/names';
-import type { AnswerEvent, ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
+import type { ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
 import { isInSameRoom } from '../text/recent-messages';
 import { threadDraftName } from './drafts';
 import { withoutEchoOf } from './echoes';
@@ -73,6 +73,8 @@ export function openThread(before: ChatModel, name: string, index: number): Upda
 function openAt(model: ChatModel, root: number, index: number): Updated {
   const room = model.current;
   const saved = model.drafts.find(({ name }) => name === threadDraftName({ ...room, root }));
+  const followed = followedAt(model, root);
+  const read = Math.max(root, followed?.read ?? 0);
   const thread: ThreadModel = {
     ...newRoom(room.name, model.draftIds),
     root,
@@ -84,15 +86,17 @@ function openAt(model: ChatModel, root: number, index: number): Updated {
     highlighted: index === root ? undefined : index,
     earlier: 'requested',
     later: 'requested',
-    isFollowed: false,
+    isFollowed: followed !== undefined,
+    divider: followed?.unread ? read : undefined,
     inRoom: false,
     hasFailed: false,
-    marked: { index: root, time: 0 },
+    marked: { index: read, time: 0 },
   };
   const drafts = model.drafts.filter((draft) => draft !== saved);
+  const after = thread.highlighted ? thread.highlighted - 1 : thread.divider;
   return {
     model: { ...model, thread, drafts, draftIds: model.draftIds + 1 },
-    effects: [queryFollowed(thread, 'open')],
+    effects: [queryPage(thread, 'first', after ? { after } : {})],
   };
 }
 
@@ -140,15 +144,21 @@ export function toggleFollow(model: ChatModel): Updated {
   const { thread } = model;
   if (!thread) return noEffects(model);
   const command = { type: 'follow', room: thread.name, index: thread.root, on: !thread.isFollowed } as const;
-  const effects = [sendCommand(command, 'follow'), queryFollowed(thread, 'follow')];
-  return { model: changeThread(model, { isFollowed: command.on }), effects };
+  return { model, effects: [sendCommand(command, 'follow')] };
+}
+
+function followedAt({ followed, current }: ChatModel, root: number) {
+  return followed.find((row) => row.root === root && fold(row.room) === current.key);
+}
+
+/** A room's threads with unread replies, except the open one. */
+export function unreadThreadsIn({ followed, thread }: ChatModel, key: string): ChatModel['followed'] {
+  return followed.filter(
+    (row) => row.unread && fold(row.room) === key && (thread?.key !== key || thread.root !== row.root),
+  );
 }
 
 // ---- Fetching -----------------------------------------------------------------------------------------------------
-
-function queryFollowed(thread: ThreadModel, part: ThreadPart): Effect {
-  return queryFor({ type: 'thread', roomId: thread.draftId, part }, { type: 'query', what: 'threads', args: {} });
-}
 
 function queryPage(thread: ThreadModel, part: ThreadPart, page: { before?: number; after?: number } = {}): Effect {
   return queryFor(
@@ -187,29 +197,7 @@ export function onThreadResponse(model: ChatModel, { roomId, part }: PurposeOf<'
   const { thread } = model;
   if (thread?.draftId !== roomId) return noEffects(model);
   if (event.type === 'thread') return onPage(model, thread, event, part);
-  if (part === 'open' || part === 'follow')
-    return onFollowed(model, thread, event as AnswerEvent<'threads'> | ErrorEvent, part);
   return noEffects(event.type === 'error' ? onPageError(model, thread, event) : model);
-}
-
-function onFollowed(
-  model: ChatModel,
-  thread: ThreadModel,
-  event: AnswerEvent<'threads'> | ErrorEvent,
-  part: ThreadPart,
-): Updated {
-  const row = (event.type === 'answer' ? event.rows : []).find(
-    ({ room, root }) => root === thread.root && fold(room) === thread.key,
-  );
-  const isFollowed = row !== undefined;
-  if (part === 'follow') return noEffects(changeThread(model, { isFollowed }));
-  const marked = { index: Math.max(thread.root, row?.read ?? 0), time: 0 };
-  const divider = row?.unread ? marked.index : undefined;
-  const after = thread.highlighted ? thread.highlighted - 1 : divider;
-  return {
-    model: changeThread(model, { isFollowed, marked, divider }),
-    effects: [queryPage(thread, 'first', after ? { after } : {})],
-  };
 }
 
 function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel, { message }: ErrorEvent): ChatModel {
@@ -280,12 +268,7 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
   const [reply] = messagesOf([event], thread.root);
   if (!reply) return noEffects(changeThread(model, { echoes }));
   const longer = thread.later === 'none' || thread.hasFailed ? addNewEntry(thread, reply) : thread;
-  // Writing in a thread, or being notified there, may have made the user a follower.
-  const mayFollow = !thread.isFollowed && (event.author === model.person || event.notifies !== undefined);
-  return {
-    model: changeThread(model, { ...longer, echoes }),
-    effects: mayFollow ? [queryFollowed(thread, 'follow')] : [],
-  };
+  return noEffects(changeThread(model, { ...longer, echoes }));
 }
 
 /** Runs after every change: opens or closes the thread, fetches replies ahead of scrolling, and marks visible ones as read. */
@@ -306,8 +289,9 @@ export function updateThread(before: ChatModel, model: ChatModel, visible: Visib
 
 function updateOpen(model: ChatModel, thread: ThreadModel, seen: number): Updated {
   const { key, name, people } = model.current;
-  const isSame = thread.name === name && thread.people === people;
-  const marked = markRead(isSame ? model : changeThread(model, { key, name, people }), seen);
+  const isFollowed = followedAt(model, thread.root) !== undefined;
+  const isSame = thread.isFollowed === isFollowed && thread.name === name && thread.people === people;
+  const marked = markRead(isSame ? model : changeThread(model, { key, name, people, isFollowed }), seen);
   const read = thread.outdated.size > 0 ? andThen(marked, (next) => inThread(next, fetchSingleMessages)) : marked;
   if (thread.hasFailed) return read;
   const later =

@@ -11,7 +11,7 @@ import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Prefer
 import type { ClientEvent } from '../session/events';
 import { NO_ATTENTION, tellTyping } from './attention';
 import { NO_COMPLETION } from './completion';
-import { fetchPeople, firstConnection } from './connection';
+import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinFirstRoom, noEffects, sendCommand, type Updated } from './effects';
 import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
@@ -21,6 +21,7 @@ import type { ChatModel } from './model';
 import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessages } from './read-markers';
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
+import { subscribe } from './rows';
 import { INITIAL_POSTING } from './run-command';
 import { updateThread } from './thread';
 
@@ -86,6 +87,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
     orphanedDraft: undefined,
     draftIds: 1,
     maxTextBytes: options.textBytes ?? MAX_STRING_BYTES,
+    followed: [],
     settings: DEFAULT_SETTINGS,
     preferences,
     preferenceNames: options.preferenceNames ?? PREFERENCE_NAMES,
@@ -111,11 +113,11 @@ export function afterChange(
   cause?: ClientEvent,
 ): Updated {
   // Opening a thread may show another room, so it comes first.
-  const threaded = updateThread(before, changed, visible);
+  const threaded = andThen(updateThread(before, changed, visible), (model) => subscribe(model, cause));
   const { current, connection } = threaded.model;
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
-  const fetched = mayLackMessages ? andThen(andThen(threaded, fetchFirstMessages), fetchPeople) : threaded;
+  const fetched = mayLackMessages ? andThen(threaded, fetchFirstMessages) : threaded;
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const filled = isJoinHistory ? fetched : andThen(fetched, fetchToFillScreen);

@@ -1,8 +1,8 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
 import type { Command } from '../../chat/commands';
-import type { Profile } from '../../chat/features/profiles';
 import { type Attachment, urlOfFile } from '../../chat/messages/attachments';
+import type { QueryCall } from '../../chat/queries';
 import { Alarm, freshRandom } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
@@ -13,9 +13,9 @@ import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
 import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
 import { type BalancerConnection, type Balancers, balancerKeyOf, connectBalancers } from './balancers';
 import type { SessionEffect } from './effects';
-import { type ClientEvent, type InvitedEvent, isOtherLog, NO_ORIGIN } from './events';
+import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
-import { ProfileCache, type ProfileLookup } from './profiles';
+import { DrawnPeople, type ProfileLookup } from './profiles';
 import type { Queries, Query } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
@@ -31,7 +31,7 @@ export interface ConnectOptions
   extends Balancers,
     Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedConnection'> {
   readonly onEvent: (event: ClientEvent) => void;
-  /** For a UI: receives the cache of profiles once the session is open, and after each change. */
+  /** For a UI: receives the profiles once the session is open, and after each change. */
   readonly onProfiles?: ((profiles: ProfileLookup) => void) | undefined;
   /** The web app's URL with the cluster's connection details. Without it, invitations are bare codes and files have no `url`. */
   readonly baseLink?: () => string;
@@ -54,7 +54,7 @@ export type SessionState = {
 export class Client {
   readonly transfers: Transfers;
   private readonly session: ClientSession;
-  private readonly profiles: ProfileCache | undefined;
+  private readonly profiles: DrawnPeople | undefined;
   private readonly dealer: BalancerConnection;
   private readonly alarm: Alarm;
   private isDisposed = false;
@@ -79,7 +79,6 @@ export class Client {
       ...options,
       random: freshRandom(machine),
       newSalt,
-      onMissed: () => this.profiles && machine.timers.soon(() => this.profiles?.refresh()),
       balancerKey,
       isOnSharedConnection: !!options.sharedConnection,
     });
@@ -91,17 +90,7 @@ export class Client {
       nowMs: () => machine.clock.monotonicMs(),
       randomBytes: (count) => machine.randomBytes(count),
     });
-    this.profiles =
-      options.onProfiles &&
-      new ProfileCache({
-        fetch: (query, then) =>
-          this.isDisposed ||
-          this.queryQuietly({ type: 'query', ...query }, (answer) =>
-            then(answer.type === 'answer' ? (answer.rows as Profile[]) : []),
-          ),
-        soon: (task) => machine.timers.soon(task),
-        onChange: options.onProfiles,
-      });
+    this.profiles = options.onProfiles && new DrawnPeople(this, machine.timers, options.onProfiles);
     this.codec = codecOf(options.cluster);
     this.dealer = connectBalancers(
       options,
@@ -164,6 +153,11 @@ export class Client {
     this.perform(this.session.watch(nicks, this.now()));
   }
 
+  /** Keeps the rows of these queries in `state.rows`, instead of those that `owner` has subscribed to before. */
+  subscribe(owner: unknown, calls: readonly QueryCall[]): void {
+    if (!this.isDisposed) this.perform(this.session.subscribe(owner, calls, this.now()));
+  }
+
   /** Starts or stops the user's typing indicator in a room. */
   typing(room: string, on: boolean): void {
     this.perform(this.session.typing(room, on, this.now()));
@@ -176,7 +170,7 @@ export class Client {
 
   /** Sends a query whose answer or error goes to a callback, instead of being emitted as an event. */
   queryQuietly(...args: Parameters<Queries['queryQuietly']>): void {
-    this.perform(this.session.queryQuietly(this.now(), ...args));
+    if (!this.isDisposed) this.perform(this.session.queryQuietly(this.now(), ...args));
   }
 
   /** Sends a query. The answer is emitted as an event. */
@@ -252,12 +246,8 @@ export class Client {
   }
 
   private emit(event: ClientEvent): void {
-    if (this.profiles) {
-      if (event.type === 'answer' && event.what === 'profiles' && event.isNews) return this.profiles.add(event.rows);
-      if (event.type === 'room-event' && event.event === 'join') this.profiles.expire(event.nick);
-      if (event.type === 'welcome') this.profiles.refresh();
-      if (event.type === 'error' && isOtherLog(event.code)) this.profiles.refresh(true);
-    }
+    if (event.type === 'welcome') this.profiles?.onChange();
+    if (event.type === 'answer' && event.what === 'profile' && event.isNews) return this.profiles?.onChange();
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));
   }
 

@@ -187,6 +187,8 @@ interface RoomEventBase {
   readonly conversation?: number;
   /** In a change of presence: the person's previous nick, if it has changed too. */
   readonly before?: string;
+  /** In a change of presence: the person shares no room with the user. */
+  readonly outside?: boolean;
   /** Set on a join that is not in the log: the client generates it on opening a room of which the user is already a member. */
   readonly again?: true;
   /** Set on such a join if the room was asked for by this former name. */
@@ -330,6 +332,10 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<
   readonly more?: true;
   /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
+  /** Why a subscribed query has no rows. */
+  readonly refusal?: string;
+  /** In a change of `profiles`: the person shares no room with the user. */
+  readonly outside?: boolean;
   /** The ID of the query. */
   readonly id?: string;
 };

@@ -47,6 +47,7 @@ const REPLY_TYPES = {
   chunk: 'stored',
   content: 'content',
   pushes: 'pushes',
+  sync: 'sync',
 } as const;
 
 /** Pins and the messages of the inbox are fetched by this many parallel queries, each for a range of at most `PAGE_MESSAGES`. */
@@ -58,7 +59,7 @@ type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPE
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
 export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
-export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'pushes' }>;
+export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'pushes' | 'sync' }>;
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
@@ -109,8 +110,6 @@ export class Queries {
   private readonly retry: Retry;
   private readonly maxInFlight: number;
   private lastId = 0;
-  /** Whether a server has sent the person's settings, and no query for them is pending. */
-  private hasSettings = false;
   /** Commands up to this sequence number have been confirmed or refused. */
   private settledThrough = 0;
 
@@ -217,20 +216,7 @@ export class Queries {
     else this.sendQuery(query, { onError }, then);
   }
 
-  /** Called when a message from the server was lost or late. Reading the log does not bring back a change of settings. */
-  onMissed(): void {
-    if (!this.hasSettings || this.pending.size >= MAX_QUERIES) return;
-    this.hasSettings = false;
-    const query = { type: 'query', what: 'own-settings', args: {} } as const;
-    this.sendQuery(query, { onError() {} }, (answer) => this.onAnswer({ ...answer, id: 0 }));
-  }
-
   onAnswer(answer: QueryReply): void {
-    if (answer.id === 0 && answer.type === 'answer') {
-      this.hasSettings ||= answer.what === 'own-settings';
-      const { what, rows } = answer;
-      return this.out.emit({ type: 'answer', what, args: {}, rows, isNews: true } as AnswerEvent);
-    }
     const entry = this.forget(answer.id);
     if (!entry) return;
     if (answer.type !== REPLY_TYPES[entry.query.type]) {
@@ -311,12 +297,7 @@ export class Queries {
         message: `${MAX_QUERIES} queries are still waiting for a response; try again later`,
       };
     }
-    const name = textsIn(query.type === 'query' ? query.args : roomIn(query)).find((one) => !isSendableName(one));
-    if (name)
-      return { code: 'not-found', message: `there is no room or user named ${name.slice(0, 32).toWellFormed()}…` };
-    // A server cannot tell the ID of a request that it fails to decode, so such a query would be retried forever.
-    const message = query.type === 'query' && problemIn(query);
-    return message ? { code: 'not-found', message } : undefined;
+    return refuseQuery(query);
   }
 
   /** Converts an answer to a client event. */
@@ -358,6 +339,7 @@ export class Queries {
       case 'stored':
       case 'content':
       case 'pushes':
+      case 'sync':
         return undefined;
     }
   }
@@ -366,4 +348,14 @@ export class Queries {
 /** The name of the room that a query is about; '' for none. */
 function roomIn(query: SingleQuery): string {
   return ('room' in query && query.room) || '';
+}
+
+/** Why a query cannot be sent; undefined if it can. */
+export function refuseQuery(query: SingleQuery): Refusal | undefined {
+  const name = textsIn(query.type === 'query' ? query.args : roomIn(query)).find((one) => !isSendableName(one));
+  if (name)
+    return { code: 'not-found', message: `there is no room or user named ${name.slice(0, 32).toWellFormed()}…` };
+  // A server cannot tell the ID of a request that it fails to decode, so such a query would be retried forever.
+  const message = query.type === 'query' && problemIn(query);
+  return message ? { code: 'not-found', message } : undefined;
 }

@@ -14,13 +14,14 @@
 import { type Command, toGroupCommands } from '../../chat/commands';
 import { MAX_WATCHED } from '../../chat/limits';
 import { changesTarget } from '../../chat/messages/event-kinds';
+import type { QueryCall } from '../../chat/queries';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
 import type { ConnectionState } from '../../protocol/transport/transport';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { AckRun, ClientRequest, ServerMessage, WireEvent } from '../../protocol/wire/client';
+import type { AckRun, ClientRequest, Presence, ServerMessage, WireEvent } from '../../protocol/wire/client';
 import type { ToClientFrame } from '../../protocol/wire/frames';
 import { Connection, type PayloadOrder } from './connection';
 import { EffectQueue, type SessionEffect } from './effects';
@@ -36,6 +37,7 @@ import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
 import { Retry } from './retry';
 import { Rooms, type RoomsOptions } from './rooms';
+import { RowStore } from './row-store';
 import { type Outbox, SessionSaver } from './saved-session';
 import { search } from './searches';
 import { Sidebar, type SidebarQuery } from './sidebar';
@@ -64,8 +66,6 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly after?: number | undefined;
   /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
   readonly onPushesDue?: () => void;
-  /** Called when a message from the server was lost or late. Reading the log does not bring back a change of a profile. */
-  readonly onMissed?: () => void;
 }
 
 /** The time between two ticks while the session waits for something. */
@@ -91,9 +91,11 @@ export class ClientSession {
   /** When the user was last active on this device; -Infinity if they have left the app. */
   private activeMs = Number.NEGATIVE_INFINITY;
   /** The latest batch of presence updates, for deduplication: a person who shares several rooms is reported once per room. */
-  private presence: { readonly first: MessageOf<'presence'>; reported?: Set<string> } | undefined;
+  private presence: { readonly first: MessageOf<'presence'>; reported?: Set<unknown> } | undefined;
   /** The servers' error message when they refused this device's default key; '' if they did not. */
   private defaultKeyError = '';
+  /** Whether the client has queried `profiles`, and so is told of their changes. */
+  private watchesProfiles = false;
 
   private readonly out = new EffectQueue();
   private readonly identity: Readonly<Identity>;
@@ -107,6 +109,7 @@ export class ClientSession {
   private readonly reader: Readonly<LogReader>;
   private readonly rooms: Readonly<Rooms>;
   private readonly queries: Queries;
+  readonly rows: RowStore;
   private readonly sidebar: Sidebar;
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
@@ -160,6 +163,7 @@ export class ClientSession {
         out.emit({ type: 'sidebar', rows });
       },
     });
+    this.rows = new RowStore(queries, out);
     this.gaps = new GapDetector(queries, out);
     this.outages = new Outages(this.gaps, this.outstanding, out);
     this.erasures = new Erasures(queries, out);
@@ -278,6 +282,13 @@ export class ClientSession {
     return this.out.take();
   }
 
+  /** Keeps the rows of these queries up to date, instead of those that `owner` has subscribed to before. */
+  subscribe(owner: unknown, calls: readonly QueryCall[], nowMs: number): Effects {
+    this.nowMs = nowMs;
+    this.rows.subscribe(owner, calls);
+    return this.finishStep();
+  }
+
   /** Starts or stops the user's typing indicator in a room. Dropped if the session has no server. */
   typing(room: string, on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
@@ -310,6 +321,7 @@ export class ClientSession {
     // Commands saved by an earlier process may move read markers, so a query for the markers waits for all sent commands.
     const markers = query.type === 'query' && query.what === 'markers' ? this.outstanding.everSent : 0;
     const options = { after: Math.max(this.posts.lastChange, markers), origin };
+    this.watchesProfiles ||= query.type === 'query' && query.what === 'profiles';
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
@@ -384,6 +396,7 @@ export class ClientSession {
   }
 
   private finishStep(): Effects {
+    if (this.stage === 'reading' && this.reader.live) this.rows.sync();
     this.saver?.saveIfDue(this.nowMs);
     return this.out.take();
   }
@@ -431,10 +444,7 @@ export class ClientSession {
           const order = this.connection.onPayload(frame.number, nowMs);
           if (order === 'gap') this.reader.onMissed(nowMs);
           this.onMessage(message, order);
-          if (order === 'gap' || order === 'late') {
-            this.queries.onMissed();
-            this.options.onMissed?.();
-          }
+          if (order !== 'next') this.rows.onMissed();
         }
         break;
     }
@@ -475,6 +485,7 @@ export class ClientSession {
 
   private open(): void {
     this.stage = 'opening';
+    this.rows.onOpening();
     this.reader.pause();
     if (!this.options.withoutSession) {
       this.openRetry.arm(this.nowMs);
@@ -559,6 +570,7 @@ export class ClientSession {
     if (!sameLog) {
       this.outages.onOtherLog();
       this.erasures.forget();
+      this.rows.forget();
       this.reader.restart(0);
     }
     this.queries.restart(posts.lastChange);
@@ -600,8 +612,9 @@ export class ClientSession {
       case 'cluster':
         return this.queries.onAnswer(message);
       // The settings precede the welcome, so that nothing of an ignored person is shown even for a moment.
-      case 'answer':
-        if (message.what === 'own-settings') return this.queries.onAnswer(message);
+      case 'sync':
+        if (order !== 'late') for (const update of message.updates) this.rows.apply(update);
+        return this.queries.onAnswer(message);
     }
     if (this.stage === 'opening' && !this.options.withoutSession) return; // A stale message for the previous session.
     switch (message.type) {
@@ -726,19 +739,35 @@ export class ClientSession {
   /** Handles presence updates: people who came online, went offline or marked themselves away. */
   private onPresence(presence: MessageOf<'presence'>): void {
     const { position, people } = presence;
+    const keyOf = ({ before, profile }: Presence) => profile?.person ?? before;
     // A person can be listed twice only if one update spans several messages, so build the deduplication set only in that case.
     if (this.presence?.first.edition !== presence.edition) this.presence = { first: presence };
-    else this.presence.reported ??= new Set(this.presence.first.people.map(({ before }) => before));
+    else this.presence.reported ??= new Set(this.presence.first.people.map(keyOf));
+    const outside = presence.outside && { outside: true };
     const { reported } = this.presence;
-    for (const { before, nick, person, online, away: text } of people) {
-      if (reported?.has(before)) continue;
-      reported?.add(before);
+    for (const update of people) {
+      const { before, nick, person, online, away: text, profile } = update;
+      if (reported?.has(keyOf(update))) continue;
+      reported?.add(keyOf(update));
+      if (profile && this.watchesProfiles)
+        this.out.emit({ type: 'answer', what: 'profiles', args: {}, rows: [profile], isNews: true, ...outside });
+      if (profile) continue;
       // A user who is in no room gets no `nick` event, and learns of their nick change from this presence update.
-      if (before === this.identity.nick && nick !== before) this.onNewNick(nick, position);
+      if (person === this.person && before === this.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
       const renamed = before !== nick && { before };
       const author = person || undefined;
-      this.out.emit({ type: 'room-event', position, nick, author, event, text, ...this.noRoom, ...renamed });
+      this.out.emit({
+        type: 'room-event',
+        position,
+        nick,
+        author,
+        event,
+        text,
+        ...this.noRoom,
+        ...renamed,
+        ...outside,
+      });
     }
   }
 

@@ -9,7 +9,6 @@ import { inThread } from '../model/thread';
 import type { ClusterEvent } from '../session/events';
 import { textOf } from './input/draft';
 import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
-import type { UnreadThreads } from './unread-threads';
 import type { Overlay } from './view/overlay';
 
 export interface Size {
@@ -29,7 +28,6 @@ export interface WindowState {
   readonly foundAt: number;
   /** The log positions of the inbox's messages that the user has opened. They stay unread until all before them is read. */
   readonly opened: readonly number[];
-  readonly unreadThreads: UnreadThreads;
   /** A frozen copy of the room, shown in the copy view (F3). Drawing new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
   /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */

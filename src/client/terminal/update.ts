@@ -24,7 +24,6 @@ import { onMouse } from './input/on-mouse';
 import { onLookup } from './input/switcher';
 import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
 import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
-import { NO_UNREAD_THREADS, onUnreadThreads, refreshUnreadThreads } from './unread-threads';
 import { paneOf } from './view/layout';
 import { endClusterQuery, onCluster, openInbox, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
@@ -61,7 +60,6 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     overlay: undefined,
     foundAt: 0,
     opened: [],
-    unreadThreads: NO_UNREAD_THREADS,
     bareRoom: undefined,
     servers: undefined,
     quitWarned: false,
@@ -83,7 +81,7 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
     return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
   });
   if (event.type === 'key') prefetchNames({ ...updated.model.chat, current: focusOf(updated.model.chat) });
-  return andThen(updated, refreshUnreadThreads);
+  return updated;
 }
 
 /** Tells the model which timelines the user is not reading, so that they stay unread. That includes a room beside its thread. */
@@ -119,7 +117,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   const { chat } = state;
   switch (event.type) {
     case 'client':
-      return onLookup(state, event.event) ?? onUnreadThreads(state, event.event) ?? onClientEvent(state, event.event);
+      return onLookup(state, event.event) ?? onClientEvent(state, event.event);
     case 'key':
       return onKey(state, event.key);
     case 'mouse':
@@ -169,9 +167,8 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
 
 /** Asks for the profiles of the people whom `/names` prints. The members that the window fetches for itself need none. */
 function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
-  if (event.type !== 'answer' || event.what !== 'names' || !chat.profiles) return [];
+  if (event.type !== 'answer' || event.what !== 'names' || event.isNews || !chat.profiles) return [];
   const { room } = event.args;
-  if (findRoom(chat, room)?.namesRequested === false) return [];
   const args = isConversation(room) ? { nicks: nicksIn(room) } : { room };
   return [sendQuery({ type: 'query', what: 'profiles', args }, LISTED_PROFILES_ID)];
 }

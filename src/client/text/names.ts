@@ -13,13 +13,19 @@ type Profiles = ProfileLookup | undefined;
 export type Named = Pick<MessageEvent, 'nick' | 'nickNow' | 'author' | 'displayName'> & { readonly time?: number };
 
 /** A message is matched by its author's number, because somebody else may have its nick. An imported one may have no author. */
-export function profileOf(profiles: Profiles, { nick, nickNow = nick, author, time }: Named): Profile | undefined {
+export function profileOf(
+  profiles: Profiles,
+  { nick, nickNow = nick, author, time }: Named,
+): Profile | null | undefined {
   return time !== undefined && !author ? undefined : profiles?.of(nickNow, author);
 }
 
 /** A person's display name, or else their nick. The second part is the nick, if it must be shown because the name is ambiguous. */
 export function nameParts(profiles: Profiles, who: Named): readonly [name: string, nick: string | undefined] {
-  const { displayName } = profileOf(profiles, who) ?? who;
+  const profile = profileOf(profiles, who);
+  if (profile) return [profile.name || profile.nick, profile.displayName === profile.name ? undefined : profile.nick];
+  // Until the profile arrives, use the name that came with the message, in the form that programs get.
+  const displayName = profile === null ? undefined : who.displayName;
   const [name, nick] = displayName?.split(' (@') ?? [];
   return [name || (who.nickNow ?? who.nick), nick?.slice(0, -1)];
 }

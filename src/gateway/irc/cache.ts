@@ -1,5 +1,5 @@
 /**
- * In-memory state shared by a gateway's IRC connections: room members, and data that IRC needs but the chat does not store, such
+ * In-memory state shared by a gateway's IRC connections: away messages, and data that IRC needs but the chat does not store, such
  * as real names. It is lost when the gateway stops; a missing name defaults to the nick.
  */
 
@@ -60,15 +60,11 @@ export class GatewayCache {
   private readonly isAnonymous = new Map<number, boolean>();
   /** The highest user count that this gateway has reported in LUSERS. */
   maxUsers = 0;
-  private readonly awayTexts = new Map<string, string>();
+  private readonly awayTexts = new Map<number, string>();
   /** The last topic change seen under each case-folded room name. The name may have passed to another room since. */
   readonly topicChanges = new Map<string, Pick<RoomEvent, 'nick' | 'time' | 'text'>>();
-  /** The members of each room, by case-folded room name and nick. The value is the log position of the join; 0 if unknown. */
-  private readonly members = new Map<string, Map<string, number>>();
-  /** The join events already applied to `members`. */
-  private joins = new WeakSet<RoomEvent>();
-  /** The timestamps that clients sent with MARKREAD, by case-folded nick and room. */
-  private readonly readTimes = new Map<string, Map<string, ReadTime>>();
+  /** The timestamps that clients sent with MARKREAD, by user ID and room. */
+  private readonly readTimes = new Map<number, Map<string, ReadTime>>();
   /** The log position of the last reaction or edit delivered to a person, by user ID and room. */
   private readonly lastChanges = new Map<string, number>();
 
@@ -92,37 +88,23 @@ export class GatewayCache {
     if (who.author) setBounded(this.profiles, who.author, { ...this.profileOf(who), ...change });
   }
 
-  /** The cached away message of a nick; '' if they are not known to be away. */
-  awayOf(nick: string): string {
-    return (this.awayTexts.size > 0 && this.awayTexts.get(fold(nick))) || '';
+  /** The cached away message of a person; '' if they are not known to be away. */
+  awayOf(person: number): string {
+    return this.awayTexts.get(person) ?? '';
   }
 
-  setAway(nick: string, text: string): void {
-    if (text !== '') setBounded(this.awayTexts, fold(nick), text);
-    else if (this.awayTexts.size > 0) this.awayTexts.delete(fold(nick));
+  setAway(person: number, text: string): void {
+    if (text !== '') setBounded(this.awayTexts, person, text);
+    else this.awayTexts.delete(person);
   }
 
-  setMembers(room: string, nicks: readonly string[]): void {
-    const previous = this.members.get(fold(room));
-    setBounded(this.members, fold(room), new Map(nicks.map(fold).map((nick) => [nick, previous?.get(nick) ?? 0])));
-    // The new list may predate join events that were already applied, so allow them to be applied again.
-    this.joins = new WeakSet();
+  readTimeOf(person: number, room: string): ReadTime | undefined {
+    return this.readTimes.get(person)?.get(shortKey(room));
   }
 
-  /** @param rooms case-folded room names */
-  isInOneOf(nick: string, rooms: Iterable<string>): boolean {
-    const folded = fold(nick);
-    for (const room of rooms) if (this.members.get(room)?.has(folded)) return true;
-    return false;
-  }
-
-  readTimeOf(nick: string, room: string): ReadTime | undefined {
-    return this.readTimes.get(fold(nick))?.get(shortKey(room));
-  }
-
-  setReadTime(nick: string, room: string, read: ReadTime): void {
-    const times = this.readTimes.get(fold(nick)) ?? new Map<string, ReadTime>();
-    setBounded(this.readTimes, fold(nick), times, MAX_READERS);
+  setReadTime(person: number, room: string, read: ReadTime): void {
+    const times = this.readTimes.get(person) ?? new Map<string, ReadTime>();
+    setBounded(this.readTimes, person, times, MAX_READERS);
     setBounded(times, shortKey(room), read, MAX_READ_TIMES);
   }
 
@@ -137,65 +119,26 @@ export class GatewayCache {
 
   /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */
   onRoomEvent(roomEvent: RoomEvent): void {
-    if (this.joins.has(roomEvent)) return;
-    const { event, room, nick, text, time, position, before } = roomEvent;
-    const members = this.members.get(fold(room));
-    const joinedAt = members?.get(fold(nick)) ?? 0;
+    const { event, room, nick, author = 0, text, time } = roomEvent;
     switch (event) {
       case 'join':
-        this.joins.add(roomEvent);
-        members?.set(fold(nick), Math.max(position, joinedAt));
         return this.setAnonymous(roomEvent, roomEvent.anonymous === true);
-      case 'leave':
-      case 'kick':
-      case 'quit':
-        // Ignore a stale departure: another connection, further ahead in the log, has already reported that the user rejoined.
-        if (position < joinedAt) return;
-        members?.delete(fold(nick));
-        if (event !== 'quit') return;
-        this.awayTexts.delete(fold(nick));
-        this.readTimes.delete(fold(nick));
-        return;
       case 'renamed':
       case 'room-deleted':
-        this.topicChanges.delete(fold(room));
-        this.members.delete(fold(room));
-        return;
-      case 'nick':
-        return this.rename(nick, text, members);
+        return void this.topicChanges.delete(fold(room));
       case 'topic':
         return setBounded(this.topicChanges, fold(room), { nick, time, text });
       case 'online':
       case 'offline':
       case 'away':
-        if (before !== undefined) this.rename(before, nick);
-        this.setAway(nick, event === 'away' ? text : '');
+        this.setAway(author, event === 'away' ? text : '');
     }
-  }
-
-  private rename(before: string, after: string, members?: Map<string, number>): void {
-    const [old, now] = [fold(before), fold(after)];
-    if (old === now) return;
-    if (members) move(members, old, now);
-    move(this.awayTexts, old, now);
-    move(this.readTimes, old, now);
   }
 }
 
 /** Hashes a name to a key of fixed size, because a client can send text of any length as a room name. */
 function shortKey(name: string): string {
   return sha256(Buffer.from(fold(name)));
-}
-
-/**
- * Moves a map entry from a user's old nick to the new one, unless the new nick has an entry already. Several connections report
- * the same nick change, and by the time of a later report the old nick may belong to another user.
- */
-function move<Value>(map: Map<string, Value>, from: string, to: string): void {
-  const value = map.get(from);
-  if (value === undefined || map.has(to)) return;
-  map.delete(from);
-  map.set(to, value);
 }
 
 /** The maximum length of an IRC user name. */

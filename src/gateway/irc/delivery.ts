@@ -107,10 +107,8 @@ export class Delivery {
         if (isTwoPersonConversation(event.room) || connection.rooms.has(fold(event.room)))
           connection.write(lineOfTyping(event, connection));
         return;
-      case 'welcome':
-        return void connection.presence.watchNames();
       case 'answer':
-        if (event.what === 'profiles') for (const row of event.rows) connection.presence.onProfile(row);
+        if (event.what === 'profiles') for (const row of event.rows) connection.presence.onProfile(row, event.outside);
         if (event.what === 'absent') connection.notice(...answerLines(event));
         return;
       case 'outage':

@@ -29,19 +29,19 @@ export class Presence {
     this.connection.session.watch([...this.monitored.values()]);
   }
 
-  /** Subscribes to changes of profiles, if the client shows real names. A new server needs a new subscription. */
+  /** Subscribes to changes of profiles, if the client shows real names. */
   async watchNames(): Promise<void> {
     const { capabilities, session } = this.connection;
     if (capabilities.has('setname') || capabilities.has('extended-join'))
       for (const own of (await session.query('profiles')) ?? []) this.onProfile(own);
   }
 
-  onProfile({ nick, person, name }: Profile): void {
+  onProfile({ nick, person, name }: Profile, outside = false): void {
     const { connection } = this;
     const isOwn = person === connection.person;
     if (isOwn) this.ownName = name;
     if (!connection.capabilities.has('setname') || name === (this.names.get(person) ?? '')) return;
-    if (isOwn || this.follows(nick)) this.reportName({ nick, author: person }, name);
+    if (isOwn || !outside || this.follows(nick)) this.reportName({ nick, author: person }, name);
   }
 
   reportName(who: Who, name: string, reply = this.connection.unlabeled): void {
@@ -57,27 +57,25 @@ export class Presence {
     this.subscribe();
   }
 
-  /** Whether the client gets a user's AWAY and SETNAME: it shares a room with the user, or follows them with extended-monitor. */
+  /** Whether the client gets a user's AWAY and SETNAME even if they share no room. */
   follows(nick: string): boolean {
-    const { capabilities, cache, rooms } = this.connection;
-    const isMonitored = capabilities.has('extended-monitor') && this.monitored.has(fold(nick));
-    return isMonitored || cache.isInOneOf(nick, rooms.keys());
+    return this.connection.capabilities.has('extended-monitor') && this.monitored.has(fold(nick));
   }
 
   /** Handles a presence event: a user came online, went offline, set their away status or changed their nick. */
-  onChange({ event, nick, author, text, before }: RoomEvent): void {
+  onChange({ event, nick, author, text, before, outside }: RoomEvent): void {
     const who = { nick, author };
     if (before !== undefined) return this.onNickChange(before, who);
     if (event === 'offline') this.reportOffline(nick);
     else if (this.monitored.has(fold(nick)) && !this.online.has(fold(nick))) return this.reportOnline(who);
-    if (nick === this.connection.nick || author === undefined || !this.follows(nick)) return;
+    if (nick === this.connection.nick || author === undefined || (outside && !this.follows(nick))) return;
     // Offline users stay in their rooms. IRC cannot express that, so they are shown as away.
     this.reportAway(who, { online: '', offline: 'offline', away: text }[event as 'online' | 'offline' | 'away']);
   }
 
   onJoin(who: Who): void {
     const { cache, byPerson } = this.connection.gateway;
-    const away = cache.awayOf(who.nick);
+    const away = cache.awayOf(who.author ?? 0);
     this.lastAway = '';
     // Send the cached away status only for users of this gateway. For other users, a separate presence event follows.
     if (away !== '' && byPerson.has(who.author ?? 0)) this.reportAway(who, away);

@@ -16,6 +16,7 @@
  */
 
 import { Visit } from '../../chat/commands';
+import { PROFILE_ROW } from '../../chat/features/profiles';
 import { Name, SessionId } from '../../chat/ids';
 import { MAX_WATCHED } from '../../chat/limits';
 import { LogId } from '../../chat/log/log-id';
@@ -48,6 +49,7 @@ import { packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
 import { SidebarAnswer, SidebarChanged, SidebarRequest } from './sidebar';
+import { SyncMessage, SyncRequest } from './sync';
 
 export type { WireEvent, WireRun };
 
@@ -147,6 +149,7 @@ export const ClientRequest = union(
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
+  SyncRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -191,9 +194,16 @@ export type RoomState = Of<typeof RoomState>;
 
 /**
  * A person's online state and away text ('' if not away). `before` is their nick before this update. `person` is their number, or
- * 0 if the chat has forgotten them.
+ * 0 if the chat has forgotten them. An update with a `profile` reports only that this has changed.
  */
-const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
+const Presence = record({
+  before: text,
+  nick: text,
+  person: count,
+  online: flag,
+  away: text,
+  profile: optional(record(PROFILE_ROW)),
+});
 export type Presence = Of<typeof Presence>;
 
 /** `hint` is advice that mentions a command to type. */
@@ -253,7 +263,7 @@ export const ServerMessage = union(
    * left. `indexed` is the percentage of the log, from its start, that the search index covers.
    */
   typed('found', { id: count, runs: WireRuns, before: count, indexed: countTo(100) }),
-  /** The response to a `query`. With `id` 0 it is unsolicited, and reports that the result has changed. */
+  /** The response to a `query`. */
   withId('answer', QueryResult),
   /** All servers in order of their ids, as far as the answering one knows. */
   typed('cluster', {
@@ -278,8 +288,9 @@ export const ServerMessage = union(
   /**
    * People who went online or offline, or changed their away text or nick. Sent to themselves, to those who share a room or
    * conversation with them, and to their watchers. Updates with the same `edition` (batch number) may repeat a person.
+   * `outside` marks those for conversations and watchers, which come last.
    */
-  typed('presence', { position: count, edition: count, people: listOf(Presence) }),
+  typed('presence', { position: count, edition: count, people: listOf(Presence), outside: optional(flag) }),
   /** An empty message. The sequence number in its routing frame lets the client detect that earlier messages were lost. */
   typed('alive', {}),
   /** Another person has started or stopped typing in one of the recipient's rooms. `person` is the typist's number. */
@@ -300,6 +311,7 @@ export const ServerMessage = union(
   typed('renamed', { former: text, name: text }),
   SidebarAnswer,
   SidebarChanged,
+  SyncMessage,
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -11,8 +11,10 @@ export const MAX_REQUEST_BYTES = 128 * 1024;
 export const MAX_DEPTH = 10;
 /** The maximum number of values in a payload, including those in nested arrays. */
 export const MAX_VALUES = 1024 * 1024;
-/** The maximum number of values in a client request: enough for a list of 100 names. An encoded group of commands counts as one. */
-export const MAX_REQUEST_VALUES = 128;
+/** The maximum number of queries that one session subscribes to. */
+export const MAX_SUBSCRIBED = 512;
+/** The maximum number of values in a client request: enough for all subscriptions. An encoded group of commands counts as one. */
+export const MAX_REQUEST_VALUES = 8 * MAX_SUBSCRIBED;
 /** The maximum number of msgpack values in a log entry: enough for the largest group of commands, at seven values each. */
 export const MAX_ENTRY_VALUES = 32 * 1024;
 /** The maximum number of clients that one payload may be addressed to. */

@@ -1,4 +1,5 @@
 /** The clients that balancers have assigned to this server, indexed by assignment, session and person. */
+import type { Scope } from '../../chat/feature';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { addTo, removeFrom } from '../../lib/multimap';
 import type { TokenBucket } from '../../lib/rate';
@@ -43,8 +44,9 @@ export interface AssignedClient {
   watched: readonly string[];
   /** Whether the client has subscribed to changes of its sidebar. */
   watchesSidebar: boolean;
-  /** Whether the client has queried profiles, and so receives their changes. */
-  watchesProfiles: boolean;
+  /** The scope of each subscribed query (sync.ts), and the ID of the request that listed them. */
+  readonly scopes: Map<string, Scope>;
+  lastSyncId: number;
   /** The sequence number of the last message sent to the client. */
   sent: number;
 }
@@ -78,7 +80,8 @@ export class AssignedClients {
       live: false,
       watched: [],
       watchesSidebar: false,
-      watchesProfiles: false,
+      scopes: new Map(),
+      lastSyncId: 0,
       sent: 0,
     });
   }
@@ -150,7 +153,7 @@ export class AssignedClients {
     client.live = false;
     client.watched = [];
     client.watchesSidebar = false;
-    client.watchesProfiles = false;
+    client.scopes.clear();
   }
 
   all(): IterableIterator<AssignedClient> {

@@ -44,16 +44,17 @@ import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import { MessageChecks } from './message-checks';
-import { MATCHING_COST } from './query-queue';
+import { MATCHING_COST, SCAN_BYTES } from './query-queue';
 import type { Openings } from './session-opening';
 import { SidebarPage } from './sidebar';
+import type { Sync } from './sync';
 import type { TypingUpdates } from './typing-updates';
 import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
 type Query = RequestOf<
-  'read' | 'history' | 'thread' | 'search' | 'query' | 'place' | 'chunk' | 'pushes' | 'sidebar' | 'typing'
+  'read' | 'history' | 'thread' | 'search' | 'query' | 'place' | 'chunk' | 'pushes' | 'sidebar' | 'typing' | 'sync'
 >;
 type Done = (bytes: number) => void;
 
@@ -61,8 +62,6 @@ type Done = (bytes: number) => void;
 const RUN_BYTES = 512;
 /** Upper bound on the encoded size of the length prefix of one text. */
 const LENGTH_BYTES = 5;
-/** Rate-limit cost, in bytes, of each item that a query scans. */
-const SCAN_BYTES = 64;
 
 /** The maximum number of results in one search response. */
 const MAX_FOUND = 100;
@@ -93,6 +92,7 @@ export class ClientRequests {
     private readonly uploads: Uploads,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
+    private readonly sync: Sync,
   ) {
     this.checks = new MessageChecks(context, this.onChecked.bind(this), this.sendSlowed.bind(this));
   }
@@ -188,6 +188,8 @@ export class ClientRequests {
         return this.uploads.onChunk(client, request, done);
       case 'sidebar':
         return this.onSidebar(client, request, done);
+      case 'sync':
+        return done(this.sync.onRequest(client, request));
       case 'place':
         return this.onPlace(client, request, done);
       case 'pushes':
@@ -523,7 +525,6 @@ export class ClientRequests {
   private onQuery(client: AssignedClient, { id, ...query }: RequestOf<'query'>, done: Done): void {
     const state = this.context.chat;
     const device = state.sessions.get(client.session)?.device ?? '';
-    client.watchesProfiles ||= query.what === 'profiles';
     const { answer, scanned } = answerQuery(query, { state, person: client.person, device });
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });

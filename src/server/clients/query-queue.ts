@@ -11,6 +11,8 @@ import type { QueryLimits, ServerLimits } from '../../config/server-limits';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
+/** Rate-limit cost, in bytes, of each item that a query scans. */
+export const SCAN_BYTES = 64;
 /** Parsing and matching text is slow, so each byte of it counts as this many. */
 export const MATCHING_COST = 64;
 /** The maximum number of queries of one person that run concurrently. */

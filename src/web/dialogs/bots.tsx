@@ -60,7 +60,7 @@ function BotList({ kind, room }: KindProps) {
     </Form>
   );
   return (
-    <List {...{ title, hint }} {...useRows(`${kind}s`, {}, true)} filter={`Find a ${kind}`} first={form}>
+    <List {...{ title, hint }} {...useRows(`${kind}s`, {})} filter={`Find a ${kind}`} first={form}>
       {(row) => <BotEntry {...{ kind, room, row }} />}
     </List>
   );

@@ -12,9 +12,12 @@ import { useAnswer, useDialogContext } from './queries';
 
 const AUDIT_MESSAGES = 50;
 
+/** The state of the servers is not replicated, so it cannot be subscribed to. */
+const POLL_MS = 3000;
+
 export function Servers() {
   const context = useDialogContext();
-  const cluster = useAnswer(context, { type: 'cluster' }, true);
+  const cluster = useAnswer(context.chat, { type: 'cluster' }, POLL_MS);
   // While disconnected, the last response is stale and is not shown.
   if (cluster?.type !== 'cluster' || context.chat.model.connection.server === 0)
     return <Placeholder refusal={cluster?.type === 'error' ? formatRefusalMessage(cluster.message) : undefined} />;
@@ -58,7 +61,7 @@ export function Servers() {
 export function Audit() {
   // The pages visited so far, each stored as the `before` index of its history query. The last one is on screen.
   const [pages, setPages] = useState([0]);
-  const page = useAnswer(useDialogContext(), {
+  const page = useAnswer(useDialogContext().chat, {
     type: 'history',
     room: AUDIT_ROOM,
     before: pages.at(-1) ?? 0,

@@ -13,7 +13,7 @@ import { OwnSignOn } from './sign-on';
 export function Devices() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
-  const devices = useRows('devices', {}, true);
+  const devices = useRows('devices', {});
   const [methods] = useRows('sign-in-methods', {}).rows ?? [];
   useEffect(() => () => void chat.checkSignInMethods(), []);
   return (

@@ -17,7 +17,7 @@ import { People } from './people';
 import { Person } from './person';
 import { Branding } from './pictures';
 import { Notifications, Profile } from './profile';
-import { DialogContext, rowsOf, useAnswer } from './queries';
+import { DialogContext, rowsOf, useSubscription } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
@@ -46,10 +46,9 @@ const VIEWS = {
 };
 
 export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
-  const [actionsDone, setActionsDone] = useState(0);
   const [secret, setSecret] = useState<InvitedEvent>();
   const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
-  const answer = useAnswer({ chat, actionsDone }, { type: 'query', what: 'whois', args: { nick: chat.model.nick } });
+  const answer = useSubscription(chat, { what: 'whois', args: { nick: chat.model.nick } });
   // Keep the previous result if the query finds nobody, which can happen while the user's nick is changing.
   me.current = rowsOf<'whois'>(answer).rows?.[0] ?? me.current;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);
@@ -60,15 +59,12 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
     observer.observe(root.current as Element, { childList: true, subtree: true });
     return () => observer.disconnect();
   }, []);
-  const onActionDone = (made?: InvitedEvent) => {
-    setActionsDone((count) => count + 1);
-    setSecret(made);
-  };
+
   const View = typeof dialog === 'string' && VIEWS[dialog];
   // Remount the dialog if the current room changes, so that a half-filled form or open prompt cannot act on the wrong room.
   const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
-    <DialogContext.Provider value={{ chat, me: me.current, actionsDone, onActionDone }}>
+    <DialogContext.Provider value={{ chat, me: me.current, onActionDone: setSecret }}>
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}

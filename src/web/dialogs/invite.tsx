@@ -14,7 +14,7 @@ import { RoomField } from './room-field';
 export function Invite() {
   const { chat, me } = useDialogContext();
   const { requests, model } = chat;
-  const invitations = useRows('invitations', {}, true);
+  const invitations = useRows('invitations', {});
   const [asGuest, setAsGuest] = useState(false);
   if (!me) return <Placeholder />;
   const invite = async (nick: string, room: string, until = 0) => {

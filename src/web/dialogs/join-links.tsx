@@ -9,7 +9,7 @@ import { useDialogContext, useRows } from './queries';
 
 export function JoinLinks() {
   const { requests, model } = useDialogContext().chat;
-  const { rows, refusal } = useRows('join-links', {}, true);
+  const { rows, refusal } = useRows('join-links', {});
   const { name: room, isPrivate } = model.current;
   const create = (value: (name: string) => string) => {
     const rooms = value('rooms')

@@ -20,9 +20,9 @@ export function Locks() {
   const { chat, me } = useDialogContext();
   const [typed, setTyped] = useState('');
   const part = typed.trim().toLowerCase();
-  const { rows, refusal } = useRows('locks', {}, true);
+  const { rows, refusal } = useRows('locks', {});
   // Also look up the typed lock name directly: the list may be refused as too long, and has only locks visible in the user's rooms.
-  const named = useRows('locks', part ? { name: part } : undefined, true).rows;
+  const named = useRows('locks', part ? { name: part } : undefined).rows;
   const bots = useRows('bots', {}).rows ?? [];
   const room = useRoomName() ?? '';
   const locks = useMemo(() => {

@@ -2,15 +2,13 @@
 
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { type ArgsOf, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { type ArgsOf, type QueryCall, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
 import type { AnswerEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import type { Query } from '../../client/session/queries';
 import type { AnswerTo } from '../../client/session/requests';
 import type { Chat } from '../chat';
 import { formatRefusalMessage } from './format';
 
-/** How often a dialog repeats a query whose result must stay up to date. */
-const POLL_MS = 3000;
 /** Debounce delay for a query that changes as the user types. */
 const DEBOUNCE_MS = 150;
 
@@ -18,8 +16,6 @@ export interface DialogContext {
   readonly chat: Chat;
   /** The current user; undefined until the servers have responded. */
   readonly me: RowOf<'whois'> | undefined;
-  /** The number of actions completed in this dialog. Each increment reruns all its queries. */
-  readonly actionsDone: number;
   /** Call after a successful action. @param secret a newly created link, password or token, shown in place of the dialog's content */
   onActionDone(secret?: InvitedEvent): void;
 }
@@ -30,12 +26,12 @@ export const useDialogContext = () => useContext(DialogContext);
 /**
  * Runs a query, and returns its latest response; undefined before the first one.
  * @param query undefined to send none
- * @param isLive whether to poll, or the interval in milliseconds
+ * @param pollMs how often to repeat it; 0 for never
  */
 export function useAnswer<Sent extends Query>(
-  { chat, actionsDone }: Pick<DialogContext, 'chat' | 'actionsDone'>,
+  chat: Chat,
   query: Sent | undefined,
-  isLive: boolean | number = false,
+  pollMs = 0,
 ): AnswerTo<Sent> | ErrorEvent | undefined {
   const [answer, setAnswer] = useState<AnswerTo<Sent> | ErrorEvent>();
   const text = JSON.stringify(query);
@@ -44,10 +40,10 @@ export function useAnswer<Sent extends Query>(
     if (!query) return;
     let isWanted = true;
     const sendQuery = async () => {
-      const next = document.hidden && answer ? undefined : await chat.requests.sendQuery(query);
+      const next = pollMs && document.hidden ? undefined : await chat.requests.sendQuery(query);
       if (!isWanted) return;
       if (next) setAnswer(next);
-      if (isLive || !next) timer = setTimeout(sendQuery, typeof isLive === 'number' ? isLive : POLL_MS);
+      if (pollMs) timer = setTimeout(sendQuery, pollMs);
     };
     let timer = setTimeout(sendQuery, requested.current && requested.current !== text ? DEBOUNCE_MS : 0);
     requested.current = text;
@@ -55,8 +51,17 @@ export function useAnswer<Sent extends Query>(
       isWanted = false;
       clearTimeout(timer);
     };
-  }, [text, actionsDone]);
+  }, [text]);
   return query && answer;
+}
+
+/** The current answer to a query. After its arguments have changed, the previous answer stays until the new one arrives. */
+export function useSubscription({ client }: Chat, call: QueryCall | undefined): AnswerEvent | undefined {
+  const latest = useRef<AnswerEvent>(undefined);
+  useEffect(() => client.subscribe(latest, call ? [call] : []), [JSON.stringify(call)]);
+  useEffect(() => () => client.subscribe(latest, []), []);
+  latest.current = call && (client.state.rows.get(call) ?? latest.current);
+  return latest.current;
 }
 
 /** The result of a list query. All fields are undefined while it is loading. */
@@ -67,16 +72,13 @@ export interface Rows<Row> {
   readonly refusal?: string | undefined;
 }
 
-/** Runs a list query. @param args undefined to send no query */
-export function useRows<Kind extends QueryKind>(
-  what: Kind,
-  args: ArgsOf<Kind> | undefined,
-  isLive: boolean | number = false,
-): Rows<RowOf<Kind>> {
-  return rowsOf<Kind>(useAnswer(useDialogContext(), args && queryOf(what, args), isLive));
+/** Subscribes to a list query. @param args undefined to send no query */
+export function useRows<Kind extends QueryKind>(what: Kind, args: ArgsOf<Kind> | undefined): Rows<RowOf<Kind>> {
+  return rowsOf<Kind>(useSubscription(useDialogContext().chat, args && queryOf(what, args)));
 }
 
 export function rowsOf<Kind extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Kind>> {
   if (answer?.type === 'error') return { refusal: formatRefusalMessage(answer.message) };
+  if (answer?.refusal) return { refusal: formatRefusalMessage(answer.refusal) };
   return { rows: answer?.rows as readonly RowOf<Kind>[] | undefined, hasMore: answer?.more };
 }

@@ -23,7 +23,7 @@ export function useRoomName(): string | undefined {
 
 export function useSettings() {
   const name = useRoomName();
-  const settings = useRows('settings', name ? { room: name } : undefined, true);
+  const settings = useRows('settings', name ? { room: name } : undefined);
   return name === undefined ? { refusal: 'Open a room first.' } : settings;
 }
 

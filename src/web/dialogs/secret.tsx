@@ -49,15 +49,12 @@ function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
   return token && `curl ${new URL('api/me', location.href)} -H 'Authorization: Bearer ${token}'`;
 }
 
-/** Polls until the link has been used, and then returns a message that names the new device or person; '' until then. */
+/** Once the link has been used, returns a message that names the new device or person; '' until then. */
 function useArrival({ what, nick }: InvitedEvent): string {
-  const devices = useRows('devices', what === 'invite' ? {} : undefined, true).rows;
+  const devices = useRows('devices', what === 'invite' ? {} : undefined).rows;
   const [person] =
-    useRows(
-      'whois',
-      what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? { nick } : undefined,
-      true,
-    ).rows ?? [];
+    useRows('whois', what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? { nick } : undefined)
+      .rows ?? [];
   const [before, arrival] = [useRef(devices), useRef('')];
   before.current ??= devices;
   const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));

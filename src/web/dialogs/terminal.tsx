@@ -34,7 +34,7 @@ export function Terminal() {
 
 function Approval({ code }: { code: string }) {
   const { chat } = useDialogContext();
-  const [terminal] = useRows('terminal', {}, 500).rows ?? [];
+  const [terminal] = useRows('terminal', {}).rows ?? [];
   if (!terminal)
     return (
       <p class="hint" role="status">

@@ -4,11 +4,10 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
 import { addOutsiders, countsOf, formatTyping } from '../../client/model/attention';
-import { fetchPeople } from '../../client/model/connection';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
-import { isJoined, nicksOf } from '../../client/model/room';
-import { findRoom, roomsOf } from '../../client/model/rooms';
+import { nicksOf } from '../../client/model/room';
+import { roomsOf } from '../../client/model/rooms';
 import { namedLabel } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import { chatIcon, chatName } from '../branding';
@@ -56,9 +55,6 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
 
   // The first room usually has the whole team. Its members give the presence dots, and avatar colours that are the same in every room.
   const team = roomsOf(chat.model)[0] ?? chat.model.current;
-  useEffect(() => {
-    if (!team.hasPeople) chat.act((model) => fetchPeople(model, findRoom(model, team.name)));
-  }, [team.key, team.hasPeople, isJoined(team)]);
   const icon = chatIcon(chat.model);
   useEffect(() => document.querySelector('[rel=icon]')?.setAttribute('href', icon), [icon]);
 
@@ -166,7 +162,7 @@ function panelOf(chat: Chat, notices: ComponentChildren) {
     case 'inbox':
       return <Inbox chat={chat} />;
     case 'pins':
-      return chat.pins.shown && <PinsView chat={chat} list={chat.pins.shown} />;
+      return <PinsView key={chat.model.current.draftId} chat={chat} />;
     case undefined:
       return null;
   }

@@ -3,6 +3,7 @@
 import { fold } from '../../chat/names';
 import type { ChatModel } from '../../client/model/model';
 import type { Person } from '../../client/model/room';
+import { personOf } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
 import { rowsOf, useAnswer } from '../dialogs/queries';
@@ -27,10 +28,10 @@ export function findPerson(model: ChatModel, nick: string): Person | undefined {
 export function usePeople(chat: Chat, typed: string): readonly Person[] {
   const { model } = chat;
   const query = { type: 'query', what: 'directory', args: { text: typed.trim().replace(/^@/, '') } } as const;
-  const { rows = [] } = rowsOf<'directory'>(useAnswer({ chat, actionsDone: 0 }, query));
+  const { rows = [] } = rowsOf<'directory'>(useAnswer(chat, query));
   const found = rows
     .filter(({ state, bot }) => state === 'active' && !bot)
-    .map(({ name, online, away, bot }) => ({ nick: name, offline: !online, away: away !== '', moderator: false, bot }));
+    .map((row) => personOf({ ...row, moderator: false }));
   const all = new Map([...roomsOf(model).flatMap(({ people }) => [...indexOf(people)]), ...indexOf(found)]);
   all.delete(fold(model.nick));
   return [...all.values()].sort(onlineFirst);

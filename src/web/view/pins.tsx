@@ -1,19 +1,24 @@
 /** The panel that lists the pinned messages. A click on a message shows it in the room. */
 
+import { answeredBy } from '../../client/model/message-changes';
 import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';
+import { rowsOf, useSubscription } from '../dialogs/queries';
 import { sentence } from '../notice-text';
-import type { ShownList } from '../pins';
 import { focusSoon } from './focus';
 import { Empty, MessageCard, Panel } from './panel';
 
 export function showPins(chat: Chat): void {
-  chat.pins.open();
+  chat.navigation.open({ type: 'pins' });
   focusSoon('.panel h2');
 }
 
-export function PinsView({ chat, list: { messages, error } }: { chat: Chat; list: ShownList }) {
-  const cards = withoutIgnored(chat.model.settings.ignored, messages ?? []);
+export function PinsView({ chat }: { chat: Chat }) {
+  const { current, settings } = chat.model;
+  const { rows, refusal } = rowsOf<'pins'>(useSubscription(chat, { what: 'pins', args: { room: current.name } }));
+  const messages = rows?.flatMap(({ index }) => answeredBy(current, { target: index }) ?? []) ?? [];
+  const cards = withoutIgnored(settings.ignored, messages).filter(({ deleted }) => !deleted);
+  const error = rows?.some(({ index }) => current.quoted.get(index) === 'gone') ? 'a message is missing' : refusal;
   return (
     <Panel chat={chat} title="Pinned messages">
       <div class="cards">
@@ -22,7 +27,7 @@ export function PinsView({ chat, list: { messages, error } }: { chat: Chat; list
             {sentence(error)}
           </Empty>
         )}
-        {!error && messages && cards.length === 0 && (
+        {messages.length === rows?.length && cards.length === 0 && (
           <Empty icon="thread" title="Nothing here yet">
             To keep a message here, choose Pin in its menu.
           </Empty>

@@ -97,7 +97,7 @@ export function Switcher({ chat }: { chat: Chat }) {
 function useRooms(chat: Chat, typed: string): { rooms: readonly string[]; isLoading: boolean } {
   useLayoutEffect(() => chat.execute(searchRooms('')), []);
   const text = typed.trim().replace(/^#/, '');
-  const answer = useAnswer({ chat, actionsDone: 0 }, text ? queryOf('room-directory', { text }) : undefined);
+  const answer = useAnswer(chat, text ? queryOf('room-directory', { text }) : undefined);
   const { rows = [] } = rowsOf<'room-directory'>(answer);
   const isAnswered =
     !text || answer?.type === 'error' || (answer?.what === 'room-directory' && answer.args.text === text);

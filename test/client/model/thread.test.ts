@@ -33,7 +33,10 @@ class Scene {
   model = Story.online().hear(ROOT).chat;
   readonly posts: Extract<Effect, { type: 'post' }>[] = [];
 
-  constructor(private readonly read = 502) {}
+  constructor(read = 502) {
+    const rows = [{ room: 'lobby', root: 2, read, unread: 502 - read, muted: false }];
+    this.hear({ type: 'answer', what: 'threads', args: {}, rows, isNews: true });
+  }
 
   get thread(): ThreadModel {
     return this.model.thread as ThreadModel;
@@ -54,9 +57,6 @@ class Scene {
   }
 
   private answer({ query, purpose }: Extract<Effect, { type: 'query' }>): void {
-    const rows = [{ room: 'lobby', root: 2, read: this.read, unread: 502 - this.read, muted: false }];
-    if (query.type === 'query' && query.what === 'threads')
-      this.hear({ type: 'answer', what: 'threads', args: {}, rows, ...{ purpose } });
     if (query.type !== 'thread') return;
     const page = query.after
       ? range(query.after + 1, 502).slice(0, 100)

@@ -32,6 +32,7 @@ import { resolveTexts } from '../../../src/server/clients/resolve';
 import { lastMessages } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
 import { fromChunks } from '../../chat/world';
+import { syncOf } from '../rows';
 
 export interface Upward {
   readonly frame: ClientFrame;
@@ -261,8 +262,8 @@ export class ModelCluster {
       const { runs, more } = lastMessages(ofRoom.map(runOf), query);
       const seen = runs.map((run) => viewOf(run, entry.person, this.chat));
       this.answer(entry, { type: 'history', id, room, runs: seen, more, later: [] });
-    } else if (request.type === 'query' && request.what === 'levels') {
-      this.answer(entry, { type: 'answer', id: request.id, what: 'levels', rows: [] });
+    } else if (request.type === 'sync') {
+      this.answer(entry, { type: 'sync', id: request.id, updates: [], more: false });
     }
   }
 
@@ -288,7 +289,7 @@ export class ModelCluster {
     }
     for (const entry of this.entries) {
       if (chat.table(Settings).changes.some(({ key }) => key === entry.person))
-        this.answer(entry, { type: 'answer', id: 0, what: 'own-settings', rows: [ownSettings(chat, entry.person)] });
+        this.answer(entry, syncOf({ what: 'own-settings', args: {}, rows: [ownSettings(chat, entry.person)] }));
       const mine = applied.runs.filter((_, index) => applied.audiences[index]?.includes(entry.person));
       if (entry.live && mine.length > 0) {
         const epoch = chat.epochs.at(eventsOf(mine).at(-1)?.position ?? 0);

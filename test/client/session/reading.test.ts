@@ -1,5 +1,6 @@
 import { DEFAULT_SETTINGS } from '../../../src/chat/features/settings';
 import { runOf } from '../../../src/chat/messages/events';
+import { syncOf } from '../rows';
 import { eventsIn, message, ownJoin, requestsIn, Script, SESSION } from './script';
 
 describe('reading', () => {
@@ -12,12 +13,16 @@ describe('reading', () => {
   });
 
   test('settings arrive before the welcome, and are fetched again after a lost delivery', () => {
-    const news = { type: 'answer', id: 0, what: 'own-settings', rows: [DEFAULT_SETTINGS] } as const;
-    const script = new Script().assigned(1).says(news);
+    const news = (word: string) =>
+      syncOf({ what: 'own-settings', args: {}, rows: [{ ...DEFAULT_SETTINGS, keywords: [word] }] });
+    const script = new Script().assigned(1).says(news('a'));
     expect(eventsIn(script.look(), 'answer')).toMatchObject([{ isNews: true }]);
-    const queries = requestsIn(script.welcome().loses().deliver().loses().deliver().look(), 'query');
-    expect(queries).toMatchObject([{ what: 'own-settings' }]);
-    expect(eventsIn(script.says({ ...news, id: queries[0]?.id ?? 0 }).look(), 'answer')).toMatchObject([
+    const queries = requestsIn(
+      script.welcome().loses().deliver().loses().page({ after: 0, through: 0, live: true }).look(),
+      'sync',
+    );
+    expect(queries.map(({ subscriptions }) => subscriptions[0]?.digest)).toEqual([news('a').updates[0].digest]);
+    expect(eventsIn(script.says({ ...news('b'), id: queries[0]?.id ?? 0 }).look(), 'answer')).toMatchObject([
       { isNews: true },
     ]);
   });

@@ -124,16 +124,14 @@ describe('a window that resumes a saved session', () => {
       { type: 'sidebar', room: 'Lobby' },
       { type: 'sidebar', room: '' },
       { type: 'history', room: 'Lobby', before: 7 },
-      { what: 'names', args: { room: 'Lobby' } },
     ]);
     story.hear(online).press('M-2', 'M-1', 'M-2', 'M-1');
-    expect(requested()).toMatchObject([
-      { type: 'history', room: 'dev', before: 0 },
-      { what: 'names', args: { room: 'dev' } },
-    ]);
-    // The window is not told who joined or left while it was offline.
+    expect(requested()).toMatchObject([{ type: 'history', room: 'dev', before: 0 }]);
     story.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
-    expect(requested()).toMatchObject([{ what: 'names', args: { room: 'Lobby' } }]);
+    expect(requested()).toEqual([]);
+    expect(story.subscribed.map(({ args }) => args)).toEqual([{}, { room: 'Lobby' }, { room: 'dev' }]);
+    for (const name of rooms.slice(2, 20)) story.enter(`/join ${name}`);
+    expect(story.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11']);
   });
 
   test('shows a post once when its message comes before the session is known', () => {

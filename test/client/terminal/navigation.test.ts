@@ -18,24 +18,27 @@ const text = (story: Story, pane: 'conversation' | 'thread' | 'input' = 'convers
   shown(story)[pane].map(bare).join('\n');
 const posted = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? effect.command : []));
 
-/** Answers the queries about a followed thread, whose replies from 3 to `last` are unread. */
+/** The user follows the thread, whose replies from 3 to `last` are unread. */
+function following(last = 3): ClientEvent {
+  const rows = [{ room: 'lobby', root: 2, read: 2, unread: last - 2, muted: false }];
+  return { type: 'answer', what: 'threads', args: {}, rows, isNews: true };
+}
+
+/** Answers the queries for the thread's replies. */
 function serve(story: Story, last = 3): Story {
   const messages = [ROOT, ...Array.from({ length: last - 2 }, (_, at) => reply(at + 3))];
-  const rows = [{ room: 'lobby', root: 2, read: 2, unread: last - 2, muted: false }];
   const answers = story.effects().flatMap((effect): ClientEvent[] => {
     if (effect.type !== 'query') return [];
     const [{ query }, origin] = [effect, idOf({ ...effect, line: 0 })];
     if (query.type === 'thread')
       return [{ type: 'thread', ...origin, room: 'lobby', root: 2, messages, more: false, moreAfter: false }];
-    return query.type === 'query' && query.what === 'threads'
-      ? [{ type: 'answer', what: 'threads', args: {}, rows, ...origin }]
-      : [];
+    return [];
   });
   return answers.length > 0 ? serve(story.hear(...answers), last) : story;
 }
 
 const inThread = (columns = 80, last = 3) =>
-  serve(Story.online({ columns, rows: 24 }).hear(ROOT).press('C-up', 'return'), last);
+  serve(Story.online({ columns, rows: 24 }).hear(ROOT, following(last)).press('C-up', 'return'), last);
 
 test.each([
   ['a room', () => Story.online().hear({ ...ROOT, position: 42 }), 'synod://lobby/42'],
@@ -124,9 +127,8 @@ describe('a thread', () => {
       .hear(sidebar({ room: 'dev', read: 2 }), { type: 'inbox', conversations: [], messages: [], threads })
       .effects();
     expect(story.press('return').effects()).toMatchObject([
-      { query: { what: 'threads' } },
+      { query: { type: 'thread' } },
       { query: { type: 'history' } },
-      { query: { what: 'names' } },
     ]);
   });
 
@@ -135,7 +137,7 @@ describe('a thread', () => {
   });
 
   test('with unread replies is marked in the room, and Alt-A opens it', () => {
-    const story = serve(Story.online().hear(ROOT, reply(3), sidebar({ read: 3, unread: 1, replies: 1 })));
+    const story = serve(Story.online().hear(ROOT, reply(3), following(), sidebar({ read: 3, unread: 1, replies: 1 })));
     expect(text(story)).toContain('└ 1 reply, 1 new · 09:10 · bob');
     expect(story.press('M-a').chat.thread?.root).toBe(2);
   });

@@ -1,14 +1,13 @@
-/** Display names in the window, with the real cache of profiles. */
+/** Display names in the window, with the real lookup of profiles. */
 
 import type { Profile } from '../../../src/chat/features/profiles';
-import { problemIn, type QueryCall } from '../../../src/chat/queries';
-import { ProfileCache } from '../../../src/client/session/profiles';
+import type { QueryCall } from '../../../src/chat/queries';
+import { DrawnPeople, MAX_PEOPLE } from '../../../src/client/session/profiles';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { sanitize } from '../../../src/client/text/sanitize';
-import { textsIn } from '../../../src/protocol/wire/client';
 import { personRow, whoisRow } from '../rows';
-import { message, Story } from './window-model';
+import { members, message, Story } from './window-model';
 
 const UNSET = { title: '', timeZone: '', photo: '', guest: false, mayInvite: false };
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
@@ -16,53 +15,56 @@ const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', dis
 /** A room with Bob and 2,000 others, whom the list of people shows before him. */
 function inLargeRoom() {
   const story = Story.online({ columns: 120, rows: 24 });
-  const [tasks, requested]: [(() => void)[], string[]] = [[], []];
-  const cache = new ProfileCache({
-    fetch: ({ args }, then) => {
-      requested.push(...textsIn(args));
-      then(/bob|oka/i.test(textsIn(args).join()) ? [BOB] : []);
+  const tasks: (() => void)[] = [];
+  const server = { bob: BOB, requests: [] as (readonly QueryCall[])[] };
+  const answerTo = (query: object) =>
+    ({ type: 'answer', rows: /bob|oka|:2}/i.test(JSON.stringify(query)) ? [server.bob] : [] }) as never;
+  const isSubscribed = (call: QueryCall) => JSON.stringify(server.requests.at(-1) ?? []).includes(JSON.stringify(call));
+  const people: DrawnPeople = new DrawnPeople(
+    {
+      state: { rows: { get: (call) => (isSubscribed(call) ? answerTo(call) : undefined) } },
+      subscribe: (_, calls) => server.requests.push(calls) && people.onChange(),
+      queryQuietly: (query, then) => then(answerTo(query)),
     },
-    soon: (task) => tasks.push(task),
-    onChange: (profiles) => story.happen({ type: 'profiles', profiles }),
-  });
-  cache.refresh();
-  const rows = [...Array.from({ length: 2000 }, (_, at) => `a${at}`), 'bob'].map((name) => ({
-    name,
-    online: true,
-    away: '',
-  }));
-  story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows } as never);
+    { soon: (task) => tasks.push(task) },
+    (profiles) => story.happen({ type: 'profiles', profiles }),
+  );
+  const settle = () => {
+    while (tasks.length > 0) tasks.shift()?.();
+  };
+  people.onChange();
+  settle();
+  story.hear(members([...Array.from({ length: 2000 }, (_, at) => `a${at}`), 'bob']));
   const screen = () => {
     view(story.state, UNICODE_GLYPHS);
-    for (const task of tasks.splice(0)) task();
+    settle();
     return sanitize(view(story.state, UNICODE_GLYPHS).conversation.join('\n'));
   };
-  return { story, cache, requested, screen };
+  return { story, people, server, settle, screen };
 }
 
 test('names are fetched once, only for those on screen, and follow changes', () => {
-  const { story, cache, requested, screen } = inLargeRoom();
+  const { story, people, server, screen } = inLargeRoom();
   story.hear(message({ nick: 'bob', author: 2, index: 1, text: '@bob', mentions: [{ person: 2, from: 0, to: 4 }] }));
   story.hear(message({ nick: 'bob', author: undefined, index: 2, text: 'imported' }));
   expect(screen()).toMatch(/Bob Okafor: @Bob Okafor.* bob: imported/s);
-  cache.add([{ ...BOB, displayName: 'Ann (@bob)', guest: true }]);
+  server.bob = { ...BOB, name: 'Ann', displayName: 'Ann (@bob)', guest: true };
+  people.onChange();
   expect(screen()).toContain('bob (Ann) (guest): @bob (Ann)');
-  expect(requested.length).toBeLessThan(25);
-  cache.refresh();
-  expect(screen()).toContain('Bob Okafor:');
+  expect(server.requests).toHaveLength(1);
+  expect(server.requests[0]?.length).toBeLessThan(25);
 });
 
-test('a lookup of many people with long usernames is sent in queries that the servers accept', () => {
-  const [tasks, sent]: [(() => void)[], QueryCall[]] = [[], []];
-  const nicks = Array.from({ length: 250 }, (_, at) => `somebody-with-a-long-name-${at}`);
-  new ProfileCache({
-    fetch: (query, then) => sent.push(query) && then([]),
-    soon: (task) => tasks.push(task),
-    onChange: (profiles) => nicks.map((nick) => profiles.of(nick)),
-  }).refresh();
-  for (const task of tasks) task();
-  expect(sent.map(problemIn)).toEqual([undefined, undefined, undefined]);
-  expect(sent.flatMap(({ args }) => textsIn(args)).sort()).toEqual(nicks.sort());
+test('beyond the limit of subscribed people, those who were drawn longest ago are dropped', () => {
+  const { story, server, settle } = inLargeRoom();
+  for (const first of [1000, 2000]) {
+    for (let at = 0; at < MAX_PEOPLE - 1; at += 1) story.chat.profiles?.of('', first + at);
+    settle();
+  }
+  expect(server.requests[1]?.slice(MAX_PEOPLE - 2)).toMatchObject([
+    { args: { person: 1998 + MAX_PEOPLE } },
+    { args: { person: 1000 } },
+  ]);
 });
 
 test('@oka is completed to the username of Bob Okafor', () => {

@@ -2,12 +2,11 @@ import { FIRST_JOIN } from '../../../src/client/model/effects';
 import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/messages';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
 import type { Presence } from '../../../src/client/session/events';
-
 import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { personRow } from '../rows';
-import { message, OTHER, OWN, roomEvent, Story, sidebar, TIME } from './window-model';
+import { members, message, OTHER, OWN, roomEvent, Story, sidebar, TIME } from './window-model';
 
 function room(story: Story, name = story.current): RoomModel {
   return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
@@ -53,14 +52,11 @@ test('after a join, the window fetches the members and the topic without printin
   });
   story.effects();
   story.hear(roomEvent({ nick: 'alice', session: OWN }));
-  expect(story.effects()).toEqual([
-    { type: 'query', query: { type: 'query', what: 'names', args: { room: 'lobby' } }, id: '' },
-    { type: 'query', query: { type: 'sidebar', room: 'lobby', watch: true }, id: '' },
-  ]);
+  expect(story.effects()).toEqual([{ type: 'query', query: { type: 'sidebar', room: 'lobby', watch: true }, id: '' }]);
   story.hear(sidebar({ topic: 'the log' }));
   expect(room(story).topic).toBe('the log');
   const rows = ['bob', 'alice'].map((name) => personRow(name));
-  story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
+  story.hear(members(rows));
   expect(nicks(story)).toEqual(['bob', 'alice']);
   expect(notices(story)).toEqual([]);
 });
@@ -224,23 +220,12 @@ describe('a message from another user', () => {
 });
 
 describe('people', () => {
-  test('are updated on joins, leaves and nick changes', () => {
-    const story = Story.online();
-    story.hear(roomEvent({ nick: 'bob', index: 2 }), roomEvent({ nick: 'bob', index: 3 }));
-    expect(nicks(story)).toEqual(['alice', 'bob']);
-    story.hear(roomEvent({ nick: 'bob', event: 'nick', text: 'rob', index: 4 }));
-    expect(nicks(story)).toEqual(['alice', 'rob']);
-    story.hear(roomEvent({ nick: 'rob', event: 'leave', index: 5 }));
-    expect(nicks(story)).toEqual(['alice']);
-  });
-
-  test('are shown as offline or away until they are back, in all rooms, without a message', () => {
-    const story = Story.online().hear(roomEvent({ nick: 'bob', index: 2 }), roomEvent({ room: 'dev', index: 1 }));
+  test('are shown as offline or away until they are back, without a message', () => {
+    const story = Story.online().hear(roomEvent({ nick: 'bob', index: 2 }));
     const { entries } = room(story);
     const bob = (event: Presence, nick = 'bob') => {
       story.hear(roomEvent({ nick, event, room: '', text: 'x', index: 0 }));
       expect(nicks(story)).toEqual(['alice', 'bob']);
-      expect(room(story, 'dev').people).toEqual([room(story).people[1]]);
       return room(story).people[1];
     };
     expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, moderator: false, bot: false });
@@ -251,7 +236,7 @@ describe('people', () => {
     const rows = ['', 'tea', 'offline'].map((text) =>
       personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
     );
-    story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
+    story.hear(members(rows));
     expect(room(story).people).toEqual([
       { nick: 'n', away: false, offline: false, moderator: false, bot: false },
       { nick: 'ntea', away: true, offline: false, moderator: false, bot: false },
@@ -262,15 +247,15 @@ describe('people', () => {
   test('have an @ while they are moderators of the room', () => {
     const story = Story.online({ columns: 120, rows: 24 });
     const rows = [personRow('bob', { moderator: true })];
-    story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
+    story.hear(members(rows));
     const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
     expect(shown()).toContain('@bob');
     expect(
       notices(story.enter('/names').hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows })).at(-1),
     ).toContain('@bob');
-    story.hear(roomEvent({ event: 'no-moderator', index: 2, text: 'alice' }));
+    story.hear(members(['bob']));
     expect(shown()).not.toContain('@bob');
-    story.hear(roomEvent({ event: 'moderator', index: 3, text: 'alice' }));
+    story.hear(members(rows));
     expect(shown()).toContain('@bob');
   });
 
@@ -280,18 +265,15 @@ describe('people', () => {
     expect(nicks(story)).toEqual([]);
     story.effects();
     story.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
-    expect(story.effects()).toMatchObject([
-      { query: { what: 'names', args: { room: 'lobby' } } },
-      {},
-      { query: { type: 'history' } },
-    ]);
+    expect(story.subscribed).toMatchObject([{}, { what: 'names', args: { room: 'lobby' } }]);
+    expect(story.effects()).toMatchObject([{}, { query: { type: 'history' } }]);
   });
 
   test('are not asked for after a kick, which the servers would refuse', () => {
     const story = Story.online().hear(roomEvent({ nick: 'alice', session: OWN, event: 'kick', by: 'op', position: 2 }));
     const status = { type: 'status', server: 2, reason: '' } as const;
     story.hear({ ...status, state: 'waiting' }, { ...status, state: 'online' });
-    expect(JSON.stringify(story.effects())).not.toContain('lobby');
+    expect(JSON.stringify([story.effects(), story.subscribed])).not.toContain('lobby');
   });
 
   test('a different nick from the server is announced', () => {
@@ -321,7 +303,7 @@ describe('people', () => {
       .enter('/names')
       .hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
     expect(notices(story)).toEqual(['in #lobby\n  zoe: away']);
-    story.hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
+    story.hear(members(rows));
     expect(notices(story)).toHaveLength(1);
     story.enter('/names dev').hear({ type: 'answer', what: 'names', args: { room: 'dev' }, rows });
     expect(names(story)).toEqual(['lobby']);
@@ -653,11 +635,5 @@ describe('the topic', () => {
       text: 'the topic of #lobby: The log, set by bob on 2026-11-23 at 09:10',
     });
     expect(lastWords(Story.online().hear(answer('')))).toMatchObject({ text: '#lobby has no topic' });
-  });
-
-  test('is in the title after the server was asked for it', () => {
-    const story = Story.online().hear(answer('of long ago'));
-    expect(lastWords(story)).toMatchObject({ text: 'the topic of #lobby: of long ago' });
-    expect(room(story).topic).toBe('of long ago');
   });
 });

@@ -387,8 +387,8 @@ describe('the panes', () => {
     const story = Story.online({ columns: 100, rows: 24 });
     const long = 'a-name-as-long-as-can-be';
     for (const [at, nick] of ['bob', long, 'zoe'].entries()) story.hear(roomEvent({ nick, index: 2 + at }));
-    story.hear(roomEvent({ nick: 'bob', event: 'away', text: 'tea', index: 5 }));
-    story.hear(roomEvent({ nick: long, event: 'offline', index: 6 }));
+    story.hear(roomEvent({ nick: 'bob', event: 'away', text: 'tea', room: '' }));
+    story.hear(roomEvent({ nick: long, event: 'offline', room: '' }));
     const { people } = shownOf(story.state);
     expect(people.map((row) => bare(row).trimEnd())).toEqual(['alice', 'zoe', 'a-name-… offline', 'bob away']);
     expect(people.map((row) => row.startsWith('\u001b[2m'))).toEqual([false, false, true, true]);

@@ -3,6 +3,7 @@
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import { findMentions } from '../../../src/chat/notifications/mentions';
 import { usualLevel } from '../../../src/chat/notifications/notification-levels';
+import type { QueryCall, RowOf } from '../../../src/chat/queries';
 import type { SidebarRow } from '../../../src/chat/rooms/sidebar-row';
 import type { Purpose } from '../../../src/client/model/effects';
 import type { ChatModel } from '../../../src/client/model/model';
@@ -41,6 +42,12 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
 /** What the server sends after a change of the person's settings. */
 export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
   return { type: 'answer', what: 'own-settings', args: {}, rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
+}
+
+/** What the server sends when the members of a room have changed. */
+export function members(people: readonly (string | RowOf<'names'>)[], room = 'lobby'): ClientEvent {
+  const rows = people.map((one) => (typeof one === 'string' ? personRow(one) : one));
+  return { type: 'answer', what: 'names', args: { room }, rows, isNews: true };
 }
 
 export const ignoring = (...nicks: string[]) => settingsNews({ ignored: nicks.map((nick) => ({ nick, person: 2 })) });
@@ -93,6 +100,8 @@ export class Story {
   readonly hints: WindowEffect[] = [];
   /** The purposes of all queries so far. */
   readonly purposes: Purpose[] = [];
+  subscribed: readonly QueryCall[] = [];
+  private readonly joined: { room: string; row: RowOf<'names'> }[] = [];
   private entered = '';
 
   constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice') {
@@ -108,7 +117,6 @@ export class Story {
       { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 0, rooms: [] },
       { type: 'status', state: 'online', server: 2, reason: 'served by server 2' },
       roomEvent({ nick: 'alice', session: OWN, index: 1 }),
-      { type: 'answer', what: 'names', args: { room: 'lobby' }, rows: [personRow('alice')] },
     );
     story.effects();
     return story;
@@ -141,7 +149,9 @@ export class Story {
   happen(event: WindowEvent): this {
     const { model, effects } = update(this.state, event);
     this.state = model;
-    for (const effect of effects) (effect.type === 'typing' ? this.hints : this.wanted).push(effect);
+    for (const effect of effects)
+      if (effect.type === 'subscribe') this.subscribed = effect.calls;
+      else (effect.type === 'typing' ? this.hints : this.wanted).push(effect);
     for (const effect of effects) if (effect.type === 'query' && effect.purpose) this.purposes.push(effect.purpose);
     return this;
   }
@@ -154,8 +164,28 @@ export class Story {
   }
 
   hear(...events: readonly ClientEvent[]): this {
-    for (const event of events) this.happen({ type: 'client', event, time: TIME });
+    for (const event of events) {
+      this.happen({ type: 'client', event, time: TIME });
+      if (event.type === 'room-event') this.sendMembers(event);
+    }
     return this;
+  }
+
+  /** As a server does, follows a join or a change of presence with the members of the subscribed rooms. */
+  private sendMembers(happened: RoomEvent): void {
+    const { event, nick, room, text } = happened;
+    if (event === 'join') this.joined.push({ room, row: personRow(nick, { bot: happened.bot === true }) });
+    else if (room !== '') return;
+    for (const one of this.joined)
+      if (one.row.name === nick)
+        one.row = { ...one.row, online: event !== 'offline', away: event === 'away' ? text || 'away' : '' };
+    for (const name of this.chat.watchedRooms ?? [])
+      this.hear(
+        members(
+          [...new Map(this.joined.filter((one) => one.room === name).map(({ row }) => [row.name, row])).values()],
+          name,
+        ),
+      );
   }
 
   /** Key presses by name: `tab`, `C-c`, `M-1`. */

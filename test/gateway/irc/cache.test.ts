@@ -22,22 +22,8 @@ test('imported authors without an account get distinct host names', () => {
 test('the cache of read marker times is bounded, and drops the oldest entries', () => {
   const cache = new GatewayCache();
   const read = { index: 1, time: 'noon' };
-  for (let at = 0; at <= 32; at += 1) cache.setReadTime('ann', `room${at}`, read);
-  expect([cache.readTimeOf('ann', 'room0'), cache.readTimeOf('Ann', 'Room1')]).toEqual([undefined, read]);
-  for (let at = 0; at < 2000; at += 1) cache.setReadTime(`anonymous${at}`, 'lobby', read);
-  expect(cache.readTimeOf('ann', 'room1')).toBeUndefined();
+  for (let at = 0; at <= 32; at += 1) cache.setReadTime(1, `room${at}`, read);
+  expect([cache.readTimeOf(1, 'room0'), cache.readTimeOf(1, 'Room1')]).toEqual([undefined, read]);
+  for (let at = 0; at < 2000; at += 1) cache.setReadTime(2 + at, 'lobby', read);
+  expect(cache.readTimeOf(1, 'room1')).toBeUndefined();
 });
-
-test.each(['leave', 'kick', 'quit'] as const)(
-  'a %s that a lagging connection reports does not undo a later join',
-  (event) => {
-    const cache = new GatewayCache();
-    cache.setMembers('lobby', ['bob']);
-    const [left, joined] = [roomEvent({ event, position: 1 }), roomEvent({ event: 'join', position: 2 })];
-    const isMemberAfter = [left, joined, left, joined, roomEvent({ event, position: 3 })].map((reported) => {
-      cache.onRoomEvent(reported);
-      return cache.isInOneOf('bob', ['lobby']);
-    });
-    expect(isMemberAfter).toEqual([false, true, true, true, false]);
-  },
-);

@@ -125,10 +125,10 @@ test("the chat's name and icon reach all clients, need no login, and outlast the
   does(ANN, { type: 'erase-person', who: 'bob', confirmed: true });
   open(NEW, 'new');
   server.request(GATEWAY, { type: 'query', id: 1, what: 'branding', args: {} });
-  for (const who of [ANN, NEW, GATEWAY])
-    expect(server.toldTo(who, 'answer').findLast(({ what }) => what === 'branding')?.rows).toEqual([
-      { name: 'Acme', icon },
-    ]);
+  server.pass(600);
+  const pushed = [ANN, NEW].map((who) => server.toldTo(who, 'sync').at(-1)?.updates[0]?.added);
+  for (const answer of [...pushed, server.toldTo(GATEWAY, 'answer').at(-1)])
+    expect(answer?.rows).toEqual([{ name: 'Acme', icon }]);
   expect(get(icon)).toBe(PNG);
   does(ANN, { type: 'remove-chat-icon' });
   expect(get(icon)).toBe('no-such-file');

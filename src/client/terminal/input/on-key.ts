@@ -16,11 +16,10 @@ import type { RoomModel } from '../../model/room';
 import { findRoom, notice, showRoom } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';
-import { closeThread, openThread, setInRoom, toggleFollow } from '../../model/thread';
+import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } from '../../model/thread';
 import { isInCodeBlock } from '../../text/code';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
-import { unreadThreadsIn } from '../unread-threads';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
@@ -238,7 +237,7 @@ function roomsAfterCurrent(chat: ChatModel): readonly RoomModel[] {
 function showNextUnread(state: WindowState): WindowUpdated {
   const rooms = roomsAfterCurrent(state.chat).filter((room) => countsOf(room).unread + countsOf(room).mentions > 0);
   const mentioned = rooms.find(({ mentions }) => mentions > 0);
-  const [thread] = mentioned ? [] : rooms.flatMap(({ key }) => unreadThreadsIn(state, key));
+  const [thread] = mentioned ? [] : rooms.flatMap(({ key }) => unreadThreadsIn(state.chat, key));
   if (thread) return withChat(state, openThread(state.chat, thread.room, thread.root));
   const next = mentioned ?? rooms.find(({ unread, counted }) => unread > 0 || counted?.otherMentions);
   if (!next)

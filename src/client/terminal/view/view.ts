@@ -8,12 +8,11 @@ import type { ChatModel } from '../../model/model';
 import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
 import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
-import { threadAsCurrent } from '../../model/thread';
+import { threadAsCurrent, unreadThreadsIn } from '../../model/thread';
 import { botMark } from '../../text/events';
 import { guestMark, namedLabel, nameOf } from '../../text/names';
 import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
-import { unreadThreadsIn } from '../unread-threads';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
@@ -110,7 +109,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
     glyphs,
     theme: preferences.theme,
     nicks: nicksOf(current, chat.nick),
-    unreadThreads: unreadThreadsIn(state, current.key),
+    unreadThreads: unreadThreadsIn(state.chat, current.key),
   };
   const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;

@@ -62,7 +62,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   unread: optional(flag),
 };
 
-const ROOM_EVENT: Describes<events.RoomEvent, 'before'> = {
+const ROOM_EVENT: Describes<events.RoomEvent, 'before' | 'outside'> = {
   type: oneOf(['room-event']),
   event: oneOf(ROOM_EVENT_KINDS.map(({ kind }) => kind)),
   ...COMMON,

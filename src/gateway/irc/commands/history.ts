@@ -227,12 +227,12 @@ async function markRead(connection: Connection, { params: [target, anchor], repl
   const time = timeIn(anchor);
   if (time === undefined) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'Invalid timestamp');
   const room = roomOrNickIn(target);
-  const { cache, nick, session, gateway } = connection;
-  const before = cache.readTimeOf(nick, room);
+  const { cache, session, gateway } = connection;
+  const before = cache.readTimeOf(session.person, room);
   const written = timeText(time);
   if (!before || before.time < written) {
     const index = (await indexNear(connection, room, { time: time + 1 })) - 1;
-    cache.setReadTime(nick, room, { index, time: written });
+    cache.setReadTime(session.person, room, { index, time: written });
     connection.onActive();
     if (index > 0) session.markRead(room, index);
     for (const other of gateway.byPerson.get(session.person) ?? []) {
@@ -251,12 +251,12 @@ async function markRead(connection: Connection, { params: [target, anchor], repl
 
 /** Sends MARKREAD with the time of the last message that the person has read, or with a later time that a client has set. */
 export async function sendReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const { cache, nick, session } = connection;
+  const { cache, session } = connection;
   const room = roomOrNickIn(target);
   const send = (text: string) => reply.send({ command: 'MARKREAD', params: [target, text] });
   const markers = (await session.query('markers')) ?? [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
-  const cached = cache.readTimeOf(nick, room);
+  const cached = cache.readTimeOf(session.person, room);
   if (cached && cached.index >= index) return send(`timestamp=${cached.time}`);
   if (index === 0) return send('*');
   const { events } = await readEvents(session, room, { after: index - 1, before: index + 1, limit: 1 });

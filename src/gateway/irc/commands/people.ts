@@ -123,7 +123,7 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   const text = plain(styled);
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return refuse(reply, outcome);
-  connection.cache.setAway(connection.nick, text);
+  connection.cache.setAway(connection.person, text);
   const [code, description] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
   reply.numeric(code, description);
 }
@@ -143,7 +143,8 @@ async function setName(connection: Connection, { params: [name = ''], reply }: C
   for (const other of gateway.connections) {
     if (other === connection || !other.isRegistered || other.output.isFull || !other.capabilities.has('setname'))
       continue;
-    if (cache.isInOneOf(nick, other.rooms.keys())) other.write(answer);
+    if ([...other.rooms.keys()].some((room) => !isConversation(room) && connection.rooms.has(room)))
+      other.write(answer);
     // A client may monitor any nick, so only the servers know whether it may see this person.
     else if (other.presence.follows(nick)) void findOnline(other, nick).then((found) => found && other.write(answer));
   }

@@ -2,17 +2,7 @@
 
 import type { CommandOf } from '../../../chat/commands';
 import type { MemberRow } from '../../../chat/features/membership';
-import {
-  badRoom,
-  conversationName,
-  fold,
-  isConversation,
-  isGroup,
-  maskOf,
-  matches,
-  nicksIn,
-  roomName,
-} from '../../../chat/names';
+import { badRoom, conversationName, fold, isGroup, maskOf, matches, nicksIn, roomName } from '../../../chat/names';
 import { explain } from '../../../chat/refusals';
 import { deferred } from '../../../lib/deferred';
 import { type Profile, whoOf } from '../cache';
@@ -70,13 +60,10 @@ export async function showRoom(connection: Connection, room: string, reply = con
 async function fetchMembers(connection: Connection, room: string, reply: Reply): Promise<readonly MemberRow[]> {
   const { cache } = connection;
   const rows = await queryList(connection, reply, 'NAMES', 'names', { room });
-  // Do not cache the members of a direct conversation: a name such as `@bob` means a different conversation for each user.
-  if (!rows || isConversation(room)) return rows ?? [];
-  const nicks = rows.map(({ name }) => name);
-  cache.setMembers(room, nicks);
+  if (!rows) return [];
   for (const row of rows) {
     cache.setAnonymous(whoOf(row), row.anonymous);
-    if (row.online) cache.setAway(row.name, row.away);
+    if (row.online) cache.setAway(row.person, row.away);
   }
   return rows;
 }

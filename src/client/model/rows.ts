@@ -1,0 +1,60 @@
+/** Which queries the model subscribes to, and where their rows go (ADR 65). Pure. */
+
+import { isConversation } from '../../chat/names';
+import { queryOf } from '../../chat/queries';
+import type { AnswerEvent, ClientEvent } from '../session/events';
+import { answerLines } from '../text/events';
+import { onLevels } from './attention';
+import { noEffects, type Updated } from './effects';
+import type { ChatModel } from './model';
+import { isJoined, personOf, type RoomModel } from './room';
+import { changeRoom, changeRooms, findRoom, notice } from './rooms';
+import { onSettings } from './settings';
+
+/** How many rooms have their members loaded. */
+const MAX_WATCHED_ROOMS = 8;
+
+/** Subscribes to the followed threads, and to the members of the rooms shown last and of the first, which usually has everybody. */
+export function subscribe(model: ChatModel, cause?: ClientEvent): Updated {
+  // These events come in floods, and change no subscription.
+  const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.nick !== model.nick;
+  if (cause?.type === 'message' || isOthersJoin) return noEffects(model);
+  const { current, rooms, watchedRooms: before } = model;
+  const [first = current] = rooms.values();
+  const watchedRooms = [...new Set([current.name, first.name, ...(before ?? [])])]
+    .filter((name) => {
+      const room = findRoom(model, name);
+      return room?.name === name && isJoined(room) && !isConversation(name);
+    })
+    .slice(0, MAX_WATCHED_ROOMS);
+  if (watchedRooms.join() === before?.join()) return noEffects(model);
+  const next = changeRooms(model, (room) =>
+    room.people.length === 0 || watchedRooms.includes(room.name) ? room : { ...room, people: [] },
+  );
+  const calls = [queryOf('threads'), ...watchedRooms.map((room) => queryOf('names', { room }))];
+  return { model: { ...next, watchedRooms }, effects: [{ type: 'subscribe', calls }] };
+}
+
+export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
+  const inRoom = (name: string, change: Partial<RoomModel>) =>
+    findRoom(model, name) ? changeRoom(model, name, (room) => ({ ...room, ...change })) : model;
+  switch (event.what) {
+    case 'own-settings':
+      return onSettings(model, event);
+    case 'levels':
+      return onLevels(model, event);
+    case 'threads':
+      return { ...model, followed: event.rows };
+    case 'names':
+      return inRoom(event.args.room, { people: event.rows.map(personOf), wasEntered: true });
+    case 'pins':
+      return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });
+    case 'branding': {
+      const next = { ...model, branding: event.rows[0] };
+      const isRenamed = !model.connecting && next.branding?.name !== (model.branding?.name ?? '');
+      return isRenamed ? notice(next, answerLines(event).join('\n')) : next;
+    }
+    default:
+      return model;
+  }
+}

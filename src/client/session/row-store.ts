@@ -1,0 +1,99 @@
+/** The client's end of the sync stream (ADR 65): the current rows of each subscribed query. A change is emitted as an `answer`. */
+
+import { mayHaveMore, type QueryCall } from '../../chat/queries';
+import { BRANDING, keyOfCall, OWN_SETTINGS, type Subscription } from '../../chat/subscriptions';
+import { MAX_QUERIES } from '../../config/client-limits';
+import { MAX_SUBSCRIBED } from '../../protocol/wire/limits';
+import type { Update } from '../../protocol/wire/sync';
+import type { EffectQueue } from './effects';
+import type { AnswerEvent } from './events';
+import { type Queries, refuseQuery } from './queries';
+
+const STANDARD = new Map([...OWN_SETTINGS, BRANDING].map((one) => [keyOfCall(one.call), one]));
+
+export class RowStore {
+  private entries = new Map<string, Subscription & { readonly answer?: AnswerEvent }>(STANDARD);
+  /** The queries that each part of the client needs. */
+  private readonly wanted = new Map<unknown, readonly QueryCall[]>();
+  /** The keys of the subscriptions about which the server may disagree. */
+  private readonly unsynced = new Set<string>();
+  private isSyncing = false;
+
+  constructor(
+    private readonly queries: Queries,
+    private readonly out: EffectQueue,
+  ) {}
+
+  /** The current answer to a subscribed query; undefined until it has arrived. */
+  get(call: QueryCall): AnswerEvent | undefined {
+    return this.entries.get(keyOfCall(call))?.answer;
+  }
+
+  /** Replaces the subscriptions of `owner`. Rows that nobody needs any more are dropped. */
+  subscribe(owner: unknown, calls: readonly QueryCall[]): void {
+    this.wanted.set(
+      owner,
+      calls.filter((call) => !refuseQuery({ type: 'query', ...call })),
+    );
+    if (calls.length === 0) this.wanted.delete(owner);
+    const before = this.entries;
+    this.entries = new Map();
+    for (const call of [Array.from(STANDARD.values(), (one) => one.call), ...this.wanted.values()].flat()) {
+      const key = keyOfCall(call);
+      if (this.entries.size < MAX_SUBSCRIBED) this.entries.set(key, before.get(key) ?? { call, digest: 0 });
+    }
+    for (const key of [...before.keys(), ...this.entries.keys()])
+      if (before.has(key) !== this.entries.has(key)) this.unsynced.add(key);
+  }
+
+  /** A new server knows only the standard subscriptions, and assumes that the client has their defaults. */
+  onOpening(): void {
+    for (const [key, { digest }] of this.entries) if (digest !== STANDARD.get(key)?.digest) this.unsynced.add(key);
+  }
+
+  /** Drops all rows, because the log was replaced. */
+  forget(): void {
+    for (const [key, { call }] of this.entries) this.entries.set(key, { call, digest: 0 });
+  }
+
+  /** Called when a message from the server was lost or late. */
+  onMissed(): void {
+    for (const key of this.entries.keys()) this.unsynced.add(key);
+  }
+
+  apply({ call, digest, refusal, base, kept, added }: Update): void {
+    const key = keyOfCall(call);
+    const entry = this.entries.get(key);
+    if (!entry) return;
+    if (kept.length > 0 && base !== entry.digest) return void this.unsynced.add(key);
+    if (STANDARD.has(key)) this.unsynced.delete(key);
+    if (digest === entry.digest) return;
+    const [rows, fresh] = [[] as unknown[], added.rows.toReversed()];
+    for (const { from, to, length } of kept) {
+      while (rows.length < to && fresh.length > 0) rows.push(fresh.pop());
+      for (const row of entry.answer?.rows.slice(from, from + length) ?? []) rows.push(row);
+    }
+    const more = { ...(refusal && { refusal }), ...(mayHaveMore(added) && { more: true }) };
+    const answer = {
+      type: 'answer',
+      ...call,
+      rows: rows.concat(fresh.reverse()),
+      isNews: true,
+      ...more,
+    } as AnswerEvent;
+    this.entries.set(key, { call, digest, answer });
+    this.out.emit(answer);
+  }
+
+  /** Sends all subscriptions with their digests, if necessary. Only one request is under way at a time. */
+  sync(): void {
+    if (this.unsynced.size === 0 || this.isSyncing || this.queries.size >= MAX_QUERIES) return;
+    this.unsynced.clear();
+    this.isSyncing = true;
+    const subscriptions = Array.from(this.entries.values(), ({ call, digest }) => ({ call, digest }));
+    this.queries.queryQuietly({ type: 'sync', subscriptions }, (answer) => {
+      this.isSyncing = false;
+      if (answer.type === 'sync' && answer.more) this.onMissed();
+    });
+  }
+}

@@ -1,0 +1,220 @@
+/**
+ * The server's end of the sync stream (ADR 65). It answers subscribed queries again and sends what differs, so a feature need not
+ * report its changes. Queries about the people and rooms that a round has touched come first. A sweep finds all other changes.
+ */
+
+import { carriedBy, type Entry } from '../../chat/commands';
+import type { QueryContext, Scope } from '../../chat/feature';
+import { Profiles } from '../../chat/features/profiles';
+import { ThreadReaders, Threads } from '../../chat/features/threads';
+import type { PersonKey } from '../../chat/ids';
+import type { Applied } from '../../chat/messages/events';
+import { People } from '../../chat/people/people';
+import { answerQuery, QUERIES, type QueryCall, type QueryResult } from '../../chat/queries';
+import { payerOf } from '../../chat/quotas/budgets';
+import { Rooms } from '../../chat/rooms/rooms';
+import type { ChatState } from '../../chat/state/state';
+import { digestOf, keyOfCall, type Subscription } from '../../chat/subscriptions';
+import type { SyncRequest, Update } from '../../protocol/wire/sync';
+import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
+import { SCAN_BYTES } from './query-queue';
+
+const BATCH_INTERVAL_MS = 100;
+/** The minimum time between the starts of two sweeps. */
+const SWEEP_INTERVAL_MS = 400;
+/** The work in one response, in one batch of touched feeds, and in one step of a sweep. A larger query delays the next batches. */
+const BATCH_BYTES = 256 * 1024;
+/** The fixed cost of answering a query. */
+const FEED_BYTES = 512;
+
+/** The subscribers of one query in one scope. They get the same rows, so each change is computed and encoded once. */
+interface Feed {
+  readonly call: QueryCall;
+  readonly key: string;
+  readonly scope: Scope;
+  readonly clients: Set<AssignedClient>;
+  digest: number;
+  /** The rows last sent, as JSON. A session's own feed keeps none, because nothing would bound their memory. */
+  rows: readonly string[];
+}
+
+export class Sync {
+  private readonly feeds = new Map<Scope, Map<string, Feed>>();
+  private readonly touched = { scopes: new Set<Scope>(), credit: 0 };
+  private readonly sweep = { scopes: new Set<Scope>(), credit: 0, isNeeded: false, dueMs: 0 };
+  private dueMs = 0;
+  /** All work so far, in the bytes by which queries are charged. */
+  private cost = 0;
+
+  constructor(private readonly context: ServerContext) {}
+
+  /** @returns the cost of the request in bytes */
+  onRequest(client: AssignedClient, { id, subscriptions }: SyncRequest): number {
+    // A late duplicate must not undo a newer request.
+    if (id < client.lastSyncId) return 0;
+    client.lastSyncId = id;
+    const wanted = new Set(subscriptions.map(({ call }) => keyOfCall(call)));
+    for (const key of client.scopes.keys()) if (!wanted.has(key)) this.leave(client, key);
+    return this.subscribe(client, subscriptions, id) + SCAN_BYTES * subscriptions.length;
+  }
+
+  /** Adds subscriptions, and sends the rows that the client lacks. @returns the cost in bytes */
+  subscribe(client: AssignedClient, subscriptions: readonly Subscription[], id = 0): number {
+    const start = this.cost;
+    const isFull = () => id > 0 && this.cost - start > BATCH_BYTES;
+    const updates = subscriptions.flatMap(({ call, digest }) => {
+      if (isFull() || QUERIES.get(call.what)?.isForGateways) return [];
+      const feed = this.join(client, call);
+      const update = digest > 0 && digest === feed.digest ? undefined : this.publish(feed, client, true);
+      return update && update.digest !== digest ? update : [];
+    });
+    if (id > 0 || updates.length > 0) this.context.sendTo(client, { type: 'sync', id, updates, more: isFull() });
+    return this.cost - start;
+  }
+
+  onApplied(entries: readonly Entry[], { changed }: Applied): void {
+    const { chat, clients } = this.context;
+    const causes = entries.map((entry) => ('group' in entry ? entry.group : entry)).filter(mayChangeRows);
+    if (this.feeds.size === 0 || causes.length + changed.size === 0) return;
+    this.sweep.isNeeded = true;
+    for (const scope of touchedScopes(chat, changed.keys())) if (this.feeds.has(scope)) this.touched.scopes.add(scope);
+    // People see the effects of their own commands at once.
+    for (const key of new Set(
+      causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)?.person) || []),
+    )) {
+      this.refresh(key);
+      for (const { session } of clients.ofPerson(key)) this.refresh(session);
+    }
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.dueMs) return;
+    this.dueMs = nowMs + BATCH_INTERVAL_MS;
+    const { sweep, touched, feeds } = this;
+    if (sweep.isNeeded && sweep.scopes.size === 0 && nowMs >= sweep.dueMs)
+      Object.assign(sweep, { scopes: new Set(feeds.keys()), isNeeded: false, dueMs: nowMs + SWEEP_INTERVAL_MS });
+    for (const queue of [touched, sweep]) {
+      const limit = this.cost + Math.min(queue.credit, 0) + BATCH_BYTES;
+      for (const scope of queue.scopes) {
+        if (this.cost >= limit) break;
+        for (const { scopes } of [touched, sweep]) scopes.delete(scope);
+        this.refresh(scope);
+      }
+      queue.credit = limit - this.cost;
+    }
+  }
+
+  private refresh(scope: Scope): void {
+    const { chat, queries } = this.context;
+    const owner = chat.sessions.get(String(scope))?.person;
+    for (const feed of this.feeds.get(scope)?.values() ?? []) {
+      const run = () => {
+        const start = this.cost;
+        const [reader] = this.readersOf(feed);
+        if (reader) this.publish(feed, reader);
+        return this.cost - start;
+      };
+      // A session's own feed may be any query, so its person pays for it.
+      if (owner) queries.enqueue(scope + feed.key, (done) => done(run()), payerOf(chat, owner));
+      else run();
+    }
+  }
+
+  /** Answers a feed's query as `reader`, and sends any change to its subscribers. @returns all rows, for a new subscriber */
+  private publish(feed: Feed, reader: AssignedClient, isNew = false): Update {
+    const { call, digest: base, rows: before } = feed;
+    const { answer, scanned } = answerQuery(call, this.viewerOf(reader));
+    const [rows, refusal] = 'code' in answer ? [[], answer.message] : [answer.rows, ''];
+    const texts = rows.map((row) => JSON.stringify(row));
+    const digest = digestOf(texts, refusal);
+    const updateOf = (kept: Update['kept'], added: readonly unknown[]) => {
+      return { call, digest, refusal, base, kept, added: { what: call.what, rows: added } as QueryResult };
+    };
+    this.cost += texts.reduce((sum, { length }) => sum + length, FEED_BYTES + SCAN_BYTES * scanned);
+    if (digest !== base) {
+      const { kept, added } = difference(before, texts);
+      const updates = [
+        updateOf(
+          kept,
+          added.map((at) => rows[at]),
+        ),
+      ];
+      const readers = isNew ? this.readersOf(feed).filter((one) => one !== reader) : [...feed.clients];
+      this.context.sendToAll(readers, { type: 'sync', id: 0, updates, more: false });
+      Object.assign(feed, { digest, rows: feed.scope === reader.session ? [] : texts });
+    }
+    return updateOf([], rows);
+  }
+
+  /** The subscribers who may read a feed now. Whoever has lost or gained access moves to another feed, and gets its rows. */
+  private readersOf({ call, key, scope, clients, digest }: Feed): readonly AssignedClient[] {
+    this.cost += SCAN_BYTES * clients.size;
+    for (const client of clients) {
+      if (client.scopes.get(key) !== scope) this.leave(client, key, scope);
+      else if (this.scopeOf(client, call) !== scope) this.subscribe(client, [{ call, digest }]);
+    }
+    return [...clients];
+  }
+
+  private join(client: AssignedClient, call: QueryCall): Feed {
+    const [key, scope] = [keyOfCall(call), this.scopeOf(client, call)];
+    if (client.scopes.get(key) !== scope) this.leave(client, key);
+    const feeds = this.feeds.get(scope) ?? new Map<string, Feed>();
+    const feed: Feed = feeds.get(key) ?? { call, key, scope, clients: new Set(), digest: 0, rows: [] };
+    this.feeds.set(scope, feeds.set(key, feed));
+    client.scopes.set(key, scope);
+    feed.clients.add(client);
+    return feed;
+  }
+
+  private leave(client: AssignedClient, key: string, scope = client.scopes.get(key) ?? ''): void {
+    if (client.scopes.get(key) === scope) client.scopes.delete(key);
+    const feeds = this.feeds.get(scope);
+    const clients = feeds?.get(key)?.clients;
+    if (clients?.delete(client) && clients.size === 0) feeds?.delete(key);
+    if (feeds?.size === 0) this.feeds.delete(scope);
+  }
+
+  private scopeOf(client: AssignedClient, { what, args }: QueryCall): Scope {
+    return QUERIES.get(what)?.scope?.(this.viewerOf(client), args) ?? client.session;
+  }
+
+  private viewerOf({ person, device }: AssignedClient): QueryContext {
+    return { state: this.context.chat, person, device };
+  }
+}
+
+/** Plain posts and read markers are most of the log, so they cause no work here. */
+function mayChangeRows(entry: Entry): boolean {
+  if (entry.type !== 'group') return true;
+  return entry.commands
+    .flatMap(carriedBy)
+    .some((one) => !['messages', 'say', 'direct', 'read'].includes(one.type) || ('target' in one && one.target));
+}
+
+/** The scopes that the last round has probably changed. @param present the people whose presence has changed */
+function* touchedScopes(chat: ChatState, present: Iterable<PersonKey>): Iterable<Scope> {
+  for (const key of present) for (const room of chat.people.get(key)?.rooms.keys() ?? []) yield `#${room}`;
+  for (const { key } of chat.table(Rooms).changesOf('members', 'moderators')) yield `#${key}`;
+  for (const { after } of chat.table(Rooms).changesOf('name')) yield* after?.members ?? [];
+  for (const { key } of [...chat.table(People).changesOf('nick', 'role'), ...chat.table(Profiles).changes])
+    yield chat.people.get(key)?.number ?? '';
+  for (const { key } of chat.table(Threads).changes)
+    for (const { person } of chat.table(ThreadReaders).find('thread', key))
+      yield chat.personNumbered(person)?.key ?? '';
+}
+
+/** The ranges of rows that two lists have in common, and the indexes of the other rows of `after`. */
+function difference(before: readonly string[], after: readonly string[]) {
+  const places = new Map(before.map((row, at) => [row, at]));
+  const kept: { from: number; to: number; length: number }[] = [];
+  const added: number[] = [];
+  for (const [to, row] of after.entries()) {
+    const [from, last] = [places.get(row), kept.at(-1)];
+    if (from === undefined) added.push(to);
+    else if (last && from === last.from + last.length && to === last.to + last.length) last.length += 1;
+    else kept.push({ from, to, length: 1 });
+  }
+  return { kept, added };
+}

@@ -1,0 +1,206 @@
+/** The sync stream, between a real server and real row stores. */
+
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
+import type { Command } from '../../../src/chat/commands';
+import { QUERIES, type QueryCall, queryOf } from '../../../src/chat/queries';
+import { EffectQueue } from '../../../src/client/session/effects';
+import type { Queries } from '../../../src/client/session/queries';
+import { RowStore } from '../../../src/client/session/row-store';
+import { createClientCodec } from '../../../src/protocol/wire/client';
+import { MAX_SUBSCRIBED } from '../../../src/protocol/wire/limits';
+import { code } from '../../chat/world';
+import { personKey } from '../../people';
+import { ServerHarness, say } from '../harness';
+
+const [ANN, BOB, CAT] = [1, 2, 3];
+const NAMES = queryOf('names', { room: 'lobby' });
+const profileOf = (nick: string) => queryOf('profile', { nick });
+const away = (text: string): Command => ({ type: 'away', text });
+const KICK_BOB: Command = { type: 'kick', room: 'lobby', who: 'bob', text: '' };
+const codec = createClientCodec('test');
+
+/** Ann, who is the admin, Bob and Cat are in the lobby. */
+class Scene extends ServerHarness {
+  private readonly sent = new Map<number, number>();
+
+  constructor() {
+    super({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
+    for (const [at, nick] of ['ann', 'bob', 'cat'].entries()) this.enter(at + 1, at + 1, nick);
+    this.pass(1000);
+  }
+
+  does(who: number, ...commands: Command[]): void {
+    const last = this.sent.get(who) ?? 1;
+    this.sent.set(who, last + commands.length);
+    this.submit(who, who, last + 1, commands);
+    this.pass(600);
+    expect(this.toldTo(who, 'failed')).toEqual([]);
+  }
+}
+
+class Subscriber {
+  readonly store = new RowStore(
+    {
+      size: 0,
+      queryQuietly: (query, then) => {
+        this.requests += 1;
+        this.scene.request(this.assignment, codec.decodeRequest(codec.encodeRequest({ ...query, id: this.requests })));
+        this.scene.pass(100);
+        then(this.receive().findLast(({ id }) => id > 0) as never);
+      },
+    } as Queries,
+    new EffectQueue(),
+  );
+  requests = 0;
+  /** How many of the server's messages have arrived or were lost. */
+  received = 0;
+
+  constructor(
+    private readonly scene: Scene,
+    private assignment: number,
+    ...calls: QueryCall[]
+  ) {
+    this.store.subscribe('test', calls);
+    this.store.sync();
+  }
+
+  receive() {
+    const messages = this.scene.toldTo(this.assignment, 'sync').slice(this.received);
+    this.received += messages.length;
+    for (const update of messages.flatMap(({ updates }) => updates)) this.store.apply(update);
+    return messages;
+  }
+
+  rows(call: QueryCall) {
+    this.receive();
+    this.store.sync();
+    return this.store.get(call)?.rows;
+  }
+
+  /** Resumes the session on a new assignment. @returns the kinds of query whose rows were sent again */
+  sleep(meanwhile: () => void): readonly string[] {
+    const { scene, assignment: who } = this;
+    scene.gone(who);
+    meanwhile();
+    Object.assign(this, { assignment: who + 10, received: 0 });
+    this.store.onOpening();
+    scene.assign(this.assignment);
+    scene.open(this.assignment, who, 'bob', { resume: true });
+    this.store.sync();
+    return scene.toldTo(this.assignment, 'sync').flatMap(({ updates }) => updates.map(({ call }) => call.what));
+  }
+}
+
+afterEach(() => jest.restoreAllMocks());
+const spyOnAnswers = () => jest.spyOn(QUERIES.get('names') as { answer(...args: never[]): unknown }, 'answer');
+
+test('a change of one member is sent as one row, in one message for all subscribers', () => {
+  const scene = new Scene();
+  const subscribers = [ANN, CAT].map((who) => new Subscriber(scene, who, NAMES));
+  scene.does(BOB, away('lunch'));
+  expect(scene.told.filter(({ message }) => message.type === 'sync' && message.id === 0)).toMatchObject([
+    { assignments: [ANN, CAT], message: { updates: [{ added: { rows: [{ name: 'bob' }] } }] } },
+  ]);
+  for (const one of subscribers)
+    expect(one.rows(NAMES)).toMatchObject([{ name: 'ann' }, { away: 'lunch' }, { name: 'cat' }]);
+});
+
+test('a member who leaves and returns within one batch moves to the end of the list', () => {
+  const scene = new Scene();
+  const ann = new Subscriber(scene, ANN, NAMES);
+  scene.does(BOB, { type: 'leave', room: 'lobby', text: '' }, { type: 'join', room: 'lobby' });
+  expect(ann.rows(NAMES)).toMatchObject([{ name: 'ann' }, { name: 'cat' }, { name: 'bob' }]);
+});
+
+test('no query is answered again after plain posts and read markers, or once its subscribers are gone', () => {
+  const scene = new Scene();
+  const [ann] = [ANN, CAT].map((who) => new Subscriber(scene, who, NAMES));
+  const answers = spyOnAnswers();
+  scene.does(BOB, say('hello'), { type: 'read', room: 'lobby', index: 1 });
+  ann?.store.subscribe('test', []);
+  ann?.store.sync();
+  scene.gone(CAT);
+  scene.does(BOB, away('lunch'));
+  expect(answers).not.toHaveBeenCalled();
+});
+
+test('after a reconnect, only the queries whose rows differ are sent again', () => {
+  const scene = new Scene();
+  const bob = new Subscriber(scene, BOB, NAMES, profileOf('ann'), profileOf('cat'), queryOf('threads'));
+  expect(bob.sleep(() => scene.does(CAT, { type: 'set-profile', who: '', name: 'Cat Lee' }))).toEqual(['profile']);
+  expect(bob.rows(profileOf('cat'))).toMatchObject([{ name: 'Cat Lee' }]);
+});
+
+test('a change that follows a lost one is not applied, and the rows are fetched again', () => {
+  const scene = new Scene();
+  const ann = new Subscriber(scene, ANN, NAMES);
+  scene.does(BOB, away('lunch'));
+  ann.received += 1;
+  scene.does(CAT, away('tea'));
+  expect(ann.rows(NAMES)).toMatchObject([{ away: '' }, { away: 'lunch' }, { away: 'tea' }]);
+});
+
+test('a late duplicate of an earlier request cancels no subscription', () => {
+  const scene = new Scene();
+  const ann = new Subscriber(scene, ANN, NAMES);
+  scene.request(ANN, { type: 'sync', id: 0, subscriptions: [] });
+  scene.does(ANN, KICK_BOB);
+  expect(ann.rows(NAMES)).toHaveLength(2);
+});
+
+test.each(['connected', 'asleep'])(
+  'a guest who is kicked while %s loses all rows about the room and its people',
+  (state) => {
+    const scene = new Scene();
+    scene.does(ANN, say('hello'), { type: 'make-guest', who: 'bob', until: 0 });
+    const first = { room: 'lobby', index: 1, on: true };
+    scene.does(
+      BOB,
+      { type: 'pin', ...first },
+      { type: 'follow', ...first },
+      { type: 'level', room: 'lobby', level: 'all' },
+    );
+    const calls = [
+      NAMES,
+      profileOf('cat'),
+      queryOf('profile', { person: scene.toldTo(CAT, 'welcome')[0]?.person }),
+      queryOf('pins', { room: 'lobby' }),
+      queryOf('threads'),
+      queryOf('levels'),
+    ];
+    const [cat, bob] = [new Subscriber(scene, CAT, ...calls), new Subscriber(scene, BOB, ...calls)];
+    const counts = () => calls.map((call) => bob.rows(call)?.length);
+    expect(counts()).toEqual([3, 1, 1, 1, 1, 1]);
+    if (state === 'asleep') bob.sleep(() => scene.does(ANN, KICK_BOB));
+    else scene.does(ANN, KICK_BOB);
+    expect(counts()).toEqual([0, 0, 0, 0, 0, 0]);
+    expect(cat.rows(NAMES)).toHaveLength(2);
+    scene.does(ANN, { type: 'add-to-room', room: 'lobby', nick: 'bob' });
+    expect(counts().slice(0, 4)).toEqual([3, 1, 1, 1]);
+  },
+);
+
+test("a profile is sent again when another person's action changes it: a lookalike, an allowance, an invitee's arrival", () => {
+  const scene = new Scene();
+  scene.does(BOB, { type: 'set-profile', who: '', name: 'Bob Lee' });
+  const ann = new Subscriber(scene, ANN, profileOf('bob'));
+  scene.does(CAT, { type: 'nick', nick: 'bob_lee' });
+  expect(ann.rows(profileOf('bob'))).toMatchObject([{ displayName: 'Bob Lee (@bob)' }]);
+  for (const count of [0, 1]) {
+    scene.does(ANN, { type: 'set-invitations', who: 'bob', count });
+    expect(ann.rows(profileOf('bob'))).toMatchObject([{ mayInvite: count > 0 }]);
+  }
+  scene.does(BOB, { type: 'invite-person', nick: 'ivy', code: code('ivy') });
+  scene.assign(4);
+  scene.open(4, 4, 'ivy', { code: 'ivy' });
+  scene.pass(600);
+  expect(ann.rows(profileOf('bob'))).toMatchObject([{ mayInvite: false }]);
+});
+
+test('the most subscriptions fit in one request, and are answered in parts', () => {
+  const calls = Array.from({ length: MAX_SUBSCRIBED }, (_, at) => profileOf(`nobody${at}`));
+  const ann = new Subscriber(new Scene(), ANN, ...calls);
+  // Three subscriptions are the standard ones.
+  expect(calls.filter((call) => ann.rows(call))).toHaveLength(MAX_SUBSCRIBED - 3);
+  expect(ann.requests).toBe(2);
+});
