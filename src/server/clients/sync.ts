@@ -18,7 +18,7 @@ import { digestOf, keyOfCall, type Subscription } from '../../chat/subscriptions
 import type { SyncRequest, Update } from '../../protocol/wire/sync';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-import { SCAN_BYTES } from './query-queue';
+import { MATCHING_COST, SCAN_BYTES } from './query-queue';
 
 const BATCH_INTERVAL_MS = 100;
 /** The minimum time between the starts of two sweeps. */
@@ -39,10 +39,21 @@ interface Feed {
   rows: readonly string[];
 }
 
+/** Scopes whose feeds wait to be answered again. */
+class Backlog {
+  scopes = new Set<Scope>();
+  /** The rest of the scope that was begun last. */
+  feeds: Feed[] = [];
+  /** By how much the last batch has exceeded its budget. */
+  debt = 0;
+}
+
 export class Sync {
   private readonly feeds = new Map<Scope, Map<string, Feed>>();
-  private readonly touched = { scopes: new Set<Scope>(), credit: 0 };
-  private readonly sweep = { scopes: new Set<Scope>(), credit: 0, isNeeded: false, dueMs: 0 };
+  private readonly touched = new Backlog();
+  private readonly sweep = new Backlog();
+  private needsSweep = false;
+  private sweepDueMs = 0;
   private dueMs = 0;
   /** All work so far, in the bytes by which queries are charged. */
   private cost = 0;
@@ -74,51 +85,55 @@ export class Sync {
   }
 
   onApplied(entries: readonly Entry[], { changed }: Applied): void {
-    const { chat, clients } = this.context;
+    const { chat } = this.context;
     const causes = entries.map((entry) => ('group' in entry ? entry.group : entry)).filter(mayChangeRows);
     if (this.feeds.size === 0 || causes.length + changed.size === 0) return;
-    this.sweep.isNeeded = true;
+    this.needsSweep = true;
     for (const scope of touchedScopes(chat, changed.keys())) if (this.feeds.has(scope)) this.touched.scopes.add(scope);
     // People see the effects of their own commands at once.
-    for (const key of new Set(
-      causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)?.person) || []),
-    )) {
-      this.refresh(key);
-      for (const { session } of clients.ofPerson(key)) this.refresh(session);
-    }
+    const senders = causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)) || []);
+    for (const scope of new Set(senders.flatMap(({ id, person }) => [id, person])))
+      for (const feed of this.feeds.get(scope)?.values() ?? []) this.refresh(feed);
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.dueMs) return;
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
-    const { sweep, touched, feeds } = this;
-    if (sweep.isNeeded && sweep.scopes.size === 0 && nowMs >= sweep.dueMs)
-      Object.assign(sweep, { scopes: new Set(feeds.keys()), isNeeded: false, dueMs: nowMs + SWEEP_INTERVAL_MS });
-    for (const queue of [touched, sweep]) {
-      const limit = this.cost + Math.min(queue.credit, 0) + BATCH_BYTES;
-      for (const scope of queue.scopes) {
-        if (this.cost >= limit) break;
-        for (const { scopes } of [touched, sweep]) scopes.delete(scope);
-        this.refresh(scope);
+    if (this.needsSweep && this.sweep.scopes.size === 0 && nowMs >= this.sweepDueMs) {
+      this.sweep.scopes = new Set(this.feeds.keys());
+      this.needsSweep = false;
+      this.sweepDueMs = nowMs + SWEEP_INTERVAL_MS;
+    }
+    for (const backlog of [this.touched, this.sweep]) {
+      const [limit, scopes] = [this.cost + BATCH_BYTES - backlog.debt, backlog.scopes.values()];
+      while (this.cost < limit && backlog.feeds.length + backlog.scopes.size > 0) {
+        const feed = backlog.feeds.pop();
+        if (feed) this.refresh(feed);
+        else backlog.feeds = this.takeFeeds(scopes.next().value as Scope);
       }
-      queue.credit = limit - this.cost;
+      backlog.debt = Math.max(0, this.cost - limit);
     }
   }
 
-  private refresh(scope: Scope): void {
+  private takeFeeds(scope: Scope): Feed[] {
+    for (const { scopes } of [this.touched, this.sweep]) scopes.delete(scope);
+    return [...(this.feeds.get(scope)?.values() ?? [])];
+  }
+
+  private refresh(feed: Feed): void {
     const { chat, queries } = this.context;
-    const owner = chat.sessions.get(String(scope))?.person;
-    for (const feed of this.feeds.get(scope)?.values() ?? []) {
-      const run = () => {
-        const start = this.cost;
-        const [reader] = this.readersOf(feed);
-        if (reader) this.publish(feed, reader);
-        return this.cost - start;
-      };
-      // A session's own feed may be any query, so its person pays for it.
-      if (owner) queries.enqueue(scope + feed.key, (done) => done(run()), payerOf(chat, owner));
-      else run();
-    }
+    const run = () => {
+      const start = this.cost;
+      const [reader] = this.readersOf(feed);
+      if (reader) this.publish(feed, reader);
+      return this.cost - start;
+    };
+    const session = chat.sessions.get(String(feed.scope));
+    if (!session) return void run();
+    // A session's own feed may be any query, so its person pays for it.
+    const cost = MATCHING_COST * feed.key.length;
+    this.cost += FEED_BYTES;
+    queries.enqueue(session.id + feed.key, (done) => done(run()), payerOf(chat, session.person), { cost });
   }
 
   /** Answers a feed's query as `reader`, and sends any change to its subscribers. @returns all rows, for a new subscriber */

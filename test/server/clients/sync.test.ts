@@ -92,7 +92,8 @@ class Subscriber {
 }
 
 afterEach(() => jest.restoreAllMocks());
-const spyOnAnswers = () => jest.spyOn(QUERIES.get('names') as { answer(...args: never[]): unknown }, 'answer');
+const spyOnAnswers = (what: QueryCall['what']) =>
+  jest.spyOn(QUERIES.get(what) as { answer(...args: never[]): unknown }, 'answer');
 
 test('a change of one member is sent as one row, in one message for all subscribers', () => {
   const scene = new Scene();
@@ -115,7 +116,7 @@ test('a member who leaves and returns within one batch moves to the end of the l
 test('no query is answered again after plain posts and read markers, or once its subscribers are gone', () => {
   const scene = new Scene();
   const [ann] = [ANN, CAT].map((who) => new Subscriber(scene, who, NAMES));
-  const answers = spyOnAnswers();
+  const answers = spyOnAnswers('names');
   scene.does(BOB, say('hello'), { type: 'read', room: 'lobby', index: 1 });
   ann?.store.subscribe('test', []);
   ann?.store.sync();
@@ -203,4 +204,16 @@ test('the most subscriptions fit in one request, and are answered in parts', () 
   // Three subscriptions are the standard ones.
   expect(calls.filter((call) => ann.rows(call))).toHaveLength(MAX_SUBSCRIBED - 3);
   expect(ann.requests).toBe(2);
+});
+
+test('many subscriptions in one scope are answered again over several batches', () => {
+  const scene = new Scene();
+  for (const who of [ANN, BOB, CAT])
+    new Subscriber(scene, who, ...Array.from({ length: 400 }, (_, at) => profileOf(`nobody${who}-${at}`)));
+  const answers = spyOnAnswers('profile');
+  scene.submit(BOB, BOB, 2, [away('lunch')]);
+  scene.pass(100);
+  expect(answers.mock.calls.length).toBeLessThan(600);
+  scene.pass(1000);
+  expect(answers).toHaveBeenCalledTimes(1200);
 });
