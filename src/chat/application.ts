@@ -163,7 +163,7 @@ export class Application implements Applied {
   enter(person: EditablePerson, room: EditableRoom, author?: Author, by?: string): undefined {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
-    person.rooms.set(room.key, this.state.position + 1);
+    person.rooms = new Map(person.rooms).set(room.key, this.state.position + 1);
     // Send a presence update: the room's members may not have the newcomer's away text yet, and take them for online.
     if (person.away !== '' || (by && !this.state.isOnline(person.key))) this.onChanged(person);
     const happening = {
@@ -219,9 +219,7 @@ export class Application implements Applied {
   }
 
   private noteUse({ person: key, device }: Session): void {
-    if (!this.state.people.has(key)) return;
-    const person = this.state.editPerson(key);
-    person.devices = person.devices.map((one) => (one.key === device ? { ...one, lastUse: this.time } : one));
+    if (this.state.people.has(key)) this.state.markDeviceUsed(this.state.editPerson(key), device);
   }
 
   /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */

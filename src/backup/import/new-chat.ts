@@ -272,13 +272,13 @@ export class NewChat {
   private join(key: PersonKey, room: EditableRoom): boolean {
     const { state } = this;
     if ((state.people.get(key)?.state ?? 'removed') === 'removed') return false;
-    const { rooms, nick } = state.editPerson(key);
-    if (rooms.size < state.limits.roomsPerPerson) rooms.set(room.key, state.position + 1);
-    else this.options.tell(`${nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
+    const person = state.editPerson(key);
+    const fits = person.rooms.size < state.limits.roomsPerPerson;
+    if (fits) person.rooms = new Map(person.rooms).set(room.key, state.position + 1);
+    else this.options.tell(`${person.nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
     // An invitation lets the person into a private room once they have left another.
-    if (!rooms.has(room.key) && room.options.includes('invite-only'))
-      room.invited = [...new Set([...room.invited, key])];
-    return rooms.has(room.key);
+    if (!fits && room.options.includes('invite-only')) room.invited = [...new Set([...room.invited, key])];
+    return fits;
   }
 
   private addPerson(entry: PersonEntry): void {

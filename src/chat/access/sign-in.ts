@@ -83,7 +83,7 @@ export function redeemCredential(application: Application, person: EditablePerso
   if (isRecoveryCode(key)) {
     revokeRecoveryCode(application.state, person);
     application.audit(withoutCommand(person.nick, person.number), 'has signed in with a recovery code');
-  } else person.devices = person.devices.map((one) => (one.key === key ? { ...one, lastUse: application.time } : one));
+  } else application.state.markDeviceUsed(person, key);
 }
 
 export function revokeRecoveryCode(state: ChatState, person: Person): void {

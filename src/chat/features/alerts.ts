@@ -35,7 +35,7 @@ export type BackedUp = Of<typeof BackedUp>;
 /** `at`: when the backup ended, on the log's monotonic clock. */
 export const LastBackup = singleRow('lastBackup', record({ round: count, at: count }), { round: 0, at: 0 });
 
-/** Only servers add alerts. */
+/** Members can cause no rows: only servers add them, one for each host or subject. */
 export const Alerts = table('alerts', { row: Alert, key: ({ key }) => key, bounds: () => ({ rows: 0 }) });
 
 export function recordBackup(state: ChatState, round: number): void {

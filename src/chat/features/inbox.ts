@@ -1,5 +1,6 @@
 /** Each person's inbox: a bounded list of the messages that notified them. `@channel` is stored once, with its room (ADR 51). */
 
+import { pushTo } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
 import { mayRead } from '../access/visibility';
 import { feature, listed, query } from '../feature';
@@ -71,16 +72,18 @@ export function setRecipients(state: ChatState, item: Omit<Item, 'part'>): void 
     const [late, addressed] = [to.filter((one) => allLate.has(one)), to.filter((one) => allAddressed.has(one))];
     inbox.put({ part, ...item, to, late, addressed });
   }
-  for (const person of item.to)
-    if (inbox.count('recipient', person || item.room) % TRIM_STEP === 0) trim(state, person, item.room);
+  // The recipients of one row tend to drop it together, so it is written once for all of them.
+  const dropped = new Map<Item, number[]>();
+  for (const person of item.to.filter((one) => inbox.count('recipient', one || item.room) % TRIM_STEP === 0))
+    for (const row of rowsToTrim(state, person, item.room)) pushTo(dropped, row, person);
+  for (const [row, people] of dropped) removeRecipients(state, row, people);
 }
 
-function removeRecipient(state: ChatState, recipient: number, items: readonly Item[]): void {
-  for (const item of items) {
-    const [to, late] = [item.to.filter((one) => one !== recipient), item.late.filter((one) => one !== recipient)];
-    if (to.length > 0) state.table(Inbox).put({ ...item, to, late });
-    else state.table(Inbox).delete(Inbox.key(item));
-  }
+function removeRecipients(state: ChatState, item: Item, removed: readonly number[]): void {
+  const stays = (person: number) => !removed.includes(person);
+  if (item.to.some(stays))
+    state.table(Inbox).put({ ...item, to: item.to.filter(stays), late: item.late.filter(stays) });
+  else state.table(Inbox).delete(Inbox.key(item));
 }
 
 /** The rows that list a person, in one room or in all. */
@@ -90,7 +93,7 @@ function ownItems(state: ChatState, { number }: Person, room?: string): Item[] {
 }
 
 function clearInbox(state: ChatState, person: Person, room?: string): void {
-  removeRecipient(state, person.number, ownItems(state, person, room));
+  for (const item of ownItems(state, person, room)) removeRecipients(state, item, [person.number]);
 }
 
 /** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
@@ -106,8 +109,8 @@ function inboxOf(state: ChatState, person: Person, room?: string): readonly Item
   return found.filter(({ author }) => !ignored.includes(author));
 }
 
-/** Drops old read messages. A full inbox also loses unread ones. */
-function trim(state: ChatState, recipient: number, room: string): void {
+/** The old read messages of an inbox, and also unread ones if it is full. */
+function rowsToTrim(state: ChatState, recipient: number, room: string): readonly Item[] {
   const person = state.personNumbered(recipient);
   const items = state.table(Inbox).find('recipient', recipient || room);
   items.sort((a, b) => a.position - b.position);
@@ -115,7 +118,7 @@ function trim(state: ChatState, recipient: number, room: string): void {
   const unread = items.filter((item) => !read.has(item));
   const old = [...read].slice(0, -MAX_READ);
   const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_CHANNEL_MENTIONS);
-  removeRecipient(state, recipient, [...old, ...chooseToEvict(unread, excess)]);
+  return [...old, ...chooseToEvict(unread, excess)];
 }
 
 /**

@@ -11,6 +11,7 @@ import {
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
+import type { PersonKey } from '../ids';
 import {
   MAX_EDIT_BYTES,
   MAX_EDIT_BYTES_OF_ONE,
@@ -61,8 +62,8 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
   const { unerased, people } = state;
   const edits = state.table(ReplacedTexts);
-  const own = accountsOf(state, person.key).flatMap((one) => edits.find('editor', people.get(one)?.number ?? -1));
-  const stretches = new Set(own.map(({ position }) => stretchOf(position)));
+  const stretchesOf = (account: PersonKey) => edits.customIndex.byEditor.get(people.get(account)?.number ?? -1)?.keys();
+  const stretches = new Set(accountsOf(state, person.key).flatMap((one) => [...(stretchesOf(one) ?? [])]));
   const needed = bytesOfEdit({ text, details: '' }) - bytesOfEdit(unerased.replacedAt(message.room, message.index));
   const fits =
     stretches.add(stretchOf(message.position)).size <= MAX_EDITED_STRETCHES &&

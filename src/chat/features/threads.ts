@@ -115,7 +115,8 @@ export function updateReplies(state: ChatState, id: ThreadId, ...added: readonly
   const first = all.findIndex(({ index, author }) =>
     slowest.some(({ person, read }) => read < index && person !== author),
   );
-  if (first === 0 && added.length === 0) return;
+  // A write hashes the whole list, so reading drops replies only once they are a quarter of it.
+  if (added.length === 0 && first >= 0 && first < all.length / 4) return;
   const replies = first < 0 ? [] : all.slice(Math.max(first, all.length - MAX_UNREAD_REPLIES));
   state.table(Threads).put({ ...thread, replies });
 }

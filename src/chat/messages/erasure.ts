@@ -3,6 +3,7 @@
  * hands it all to the history, which hides the data from readers until the affected segments are rewritten.
  */
 
+import { addCount } from '../../lib/multimap';
 import { converted, count, flag, listOf, type Of, record, text, textTo } from '../../lib/schema';
 import { EDIT_BYTES, MAX_EDIT_BYTES, MAX_UNERASED, MIN_FILE_BYTES, STRETCH_EVENTS } from '../limits';
 import { messageKey, Table, type Tables, table } from '../state/table';
@@ -95,7 +96,8 @@ export const DeletedMessages = table('deletedMessages', {
 export const ReplacedTexts = table('replacedTexts', {
   row: ReplacedText,
   key: messageKey,
-  indexes: { room: ({ room }) => room, editor: ({ by }) => by },
+  indexes: { room: ({ room }) => room },
+  customIndex: () => new EditedStretches(),
   owner: ({ by }) => by,
   cost: (row) => (row.index === TOPIC ? 0 : bytesOfEdit(row)),
   bounds: ({ rooms, textBytes, people }) => ({
@@ -104,6 +106,23 @@ export const ReplacedTexts = table('replacedTexts', {
     details: people,
   }),
 });
+
+class EditedStretches {
+  /** For each editor's number, how many of their edits are in each stretch of the history. */
+  readonly byEditor = new Map<number, Map<number, number>>();
+
+  update(before: ReplacedText | undefined, after: ReplacedText | undefined): void {
+    if (before) this.count(before, -1);
+    if (after) this.count(after, 1);
+  }
+
+  private count({ by, position }: ReplacedText, change: number): void {
+    const counts = this.byEditor.get(by) ?? new Map();
+    addCount(counts, stretchOf(position), change);
+    if (counts.size > 0) this.byEditor.set(by, counts);
+    else this.byEditor.delete(by);
+  }
+}
 
 const MovedFloors = table('movedFloors', {
   row: MovedFloor,
@@ -206,8 +225,12 @@ export class Erasure {
 
   /** Forgets the edits that a later erasure has superseded. If this one is finished after it, they would bring old texts back. */
   dropSuperseded(later: Erasure): void {
-    for (const message of [...later.replaced, ...later.messages])
-      if (message.index !== TOPIC) this.tables.replaced.delete(messageKey(message));
+    const isKept = ({ room, index }: ReplacedText) =>
+      index === TOPIC || !(later.replacedAt(room, index) || later.hasMessage(room, index));
+    // A new table, because one that is never committed remembers the texts of its deleted rows.
+    const kept = new Table(ReplacedTexts);
+    kept.restore(this.replaced.filter(isKept));
+    this.tables.replaced = kept;
   }
 
   addFloor({ room, from, to }: MovedFloor): void {

@@ -112,20 +112,21 @@ const PersonFields = record({
   consumers: listOf(record({ name: ConsumerName, position: count }), MAX_CONSUMERS),
 });
 export type Person = Of<typeof PersonFields>;
-export const Person = rebuilt(PersonFields, (person) => copyPerson(person, person.rooms));
+export const Person = rebuilt(PersonFields, copyPerson);
 
 /** A person that may be changed. `ChatState.editPerson` returns it. */
-export interface EditablePerson
-  extends Editable<Person, 'key' | 'number' | 'nick' | 'role' | 'state' | 'code' | 'codeBy' | 'inviter' | 'revoked'> {
-  rooms: Map<string, number>;
-}
+export type EditablePerson = Editable<
+  Person,
+  'key' | 'number' | 'nick' | 'role' | 'state' | 'code' | 'codeBy' | 'inviter' | 'devices' | 'revoked'
+>;
 
 export const People = table('people', {
   row: Person,
   key: ({ key }) => key,
   indexes: {
     number: ({ number }) => number,
-    device: ({ revoked, devices }) => revoked.concat(devices.map(({ key }) => key)),
+    device: ({ devices }) => devices.map(({ key }) => key),
+    revoked: ({ revoked }) => revoked,
     code: ({ code }) => code || undefined,
     codeBy: ({ code, codeBy }) => (code === '' ? undefined : codeBy),
     inviter: (person) => (!isBot(person) && person.inviter) || undefined,
@@ -134,7 +135,7 @@ export const People = table('people', {
   },
   unique: ['number', 'device', 'code'],
   customIndex: () => new Nicks(),
-  copy: (person) => copyPerson(person, new Map(person.rooms)),
+  copy: copyPerson,
   bounds: (limits) => ({ rows: limits.people }),
 });
 
@@ -174,9 +175,9 @@ export function newPerson(key: PersonKey, nick: string): Person {
 }
 
 /** Copies field by field, which is much faster than spreading. */
-export function copyPerson(person: Person, rooms: Person['rooms']): Person {
+export function copyPerson(person: Person): Person {
   const { key, number, nick, role, state, until, away, muted, code, codeUntil, codeBy, inviter, cameAs } = person;
-  const { devices, revoked, past, formerNicks, formerRooms } = person;
+  const { devices, revoked, rooms, past, formerNicks, formerRooms } = person;
   return {
     key,
     number,
@@ -224,7 +225,9 @@ export function wasMember({ rooms, past }: Person, room: string, position: numbe
 export function endMembership(person: EditablePerson, room: string, position: number): void {
   const from = person.rooms.get(room);
   if (from === undefined) return;
-  person.rooms.delete(room);
+  const rooms = new Map(person.rooms);
+  rooms.delete(room);
+  person.rooms = rooms;
   person.past = [...person.past, { room, from, to: position }].slice(-MAX_PAST);
 }
 

@@ -8,7 +8,7 @@ import { dataViewOf } from '../messages/text';
 
 /** The sum of two hashes in this range is still an exact number. */
 const HASH_RANGE = 2 ** 52;
-/** The hashes of longer lists are cached. The state replaces a list to change it. */
+/** The hashes of longer lists and maps are cached. The state replaces them to change them. */
 const MAX_UNCACHED_ITEMS = 16;
 
 /** Two independent 32-bit hashes (FNV-1a with different offsets and multipliers) over numbers, texts and bytes. */
@@ -114,10 +114,12 @@ function adderOf(schema: Schema<unknown>): (digest: Digest, value: unknown) => D
   const cache = new WeakMap<object, number>();
   const hash = (value: unknown) => new Digest().row(digested(value)).integer();
   return (digest, value) => {
-    if (value === undefined || (holds.kind === 'list' && (value as unknown[]).length === 0)) return digest.word(0);
-    if (!Array.isArray(value) || value.length <= MAX_UNCACHED_ITEMS) return digest.number(hash(value));
-    if (!cache.has(value)) cache.set(value, hash(value));
-    return digest.number(cache.get(value) as number);
+    const items = Array.isArray(value) ? value.length : value instanceof Map ? value.size : 0;
+    if (value === undefined || (holds.kind === 'list' && items === 0)) return digest.word(0);
+    if (items <= MAX_UNCACHED_ITEMS) return digest.number(hash(value));
+    const known = cache.get(value as object) ?? hash(value);
+    cache.set(value as object, known);
+    return digest.number(known);
   };
 }
 

@@ -59,7 +59,7 @@ export abstract class PeopleState extends LogState {
 
   /** Adds a person, whose nick must be free. */
   addPerson(person: Person): EditablePerson {
-    this.personTable.put(copyPerson({ ...person, number: person.number || this.newNumber() }, new Map(person.rooms)));
+    this.personTable.put(copyPerson({ ...person, number: person.number || this.newNumber() }));
     this.unlimited = undefined;
     return this.editPerson(person.key);
   }
@@ -92,6 +92,11 @@ export abstract class PeopleState extends LogState {
   /** Adds a device. The first device makes an invited person active. */
   addDevice(person: EditablePerson, device: Device): void {
     this.updatePerson(person, { devices: [...person.devices, device], until: 0, state: 'active' });
+  }
+
+  markDeviceUsed(person: EditablePerson, key: PersonKey): void {
+    const devices = person.devices.map((one) => (one.key === key ? { ...one, lastUse: this.time } : one));
+    this.personTable.update(person.key, { devices });
   }
 
   /** On the first use of a password, replaces its placeholder with the real device key. Afterwards only that key logs in. */
@@ -159,7 +164,7 @@ export abstract class PeopleState extends LogState {
 
   /** The person who owns or owned the device with this key. Any other key is returned unchanged, as a person key. */
   personOf(key: PersonKey): PersonKey {
-    return this.personTable.first('device', key)?.key ?? key;
+    return (this.personTable.first('device', key) ?? this.personTable.first('revoked', key))?.key ?? key;
   }
 
   /** The person who has this nick now, in upper or lower case. */
@@ -184,7 +189,7 @@ export abstract class PeopleState extends LogState {
   hasCode(code: string): boolean {
     return (
       this.personTable.count('code', code) > 0 ||
-      [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.personTable.count('device', key) > 0)
+      [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.people.has(this.personOf(key)))
     );
   }
 

@@ -245,7 +245,8 @@ class Consistency {
     if (declaration === Rooms) this.addRoom(row as Room);
   }
 
-  private addPerson({ nick, rooms }: Person): void {
+  private addPerson({ nick, revoked, rooms }: Person): void {
+    for (const key of revoked) this.once('people', 'device', key);
     this.once('people', 'nick', fold(nick));
     for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
   }

@@ -328,6 +328,7 @@ class Index<Row> {
   update(key: string, before: Row | undefined, after: Row | undefined): void {
     const old = before ? listOfValues(this.valuesOf(before)) : NONE;
     const now = after ? listOfValues(this.valuesOf(after)) : NONE;
+    if (old === now) return;
     // A long list usually changes in one place, so its unchanged start and end are skipped.
     const shorter = Math.min(old.length, now.length);
     let start = 0;
@@ -347,6 +348,6 @@ class Index<Row> {
   private remove(value: IndexValue, key: string): void {
     const found = this.keys.get(value);
     if (typeof found === 'object' && found.size > 1) found.delete(key);
-    else this.keys.delete(value);
+    else if (found === key || (typeof found === 'object' && found.has(key))) this.keys.delete(value);
   }
 }

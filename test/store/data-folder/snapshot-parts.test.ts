@@ -115,7 +115,7 @@ test('a part is not reused for rows that a table changed while it restored them'
 
 test('a snapshot with a dangling reference fails verification, but still loads at startup', async () => {
   const { state } = crowd(1).world;
-  state.editPerson(keyFor(id(1))).rooms.set('nowhere', 1);
+  state.editPerson(keyFor(id(1))).rooms = new Map([['nowhere', 1]]);
   const { storage, write } = newStore(1);
   const { file } = await write(state);
   expect(await openStored(storage, file)).toHaveProperty('chat');
