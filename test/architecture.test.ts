@@ -136,7 +136,7 @@ describe('the import rules reject', () => {
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
     ['protocol/wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
-  ])('in %s: %s', (name, text, expected) => {
+  ])('a file %s that contains the code %s', (name, text, expected) => {
     expect(violationsOf({ path: name, text }).join('\n')).toContain(expected);
   });
 });
@@ -153,7 +153,7 @@ describe('the import rules allow', () => {
     ['balancer/core.ts', `import { PROTOCOL_VERSION } from '../protocol/wire/frames';`],
     ['server/core.ts', `import type { ServerLimits } from '../config/server-limits';`],
     ['main.ts', `import { Command } from 'commander'; import { run } from './cli/server';`],
-  ])('in %s: %s', (name, text) => {
+  ])('a file %s that contains the code %s', (name, text) => {
     expect(violationsOf({ path: name, text })).toEqual([]);
   });
 });

@@ -130,7 +130,7 @@ test.each([
   ['src/client/a.ts', 'interface Answer {}', 'a name that says what the type is'],
   ['test/e2e/doors.test.ts', '', 'gateway'],
   ['docs/a.md', 'Text\n\n## The witness file', 'last-write marker'],
-])('a retired word in %s is found: %j', (file, text, use) => {
+])('the vocabulary check reports a retired word in a file %s with the content %j', (file, text, use) => {
   expect(problemsOf(file, () => text)).toEqual([expect.stringContaining(`; use ${use}`)]);
 });
 
@@ -138,6 +138,6 @@ test.each([
   ['src/web/a.tsx', `const task = <p title="door">Ask an admin</p>; // at most once`],
   ['src/gateway/irc/a.ts', 'const answer = parseLine(webhook, document.styleSheets);'],
   ['docs/a.md', '# For operators\n```sh\n# ask the door\n```\n## Docker volumes'],
-])('texts, comments and standard meanings in %s are allowed', (file, text) => {
+])('the vocabulary check allows retired words in strings, comments and standard terms (file: %s)', (file, text) => {
   expect(problemsOf(file, () => text)).toEqual([]);
 });

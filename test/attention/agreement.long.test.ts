@@ -270,7 +270,7 @@ async function check(steps: readonly Step[]): Promise<void> {
   }
 }
 
-test('counts, inbox and pushes are those of the model, also after a failover and on a fresh device', () =>
+test('unread counts, inbox and pushes match a reference model, also after a failover and on a new device', () =>
   fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 10 }));
 
 const FAULTS: Record<string, readonly Partial<Step>[]> = {
@@ -288,17 +288,19 @@ const FAULTS: Record<string, readonly Partial<Step>[]> = {
   ],
 };
 
-test.each(Object.entries(FAULTS))('%s', (_, steps) =>
-  check(
-    steps.map((one) => ({
-      type: 'post',
-      by: PARTNER,
-      place: 0,
-      content: 'plain',
-      choice: 0,
-      on: false,
-      compares: true,
-      ...one,
-    })),
-  ),
+test.each(Object.entries(FAULTS))(
+  'unread counts, inbox and pushes match a reference model in the scenario: %s',
+  (_, steps) =>
+    check(
+      steps.map((one) => ({
+        type: 'post',
+        by: PARTNER,
+        place: 0,
+        content: 'plain',
+        choice: 0,
+        on: false,
+        compares: true,
+        ...one,
+      })),
+    ),
 );

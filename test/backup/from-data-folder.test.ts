@@ -40,7 +40,7 @@ test.each([
   [24, 24],
   [15, 15],
   [10, 10],
-])('a backup limited to the rounds before %s has the accepted rounds up to %i', async (before, end) => {
+])('a backup of a data folder with the round limit %s ends at round %i', async (before, end) => {
   const folder = newFolder();
   expect((await copy(folder, before)).round).toBe(end);
   expect((await messagesIn(folder)).map(({ text }) => text)).toEqual(
@@ -55,7 +55,7 @@ test('a backup cannot end before the start of the truncated log, or replace a ne
   await expect(copy(folder, 24)).rejects.toThrow('is ahead of the cluster');
 });
 
-test('a backup with messages that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {
+test('after a cluster was rolled back, a backup that holds the lost messages is not overwritten', async () => {
   const folder = newFolder();
   const { chat: earlier } = await copy(folder);
   const { chat } = played(rounds.slice(0, 20));

@@ -73,7 +73,7 @@ test('a restored chat starts at the protocol version of its backup', async () =>
   expect((await restore(await backupOf(world))).chat.cluster.version).toBe(version);
 });
 
-test('after a restore, the refusal of a refresh token from the backup only begins a grace period', async () => {
+test('after a restore, a person whose refresh token is refused gets a grace period, not a suspension', async () => {
   const world = World.withTwo();
   world.apply({ type: 'sign-in-rules', rules: RULES });
   const row = (await restore(await backupOf(world))).chat.table(IdentityProvider).of();

@@ -7,8 +7,8 @@ const BYTES = Uint8Array.of(1, 2, 3);
 /** A short form of what a client was told. */
 const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 
-describe('when a client leaves', () => {
-  test('its goodbye ends its assignment', () => {
+describe('the balancer, when a client leaves,', () => {
+  test("ends the client's assignment at its goodbye", () => {
     const world = World.open();
     const client = world.join('alice');
     world.fromClient(client, { type: 'bye', assignment: client.assignment });
@@ -16,7 +16,7 @@ describe('when a client leaves', () => {
     expect(world.info().clients).toBe(0);
   });
 
-  test('its silence is noticed, and if it speaks again it has to say hello', () => {
+  test('drops the client after a silence timeout, and treats it as unknown if it returns', () => {
     const world = World.open();
     const client = world.join('alice');
     client.runs = false;
@@ -30,7 +30,7 @@ describe('when a client leaves', () => {
     expect(client.told.at(-1)).toEqual({ type: 'unknown' });
   });
 
-  test('its closed connection is noticed at the next tick', () => {
+  test('notices the closed connection at the next tick', () => {
     const world = World.open();
     const [killed, ...others] = world.joinMany(9) as [FakeClient, ...FakeClient[]];
     world.killClient(killed);
@@ -45,7 +45,7 @@ describe('when a client leaves', () => {
     expect(world.effects).toEqual([]);
   });
 
-  test('each tick probes a limited number of connections, and each only once', () => {
+  test('probes a limited number of connections per tick, and each only once', () => {
     const count = 2 * PROBES_PER_TICK + 5;
     const world = World.open({ limits: { clients: count } });
     const clients = world.joinMany(count);
@@ -66,7 +66,7 @@ describe('when a client leaves', () => {
     expect(world.info().clients).toBe(count - 2);
   });
 
-  test('its connection is still probed after its goodbye, because its queue counts until it closes', () => {
+  test('still probes whether the connection has closed, even after a goodbye', () => {
     const world = World.open();
     const [first, second, third] = world.joinMany(3) as [FakeClient, FakeClient, FakeClient];
     world.killClient(first);
@@ -79,7 +79,7 @@ describe('when a client leaves', () => {
     }
   });
 
-  test('its closed connection is detected within a few ticks, however many others come and go', () => {
+  test('detects the closed connection within a few ticks, however many others come and go', () => {
     const count = 3 * PROBES_PER_TICK;
     const world = World.open({ limits: { clients: 2 * count } });
     const clients = world.joinMany(count);
@@ -94,7 +94,7 @@ describe('when a client leaves', () => {
     ).toEqual([expect.objectContaining({ frame: { type: 'unknown' } })]);
   });
 
-  test('because its own server ended the assignment, it has to say hello again', () => {
+  test("requires a new hello if it was the client's own server that ended the assignment", () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
@@ -108,7 +108,7 @@ describe('when a client leaves', () => {
     expect(world.info().clients).toBe(1);
   });
 
-  test('and pings for an assignment that has ended, it is told so', () => {
+  test('answers a ping for the ended assignment with `unknown`', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;

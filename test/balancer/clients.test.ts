@@ -75,7 +75,7 @@ describe('an assignment', () => {
   });
 });
 
-describe('a hello is refused', () => {
+describe("a client's hello to the balancer", () => {
   test.each([
     [
       'from another protocol version',
@@ -83,14 +83,14 @@ describe('a hello is refused', () => {
       `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not 99; reload the web app, or update synod`,
     ],
     ['for another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
-  ])('%s', (_, fields, reason) => {
+  ])('is refused with a reason if it is %s', (_, fields, reason) => {
     const world = World.open();
     const client = world.join('alice');
     world.hello(client, fields);
     expect(client.told.at(-1)).toEqual({ type: 'refused', reason });
   });
 
-  test('if there are as many clients as allowed, until one of them leaves', () => {
+  test('is refused at the limit on clients, until one of them leaves', () => {
     const world = World.open({ limits: { clients: 2 } });
     const [first] = world.joinMany(2);
     const third = world.join('third');
@@ -102,7 +102,7 @@ describe('a hello is refused', () => {
     expect(third.told.at(-1)?.type).toBe('assigned');
   });
 
-  test('but not if the client does not know the name of the cluster', () => {
+  test('is accepted if it names no cluster', () => {
     const world = World.open();
     const client = world.join('alice');
     world.hello(client, { cluster: '' });
@@ -110,7 +110,7 @@ describe('a hello is refused', () => {
   });
 });
 
-describe('before clients can connect', () => {
+describe('while a cluster is starting,', () => {
   test('a client is told how many servers are connected, at once and whenever that changes', () => {
     const world = new World();
     const client = world.join('alice');
@@ -144,7 +144,7 @@ describe('before clients can connect', () => {
     expect(opened()).toHaveLength(1);
   });
 
-  test('two of three new servers are not enough', () => {
+  test('clients keep waiting if only two of three new servers are up', () => {
     const world = new World();
     const client = world.join('alice');
     world.startServer(1, { established: false });
@@ -153,7 +153,7 @@ describe('before clients can connect', () => {
     expect(client.server).toBe(0);
   });
 
-  test('a majority is enough after a moment, if the cluster has served before', () => {
+  test('clients are assigned soon after a majority is up, if the cluster has served before', () => {
     const world = new World();
     const client = world.join('alice');
     world.startServer(1);

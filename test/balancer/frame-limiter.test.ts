@@ -87,7 +87,7 @@ describe('a client that sends too fast', () => {
     expect(world.info().clients).toBe(2);
   });
 
-  test('does not affect other clients even before it says hello', () => {
+  test('gets a bounded number of responses, even before it says hello', () => {
     const world = World.open();
     const count = (peer: string, frame: Parameters<World['balancer']['onClient']>[1]) => {
       let effects = 0;

@@ -3,7 +3,7 @@ import { type FakeClient, World } from './world';
 
 const BYTES = Uint8Array.of(1, 2, 3);
 
-describe('messages', () => {
+describe('messages through the balancer', () => {
   test("are forwarded unparsed to the client's assigned server", () => {
     const world = World.open();
     const client = world.join('alice');
@@ -17,7 +17,7 @@ describe('messages', () => {
     expect(effect?.type === 'payloadToServer' && effect.payload).toBe(BYTES);
   });
 
-  test('arrive once for all addressees, each with its own number', () => {
+  test('to several clients are forwarded as one payload, with a sequence number for each client', () => {
     const world = World.open({ servers: 1 });
     const [first, second] = world.joinMany(2) as [FakeClient, FakeClient];
     world.effects.length = 0;
@@ -35,7 +35,7 @@ describe('messages', () => {
     ]);
   });
 
-  test('on an assignment that has ended are dropped, because the client learns of its next one', () => {
+  test('are silently dropped if a client sends them on an assignment that has ended', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;

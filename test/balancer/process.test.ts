@@ -268,7 +268,7 @@ describe('the balancer on sockets', () => {
     expect(logs.slice(1)).toEqual(['balancer warn: dropped an undecodable frame from a client\n']);
   });
 
-  test('passes messages on to servers and to all addressees', async () => {
+  test("forwards a client's message to its server, and a server's message to all addressed clients", async () => {
     await startBalancer();
     const [one] = await startServers();
     const clients = (await joinMany(4)).filter(({ server }) => server === 1);

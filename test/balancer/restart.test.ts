@@ -15,20 +15,23 @@ describe('a restarted balancer', () => {
     for (const client of clients) world.hello(client, { previous: client.server });
   };
 
-  test.each(['before', 'after'])('leaves all clients where they were, if they come back %s the servers', (order) => {
-    const { world, clients, before } = restarted();
-    if (order === 'before') helloAll(world, [...clients].reverse());
-    // A client that has to wait is on no server. The balancer remembers which server it named.
-    world.pass(300);
-    if (order === 'after') helloAll(world, [...clients].reverse());
-    expect(clients.map(({ server }) => server)).toEqual(before);
-    expect(clients.every((client) => lastOf(client, 'assigned')?.reason === 'balancer-restarted')).toBe(true);
-    world.pass(3000);
-    for (const id of [1, 2, 3]) {
-      const assignments = clients.filter(({ server }) => server === id).map(({ assignment }) => assignment);
-      expect(world.server(id).assigned).toEqual(new Set(assignments));
-    }
-  });
+  test.each(['before', 'after'])(
+    'keeps all clients on their previous servers, if the clients reconnect %s the servers do',
+    (order) => {
+      const { world, clients, before } = restarted();
+      if (order === 'before') helloAll(world, [...clients].reverse());
+      // A client that has to wait is on no server. The balancer remembers which server it named.
+      world.pass(300);
+      if (order === 'after') helloAll(world, [...clients].reverse());
+      expect(clients.map(({ server }) => server)).toEqual(before);
+      expect(clients.every((client) => lastOf(client, 'assigned')?.reason === 'balancer-restarted')).toBe(true);
+      world.pass(3000);
+      for (const id of [1, 2, 3]) {
+        const assignments = clients.filter(({ server }) => server === id).map(({ assignment }) => assignment);
+        expect(world.server(id).assigned).toEqual(new Set(assignments));
+      }
+    },
+  );
 
   test('continues with a majority, and moves the clients of a dead server to the others', () => {
     const { world, clients, before } = restarted();
@@ -56,7 +59,7 @@ describe('a restarted balancer', () => {
     expect(late.assigned.size).toBe(29);
   });
 
-  test('returns clients to their servers that lost their connections while it was stopped', () => {
+  test('assigns clients that lost their connections during a long pause to their previous servers', () => {
     const world = World.open();
     const clients = world.joinMany(6);
     world.pass(LIMITS.clientDeadAfterMs + 1000);

@@ -160,7 +160,7 @@ describe('the death of a server', () => {
     expect(world.logs).toContain('server 2 closed its connection');
   });
 
-  test('is detected at the next tick if the balancer heard of the closed connection too early', () => {
+  test('is detected at the next tick if the socket still looked open at the disconnect event', () => {
     const world = World.open();
     sixOn(world);
     world.perform(world.balancer.onDisconnect('server'));
@@ -206,7 +206,7 @@ describe('the death of a server', () => {
     expect(world.occupancy()).toEqual([0, 10, 10, 10, 10]);
   });
 
-  test('is followed by the next new clients going to it when it is back', () => {
+  test('is evened out after its restart, by assigning all new clients to it', () => {
     const world = World.open();
     world.joinMany(30);
     expect(world.occupancy()).toEqual([10, 10, 10]);
@@ -231,7 +231,7 @@ describe('the death of a server', () => {
     expect(client.told.at(-1)).toMatchObject({ type: 'assigned', server: 3, reason: 'lost' });
   });
 
-  test('that had only hung leaves it without its moved clients when it returns', () => {
+  test('is assumed if it hangs, and its clients stay on other servers when it resumes', () => {
     const world = World.open();
     sixOn(world);
     const hung = world.server(2);
@@ -337,7 +337,7 @@ test('frames that cannot be decoded are counted, and logged at most once per sec
   ]);
 });
 
-test('the balancer sleeps while all is well, and wakes when a silent server is due', () => {
+test('an idle balancer ticks slowly, but still drops a silent server on time', () => {
   const world = World.open({ servers: 1 });
   world.pass(3000);
   expect(world.balancer.tickMs).toBe(600);

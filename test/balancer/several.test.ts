@@ -52,7 +52,7 @@ describe('when the servers change', () => {
     expect(world.held(world.server(1), [])).toBeUndefined();
   });
 
-  test('a restarted balancer needs a server that serves, not a majority of those configured', () => {
+  test('a restarted balancer assigns clients once any server can serve, even if most are not connected', () => {
     const world = new World({ servers: 5 });
     for (const id of [1, 2]) world.startServer(id, { serving: false });
     const client = world.join('anna');

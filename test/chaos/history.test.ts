@@ -17,10 +17,13 @@ test.each<readonly [string, string, string]>([
   ['order', 'a1 a1! c:a1 c:a1', 'a1'],
   ['order', 'a1 b1 a1! c:a1 c:b1', 'a1'],
   ['order,real time', 'a1 c:a1 b1 b1! c:b1', 'b1 a1'],
-])('reports the violation "%s" for the steps %s when the room holds %s', (kinds, steps, kept) => {
-  const found = violationsOf(historyOf(steps, kept)).map((violation) => violation.split(':')[0]);
-  expect([...new Set(found)].join()).toBe(kinds);
-});
+])(
+  'the history checker reports the violation "%s" for the client steps %s and the stored messages %s',
+  (kinds, steps, kept) => {
+    const found = violationsOf(historyOf(steps, kept)).map((violation) => violation.split(':')[0]);
+    expect([...new Set(found)].join()).toBe(kinds);
+  },
+);
 
 test('reports a client that received no messages', () => {
   const history = historyOf('a1 a1!', 'a1').filter(({ type }) => type !== 'saw');

@@ -17,7 +17,7 @@ function planned(servers: readonly string[]) {
 test.each([
   ['123', 1],
   ['12345', 2],
-])('a fault plan for servers %s hits at most %i of them and one balancer at once', (servers, f) => {
+])('a fault plan for the server IDs %s disrupts at most %i servers and one balancer at once', (servers, f) => {
   const episodes = planned([...servers]);
   const max = (names: string) => Math.max(...episodes.map((hit) => [...names].filter((name) => hit.has(name)).length));
   expect([max(servers), max('ab')]).toEqual([f, 1]);

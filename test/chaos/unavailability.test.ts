@@ -6,9 +6,12 @@ test.each([
   ['all clients wait', 'a1 b1 c1 c1! b1! a1!', 30, 50],
   ['there are idle periods, which do not count', 'a1 a1! b:a1 c:a1 a2 a2!', 10, 10],
   ['a post was already waiting at the start of the fault', 'c:c1 b1 b1! a1!', 20, 30],
-])('measures downtime when %s', (_, steps, everybodyMs, somebodyMs) => {
-  expect(unavailabilityIn(historyOf(steps, ''))).toEqual({ everybodyMs, somebodyMs });
-});
+])(
+  'downtime is measured separately for "all clients wait" and "some client waits" when %s',
+  (_, steps, everybodyMs, somebodyMs) => {
+    expect(unavailabilityIn(historyOf(steps, ''))).toEqual({ everybodyMs, somebodyMs });
+  },
+);
 
 test('the downtime table has a row for each kind of fault', () => {
   const kills = Array.from({ length: 201 }, (_, at) => ({ kind: 'kill', everybodyMs: 200 - at, somebodyMs: 2 * at }));

@@ -478,44 +478,47 @@ function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
   return world;
 }
 
-describe('command permissions', () => {
+describe('for commands,', () => {
   const [open, closed] = [worldOf('open', ['reader']), worldOf('closed', KINDS)];
 
   test('the access table has a row for every command', () => {
     expect(namesIn(COMMANDS)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
   });
 
-  test.each([...rowsOf(COMMANDS)])('%s follows the access table', (name, cells) => {
-    expectRow(cells, (who, place) => {
-      const world = who === 'reader' ? open : closed;
-      const state = restored(world.state);
-      const own = [...state.sessions.values()].find(({ device }) => device === keyFor(id(numberOf(who))));
-      const [consumer] = state.people.get(own?.person ?? '')?.consumers ?? [];
-      const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
-        commandsFor(place, who, consumer?.position ?? 0)[name.replace(':other', '')] as Command,
-      ]);
-      // Fakes the server's lookup of message 1, written by the sender or, for `:other`, by Dora.
-      const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
-      const [room = '', author = 0] = [
-        state.resolveRoom(own?.person ?? '', place),
-        state.people.get(writer ?? '')?.number,
-      ];
-      const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
-      const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
-      state.table(Files).put(file);
-      state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
-      const applied = state.apply(world.round, {
-        time: 0,
-        monotonicTime: 0,
-        entries: [{ type: 'resolved', resolved: [], group, messages, erasedAt: 0 }],
+  test.each([...rowsOf(COMMANDS)])(
+    'the command %s is accepted from exactly the roles that the access table allows',
+    (name, cells) => {
+      expectRow(cells, (who, place) => {
+        const world = who === 'reader' ? open : closed;
+        const state = restored(world.state);
+        const own = [...state.sessions.values()].find(({ device }) => device === keyFor(id(numberOf(who))));
+        const [consumer] = state.people.get(own?.person ?? '')?.consumers ?? [];
+        const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
+          commandsFor(place, who, consumer?.position ?? 0)[name.replace(':other', '')] as Command,
+        ]);
+        // Fakes the server's lookup of message 1, written by the sender or, for `:other`, by Dora.
+        const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
+        const [room = '', author = 0] = [
+          state.resolveRoom(own?.person ?? '', place),
+          state.people.get(writer ?? '')?.number,
+        ];
+        const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
+        const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
+        state.table(Files).put(file);
+        state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
+        const applied = state.apply(world.round, {
+          time: 0,
+          monotonicTime: 0,
+          entries: [{ type: 'resolved', resolved: [], group, messages, erasedAt: 0 }],
+        });
+        const isDone = name.startsWith('cancel-upload')
+          ? !state.table(Files).get(file.id)
+          : verdicts(applied)[0] === 'ok';
+        if (!isDone) expect(applied.runs).toHaveLength(0);
+        return isDone;
       });
-      const isDone = name.startsWith('cancel-upload')
-        ? !state.table(Files).get(file.id)
-        : verdicts(applied)[0] === 'ok';
-      if (!isDone) expect(applied.runs).toHaveLength(0);
-      return isDone;
-    });
-  });
+    },
+  );
 });
 
 // ---- Queries, against a server ----------------------------------------------------------------------------------
@@ -717,7 +720,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
   }
 }
 
-describe('query permissions', () => {
+describe('for queries,', () => {
   const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
 
   test('the access table has a row for every query', () => {
@@ -728,7 +731,10 @@ describe('query permissions', () => {
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 
-  test.each([...rowsOf(QUERIES)])('%s follows the access table', (name, cells) => {
-    expectRow(cells, (who, place) => shows(who === 'reader' ? open : closed, who, name, place));
-  });
+  test.each([...rowsOf(QUERIES)])(
+    'the query %s shows data to exactly the roles that the access table allows',
+    (name, cells) => {
+      expectRow(cells, (who, place) => shows(who === 'reader' ? open : closed, who, name, place));
+    },
+  );
 });

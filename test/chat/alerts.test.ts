@@ -65,7 +65,7 @@ test('an alert that ended long ago is forgotten, and an open one is not', () => 
   expect(table.rows().map(({ key }) => key)).toEqual(['tls', 'backup']);
 });
 
-test('the time of the last backup is in the snapshot, and a late duplicate does not renew it', () => {
+test('a snapshot keeps the time of the last backup, and a duplicate backup report does not update it', () => {
   const world = chat();
   for (const round of [0, 7, 7, 0]) {
     world.timeMs += 1000;

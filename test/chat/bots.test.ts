@@ -345,7 +345,7 @@ describe('bot ownership', () => {
     { type: 'remove-person', who: 'bob', text: '' },
     { type: 'erase-person', who: 'bob', confirmed: true },
     { type: 'recover', nick: 'bob', code: code('back') },
-  ])('$type on the owner revokes the tokens of their bots, used or not', (command) => {
+  ])('the command $type, applied to an owner, revokes the used and unused tokens of their bots', (command) => {
     const world = scene();
     world.does(BOB, add('bot', 'unused'));
     expect(

@@ -204,7 +204,7 @@ describe('a bot', () => {
     expect(team.tries('alice', { type: 'take-over-bot', nick: 'robot' })).toBe('no-such-device');
   });
 
-  test('that an admin has taken over stops using their quota when it is removed', () => {
+  test("that an admin has taken over stops counting toward that admin's room quota once it is removed", () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
     team.does('robot', direct('calm'), direct('mal'));
@@ -371,7 +371,7 @@ describe('a member with the largest allowance, their invitees and their bots', (
     ['deletions', MAX_UNERASED_OF_ONE, MAX_UNERASED],
     ['edits', MAX_EDIT_BYTES_OF_ONE, MAX_EDIT_BYTES],
     ['pending commands', 2 * server.pendingBytes, server.pendingBytesOfAll],
-  ])('leave a quarter of the default capacity for %s', (_, share, capacity) => {
+  ])('can together use at most 75 percent of the default capacity for %s', (_, share, capacity) => {
     expect((1 + MAX_INVITATIONS) * share).toBeLessThanOrEqual(0.75 * capacity);
   });
 });

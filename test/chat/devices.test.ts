@@ -265,8 +265,8 @@ describe('a password', () => {
     ['it is removed', ALICE, remove('IRC password')],
     ['the account is recovered', BOB, { type: 'recover', nick: 'alice', code: CODE }],
     ['its person is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
-  ] as const)('when %s', (_, who, command) => {
-    test.each([true, false])('stops working and has no session (used before: %s)', (isUsed) => {
+  ] as const)('is revoked when %s:', (_, who, command) => {
+    test.each([true, false])('it has no session and cannot sign in (password used before: %s)', (isUsed) => {
       const world = World.withTwo().governedBy(BOB);
       world.does(ALICE, add);
       if (isUsed) world.open(IRC, '', { code: PASSWORD });

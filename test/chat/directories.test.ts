@@ -38,7 +38,7 @@ test.each([
   ['locks', 0],
   ['bots', 0],
   ['invitations', 0],
-] as const)('the query for %s returns all rows', (what, others) => {
+] as const)('in a very large chat, the "%s" query returns all rows', (what, others) => {
   expect(runQuery(crowd.state, keyFor(ALICE), what)?.length).toBe(CROWD + others);
 });
 
@@ -80,7 +80,7 @@ test('a list near the size limit has all its rows and fits in one message, whate
 });
 
 test.each(['directory', 'room-directory'] as const)(
-  '%s lists an exact match first, however many names contain it',
+  'the "%s" query lists an exact name match first, however many names contain the search text',
   (what) => {
     const world = World.withTwo();
     for (const [at, name] of ['anna', 'hanna', 'nna'].entries()) {

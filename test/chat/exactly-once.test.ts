@@ -78,7 +78,7 @@ describe('an idempotency key', () => {
     expect(verdicts(world.does(id(0xc), once({ type: 'join', room: 'lobby' })))).toEqual(['not-allowed']);
   });
 
-  test('that has expired is swept even behind a longer-lived key, and at once near a limit', () => {
+  test('is removed by a sweep after it expires, and without delay if its person holds many keys', () => {
     const world = new World();
     const keys = world.state.table(UsedKeys);
     const use = (key: string, until: number) =>

@@ -261,7 +261,7 @@ describe('adding a person to a room', () => {
     ['gus', 16, 8],
     ['carol', 256, 2 + 32],
     ['ivy', 256, 16],
-  ])('stops once %s, with a quota of %i rooms, is in %i rooms', (nick, roomsPerPerson, max) => {
+  ])('stops working once the user %s, whose quota is %i rooms, is in %i rooms', (nick, roomsPerPerson, max) => {
     const { world } = withGuest({}, { roomsPerPerson });
     world.does(BOB, inviteGuest('ivy'));
     for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))

@@ -38,7 +38,7 @@ test("one sender's flood of mentions and threads does not evict inbox items from
   expect(fullDigest(restored(state))).toBe(fullDigest(state));
 });
 
-test('inbox and thread changes replace their rows, so a snapshot cannot reuse stale ones', () => {
+test('inbox and thread updates create new row objects instead of mutating the old ones', () => {
   const item = { room: 'lobby', index: 1, position: 1, author: 1, root: 0, addressed: [] };
   const flags = { isOfBot: false, hasMentions: true, threadOnly: false };
   const steps: ((world: World, both: number[]) => unknown)[] = [
@@ -153,7 +153,7 @@ test("the way a batch of messages is split does not reveal another person's noti
   expect(resolvedOf('lunch')).toEqual(resolvedOf('merger'));
 });
 
-test('a message for more people than one row holds notifies each once, and one who leaves takes it from nobody else', () => {
+test('a message that mentions 70 people counts once for each, even after one of them leaves the room', () => {
   const world = World.withTwo(FIRST_LIMITS);
   const sessions = Array.from({ length: 70 }, (_, at) => id(0x1000 + at));
   for (const [at, session] of sessions.entries())

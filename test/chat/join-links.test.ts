@@ -50,7 +50,7 @@ test.each<[string, (world: World) => unknown]>([
 test.each([
   ['signs out, links stay valid', 'laptop', 'in'],
   ['removes another device, links are revoked', 'stolen', 'bad-code'],
-])('when their creator %s', (_, device, verdict) => {
+])('when the creator of invitation links %s', (_, device, verdict) => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'tom', code: code('tom') });
   world.does(ALICE, { type: 'add-token', name: 'stolen', code: code('token') }, { type: 'invite', code: code('own') });
@@ -115,7 +115,7 @@ test('at the limit on links, a new link replaces only an ended one, and gets a n
   expect(audited(world).at(-1)).toBe(`alice created join link ${number + 1}: 2 uses, 7 days`);
 });
 
-test('/people link takes days, uses and rooms', () => {
+test('/people link parses its days, number of uses and rooms, and rejects values out of range', () => {
   const actionOf = (typed: string) => PEOPLE.action(typed, '', '');
   expect(actionOf('link')).toMatchObject({ invitation: { days: 7, uses: 100, rooms: [] } });
   expect(actionOf('link 30 500 #ops, #2026')).toMatchObject({

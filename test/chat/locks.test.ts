@@ -168,7 +168,7 @@ describe('a lease', () => {
     ['renewed', [RENEW]],
     ['requested again', [lock(LEASE)]],
     ['released and acquired again', [unlock('job'), lock(LEASE)]],
-  ])('survives an expiry entry if it was %s in the meantime', (_, commands) => {
+  ])('is not ended by a late expiry entry if the lock was %s in the meantime', (_, commands) => {
     const world = scene();
     world.does(BOB, lock(LEASE));
     const end = expiry(world, BOB);
@@ -232,7 +232,7 @@ describe("releasing another person's lock", () => {
     ]);
   });
 
-  test('twice does not take the lock from the next waiter', () => {
+  test('a second time is refused, and the next holder keeps the lock', () => {
     const world = scene();
     world.does(BOB, lock());
     world.does(CAROL, lock());
@@ -311,7 +311,7 @@ describe('lock visibility', () => {
   test.each<Command>([
     { type: 'delete-room', room: 'staff', confirmed: true },
     { type: 'leave', room: 'staff', text: '' },
-  ])('a lock outlives its room after $type, but forgets the room and the reason', (command) => {
+  ])('a lock stays held but loses its room and reason when the room disappears after a $type command', (command) => {
     const world = hidden();
     world.does(BOB, command);
     world.timeMs += 30 * 86_400_000;

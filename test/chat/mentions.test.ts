@@ -41,7 +41,7 @@ test.each([
   ['Ame\u0301lie: hi', 'Ame\u0301lie'],
   ['@田中太郎さん@田中さん', '@田中太郎 @田中'],
   ['田中：はい', '田中'],
-])('%j mentions %s', (text, expected) => {
+])('in the message %j, the mentions found are %s', (text, expected) => {
   expect(
     find(text)
       .mentions.map(({ from, to }) => text.slice(from, to))
@@ -79,7 +79,7 @@ test.each([
   '`@bob`',
   '```\n@channel',
   '@allowed',
-])('%j mentions nobody', (text) => expect(find(text)).toEqual({ mentions: [] }));
+])('the message %j mentions nobody', (text) => expect(find(text)).toEqual({ mentions: [] }));
 
 test('@channel has several spellings, and outranks @here', () => {
   const texts = ['@All', '@everyone!', '@channel @here', '@here'];
@@ -93,12 +93,15 @@ test.each([
   ['今deployします', true],
   ['redeployed, old', false],
   ['`deploy` /srv/deploy deploy.sh x.deploy deploy@a.org https://a.org?deploy\n> deploy', false],
-])('whether %j matches a notification keyword: %s', (text, expected) => {
-  const index = new KeywordIndex<string>();
-  index.set('bob', ['old', 'deploy']);
-  index.set('bob', ['deploy', 'c++', '障害']);
-  expect(index.ownersIn(text)).toEqual(expected ? ['bob'] : []);
-});
+])(
+  'the message %j triggers a keyword notification only for a keyword in plain prose (expected: %s)',
+  (text, expected) => {
+    const index = new KeywordIndex<string>();
+    index.set('bob', ['old', 'deploy']);
+    index.set('bob', ['deploy', 'c++', '障害']);
+    expect(index.ownersIn(text)).toEqual(expected ? ['bob'] : []);
+  },
+);
 
 test('only the mentions recorded in a message are highlighted', () => {
   const text = '_@bob_ @a_b_ @nobody';

@@ -53,7 +53,7 @@ describe('a nick', () => {
     ['李_Lee2'],
     ['林ㄌㄧㄣLin'],
     ['𠮷野'],
-  ])('%s is valid and stays as it is', (text) => {
+  ])('such as %s is accepted unchanged', (text) => {
     expect(nick(text)).toBe(text);
   });
 
@@ -65,7 +65,7 @@ describe('a nick', () => {
     ['e\u0301va', 'éva'],
     ['ﺏ', 'ب'],
     ['\u212bsa', 'Åsa'],
-  ])('%s is normalized to %s', (text, expected) => {
+  ])('typed as %s is normalized to %s', (text, expected) => {
     expect(nick(text)).toBe(expected);
   });
 
@@ -115,7 +115,7 @@ describe('a nick', () => {
     ['five combining marks', 'q\u0307\u0323\u0304\u0301\u0306', false],
     ['a repeated combining mark', 'z\u0304\u0304', false],
     ['a combining mark on a dash', 'a-\u0304', false],
-  ])('with %s is valid: %s', (_, text, expected) => {
+  ])('with %s is accepted or refused just like a room name (accepted: %s)', (_, text, expected) => {
     expect([nick(text) !== undefined, room(text) !== undefined]).toEqual([expected, expected]);
   });
 
@@ -130,14 +130,14 @@ describe('a nick', () => {
     ['Cyrillic and Han', 'во中'],
     ['letters with an Arabic digit', 'alice\u0661'],
     ["a letter with another script's mark", 'alice\u064b'],
-  ])('cannot mix %s; the name of a room can', (_, text) => {
+  ])('cannot mix the scripts %s, although a room name can', (_, text) => {
     expect(nick(text)).toBeUndefined();
     expect(why(text)).toContain('cannot mix scripts');
     expect(room(text)).toBe(text);
   });
 
   test.each([['ب\u06612'], ['ب\u06690'], ['ب\u0661\u06f2'], ['\u09672']])(
-    'cannot mix digits: %s; the name of a room can',
+    'cannot mix digits of different scripts, as in %s, although a room name can',
     (text) => {
       expect(nick(text)).toBeUndefined();
       expect(why(text)).toContain('cannot mix digits');
@@ -146,7 +146,7 @@ describe('a nick', () => {
   );
 
   test.each(['NickServ', 'chanserv', 'N1ckServ', 'Nick-Serv_', 'ＯｐｅｒＳｅｒｖ', 'MernoServ'])(
-    'cannot look like a service of IRC: %s; the name of a room can',
+    'cannot resemble an IRC service, as %s does, although a room name can',
     (text) => {
       expect(why(text)).toContain('to which IRC programs send passwords');
       expect([nick(text), room(text) !== undefined, nick('observ')]).toEqual([undefined, true, 'observ']);
@@ -174,7 +174,7 @@ describe('case folding', () => {
     ['e\u0301va', 'ÉVA'],
     ['ıŞIL', 'işil'],
     ['@Zoë', '@ZOË'],
-  ])('%s equals %s', (...names) => {
+  ])('makes the names %s and %s equal', (...names) => {
     expect(new Set(names.map(fold)).size).toBe(1);
   });
 
@@ -197,11 +197,11 @@ describe('lookalike detection', () => {
     ['力', 'カ'],
     ['ŵ', 'w\u0302'],
     ['ƃ\u0323', 'b\u0304\u0323'],
-  ])('%s looks like %s', (...nicks) => {
+  ])('treats the nicks %s and %s as confusable', (...nicks) => {
     expect(new Set(nicks.map(skeletonOf)).size).toBe(1);
   });
 
-  test('a letter that looks like another only in one case does not make those two look alike', () => {
+  test('keeps Eva and Ena distinct, although the Greek Ενα resembles both', () => {
     expect(skeletonsOf('Ενα')).toEqual(['ena', 'eva']);
     expect(skeletonsOf('ΕΝΑ')).toEqual(['ena']);
     expect(skeletonsOf('Eva')).toEqual(['eva']);
@@ -210,12 +210,12 @@ describe('lookalike detection', () => {
     expect(new Set(names.flatMap(skeletonsOf)).size).toBe(names.length);
   });
 
-  test('of ASCII letters and digits, only 1, i, l and 0, o look alike', () => {
+  test('confuses only 1, i, l and 0, o among ASCII letters and digits', () => {
     const letters = [...'abcdefghijklmnopqrstuvwxyz23456789', '0', '1'];
     expect(new Set(letters.map(skeletonOf)).size).toBe(letters.length - 3);
   });
 
-  test('texts that are not names, or very long, are compared unchanged', () => {
+  test('compares texts unchanged if they are very long or are not names', () => {
     for (const text of ['I😀', '1\u{1ccd6}', 'а'.repeat(2000)]) expect(skeletonsOf(text)).toEqual([text]);
   });
 });

@@ -145,15 +145,18 @@ describe('a closed cluster', () => {
 });
 
 describe('a visit (a short-lived session)', () => {
-  test.each(['reading', 'command'] as const)('for %s creates no account, and the device can join later', (visit) => {
-    const world = governed({ sessions: 100 });
-    expect(world.open(CAROL, 'root', { visit })).toMatchObject({ events: [], opened: [{ session: CAROL }] });
-    const done = world.does(CAROL, { type: 'join', room: 'lobby' }, say('lobby', 'x'), { type: 'close' });
-    expect([verdicts(done), world.state.people.size]).toEqual([['not-invited', 'not-invited', 'ok'], 2]);
-    world.does(BOB, { type: 'invite', code: code('x') });
-    expect(refused(world, CAROL, '', { code: code('x') })).toBe('');
-    expect(world.state.personOf(keyFor(CAROL))).toBe(keyFor(BOB));
-  });
+  test.each(['reading', 'command'] as const)(
+    'of the kind "%s" creates no account, and its device can be linked to one later',
+    (visit) => {
+      const world = governed({ sessions: 100 });
+      expect(world.open(CAROL, 'root', { visit })).toMatchObject({ events: [], opened: [{ session: CAROL }] });
+      const done = world.does(CAROL, { type: 'join', room: 'lobby' }, say('lobby', 'x'), { type: 'close' });
+      expect([verdicts(done), world.state.people.size]).toEqual([['not-invited', 'not-invited', 'ok'], 2]);
+      world.does(BOB, { type: 'invite', code: code('x') });
+      expect(refused(world, CAROL, '', { code: code('x') })).toBe('');
+      expect(world.state.personOf(keyFor(CAROL))).toBe(keyFor(BOB));
+    },
+  );
 
   test("from a known device belongs to that device's person", () => {
     const world = governed();
@@ -161,7 +164,7 @@ describe('a visit (a short-lived session)', () => {
     expect(world.state.sessions.get(id(1))?.person).toBe(keyFor(BOB));
   });
 
-  test('by a passer-by leaves no room member behind', () => {
+  test('that joins a room to post once is removed from the member list a minute after it closes', () => {
     const world = governed({ offlineAfterMs: 1e9 });
     world.open(CAROL, 'sender', { visit: 'passer-by' });
     world.does(CAROL, { type: 'join', room: 'lobby' }, say('lobby', 'x'), { type: 'close' });
@@ -169,7 +172,7 @@ describe('a visit (a short-lived session)', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test('for a command creates the first admin, who can later choose a nick once', () => {
+  test("that runs a command with the first admin's key creates that account, whose nick can be chosen later", () => {
     const world = new World({ sessions: 100 }).governedBy(ALICE, { mode: 'closed' });
     const own = { key: keyFor(ALICE), named: true };
     world.open(id(1), 'root', { key: keyFor(ALICE), visit: 'reading' });
@@ -217,7 +220,7 @@ describe('admins', () => {
     mute('bob'),
   ];
 
-  test.each(commands)('alone can use $type', (command) => {
+  test.each(commands)('are the only ones who may send the command $type', (command) => {
     const world = governed();
     const facts = () => [...world.state.people.values(), ...world.state.roomsByKey.values()].map((one) => ({ ...one }));
     const before = JSON.stringify(facts());

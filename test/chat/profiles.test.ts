@@ -53,7 +53,7 @@ test.each([
   [{ timeZone: 'no zone' }, 'bad-text'],
   [{ who: 'alice' }, 'missing-role'],
   [{ who: 'nobody' }, 'missing-role'],
-])('%j is refused, and changes nothing', (fields, code) => {
+])('a profile update with the fields %j is refused, and changes nothing', (fields, code) => {
   const world = World.withTwo();
   expect(verdicts(world.does(BOB, set({ title: 'Boss', ...fields })))).toEqual([code]);
   expect(world.state.table(Profiles).rows()).toEqual([]);

@@ -66,7 +66,7 @@ describe('the gateway that sends push notifications', () => {
 
 describe('a push subscription', () => {
   test.each([{ endpoint: 'http://push.example/' }, { endpoint: 'https://a b' }, { p256dh: 'B' }, { auth: '' }])(
-    'is refused with %j',
+    'is refused if it has the invalid field %j',
     (wrong) => expect(verdicts(withSender().does(BOB, subscribing('one', wrong)))).toEqual(['bad-text']),
   );
 
@@ -85,7 +85,7 @@ describe('a push subscription', () => {
     [BOB, { type: 'remove-device', device: 'phone' }, ['laptop']],
     [ALICE, { type: 'remove-person', who: 'bob', text: '' }, []],
     [ALICE, { type: 'recover', nick: 'bob', code: code('new') }, []],
-  ])('is deleted with its device when session %s sends %j', (by, command, left) => {
+  ])('is deleted when its device is revoked (by session %s, with the command %j)', (by, command, left) => {
     const world = withSender();
     world.does(BOB, { type: 'invite', code: code('phone') }, subscribing('laptop'));
     world.open(PHONE, '', { code: code('phone'), device: 'phone' });
@@ -121,7 +121,7 @@ describe('a push subscription', () => {
   });
 });
 
-test('with a greedy member and a greedy gateway, the state keeps its bounds, and a snapshot has all of it', () => {
+test('a flood of push subscriptions and notifications keeps the state bounded, and survives a snapshot', () => {
   const world = withSender();
   const greed = new Greed('g', { random: seededRandom(1), limits: FIRST_LIMITS, maxBytes: 2000, others: () => [] });
   const largest = { endpoint: endpointOf('').padEnd(1020, 'x') };

@@ -75,7 +75,7 @@ test('a reaction needs a retained message in a room where the sender may post', 
   expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-message', 'ok']);
 });
 
-test("reactions that are not drawn are counted, and one's own are always drawn", () => {
+test("a message with many reactions shows the first ones, the viewer's own, and a count of the rest", () => {
   const reactions = Array.from({ length: 30 }, (_, author) => ({ emoji: `e${author}`, by: [{ nick: 'n', author }] }));
   const badges = badgesFor({ ...messageOf(withMessage()), reactions }, [], 28);
   expect(badges.slice(23).map(({ label }) => label)).toEqual(['e23 1', 'e28 1', '5 more reactions']);

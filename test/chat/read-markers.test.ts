@@ -89,7 +89,7 @@ test('a command with a repeated sequence number does not move the marker', () =>
   expect(known(world.state)).toEqual([['lobby', 1]]);
 });
 
-test('markers are in the digests and in a snapshot', () => {
+test("read markers change the state's digest, and survive a snapshot", () => {
   const [one, other] = [talked(), talked()];
   one.does(ALICE, read('lobby', 1));
   other.does(ALICE, read('lobby', 2));

@@ -254,7 +254,7 @@ test('a silent room is emptied by a limit on age', () => {
   expect(kept(world)).toHaveLength(1);
 });
 
-test('messages before a long silence are deleted before those after it', () => {
+test('retention deletes expired messages from before a long silence, and keeps the newer ones after it', () => {
   const world = governed(LIMITS);
   world.does(ALICE, retain('lobby', 100 * HOUR));
   talk(world, 2);
@@ -283,7 +283,7 @@ test('nobody can read deleted events', () => {
   expect(missedRanges(world.state, bob, 0).map(({ room }) => room)).toEqual(['garden']);
 });
 
-describe('readable ranges', () => {
+describe('the log ranges that a person has missed', () => {
   test('cover current rooms, former rooms and conversations with events after the given position', () => {
     const world = governed();
     world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
@@ -334,13 +334,16 @@ describe('a retention limit', () => {
     );
   }
 
-  test.each([100, 20_000])('of %d ms keeps all newer events, and none that is over 1/30 older', (ageMs) => {
-    play(ageMs, (world, events) => {
-      const young = events.filter(({ time }) => time >= world.timeMs - ageMs);
-      const still = kept(world);
-      expect(still.at(-young.length)?.position).toBe(young[0]?.position);
-      expect(still.length).toBeGreaterThanOrEqual(young.length);
-      expect(still[0]?.time ?? world.timeMs).toBeGreaterThanOrEqual(world.timeMs - ageMs - ageMs / 30);
-    });
-  });
+  test.each([100, 20_000])(
+    'of %d ms keeps all newer events, and none that exceeds the limit by more than 1/30',
+    (ageMs) => {
+      play(ageMs, (world, events) => {
+        const young = events.filter(({ time }) => time >= world.timeMs - ageMs);
+        const still = kept(world);
+        expect(still.at(-young.length)?.position).toBe(young[0]?.position);
+        expect(still.length).toBeGreaterThanOrEqual(young.length);
+        expect(still[0]?.time ?? world.timeMs).toBeGreaterThanOrEqual(world.timeMs - ageMs - ageMs / 30);
+      });
+    },
+  );
 });

@@ -97,7 +97,7 @@ describe('a renamed room', () => {
   test.each([
     ['a new room', join('lobby', true)],
     ['another renamed one', rename('attic', 'lobby')],
-  ])('gives up its old name to %s only at the request of one of its moderators', (_, takeOver) => {
+  ])('lets %s take its old name only if one of its own moderators requests that', (_, takeOver) => {
     const world = World.withTwo();
     world.does(BOB, join('attic'), { type: 'set-moderator', room: 'attic', who: 'alice', on: true });
     world.does(ALICE, join('attic'), say('lobby', 'old'), rename('lobby', 'hall'));
@@ -215,7 +215,7 @@ describe('the rooms that new people start in', () => {
     expect(joins(id(4), '', { code: code('phone') })).toEqual([]);
   });
 
-  test('are neither private nor archived, and only so many', () => {
+  test('cannot be private or archived, and are limited in number', () => {
     const world = World.withTwo({ roomsPerPerson: 100, rooms: 100 }).governedBy(ALICE);
     const [closed, start] = [option('lobby', 'invite-only'), option('lobby', 'auto-join')];
     const done = world.does(

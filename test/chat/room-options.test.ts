@@ -155,7 +155,7 @@ describe('a private room', () => {
     for (const who of [BOB, CAROL]) expect(verdicts(world.does(who, joinLobby))).toEqual(['invite-only']);
   });
 
-  test('is read by exactly those whom it lists, and joined only by those who are shown as invited', () => {
+  test('can be read by exactly its listed members, and joined only by people listed as invited', () => {
     const nick = fc.constantFrom('alice', 'bob', 'carol');
     const command = fc.oneof(
       fc.constantFrom<Command>(joinLobby, joinLobby, leave, isPrivate(true), isPrivate(false), say('lobby', 'x')),
@@ -252,4 +252,6 @@ test.each([
   ['*ab', 'aab', true],
   ['a?', 'a', false],
   ['a', 'ab', false],
-])('whether the wildcard mask %j matches %j: %s', (mask, text, fits) => expect(matches(mask, text)).toBe(fits));
+])('matching the wildcard mask %j against the text %j returns %s', (mask, text, fits) =>
+  expect(matches(mask, text)).toBe(fits),
+);

@@ -27,7 +27,7 @@ test.each([
   ['회의', '내일 회의는', ['회의는']],
   ['🎉', 'done🎉', ['🎉']],
   ['file', 'the ﬁle', ['ﬁle']],
-])('%s is found in %s', (typed, text, wanted) => {
+])('the search query %s matches the message %s, and the matching words are highlighted', (typed, text, wanted) => {
   expect(marked(typed, text)).toEqual(wanted);
 });
 
@@ -39,7 +39,7 @@ test.each([
   ['議会', '明日の会議は十時です'],
   ['かき', 'がき'],
   ['कम', 'काम'],
-])('%s is not found in %s', (typed, text) => {
+])('the search query %s does not match the message %s', (typed, text) => {
   expect(marked(typed, text)).toBeUndefined();
 });
 
@@ -57,7 +57,7 @@ test('only the first 32 occurrences of a word in a text are located', () => {
   expect(placesOf(termsOf('a'), 'a '.repeat(33))[0]).toHaveLength(32);
 });
 
-test('the index gets the same words as the highlighting', () => {
+test('search indexing and highlighting split any text into the same words', () => {
   const unit = fc.constantFrom('a', 'B7', ' ', '!', '\n', 'é', 'x'.repeat(63));
   fc.assert(fc.property(fc.string({ unit }), (text) => spacedWordsOf(text) === ['', ...wordsOf(text), ''].join(' ')));
 });

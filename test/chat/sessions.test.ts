@@ -22,7 +22,7 @@ describe('opening a session', () => {
     expect(world.state.people.get(key)).toMatchObject({ key, nick: 'Alice', devices, rooms: new Map() });
   });
 
-  test('again, by a client that got no answer, starts at the same position', () => {
+  test('a second time, after a lost response, returns the same start position', () => {
     const world = new World();
     world.open(BOB, 'bob');
     world.join(BOB, 'lobby');
@@ -75,7 +75,7 @@ describe('opening a session', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test("with a required nick is refused unless it is the person's, or their former one and still free", () => {
+  test("under an explicit nick is refused, unless it is the person's current nick or a free former one", () => {
     const world = World.withTwo();
     const own = { key: keyFor(BOB), named: true };
     expect(world.open(id(1), 'robert', own).opened[0]?.refusal).toEqual({
@@ -89,7 +89,7 @@ describe('opening a session', () => {
     expect(world.knock(id(3), 'bob', own)).toBe('other-person');
   });
 
-  test('again does not restore an old nick, which another person may have taken', () => {
+  test("again under the person's former nick does not take that nick from its new holder", () => {
     const world = World.withTwo();
     world.does(BOB, { type: 'nick', nick: 'robert' });
     world.open(id(1), 'bob');
@@ -97,7 +97,7 @@ describe('opening a session', () => {
     expect(world.state.nicks.holderOf('bob')).toBe(keyFor(id(1)));
   });
 
-  test('again moves it to the new assignment, brings its person online, and keeps its state', () => {
+  test('again on another connection keeps its state, and brings its person back online', () => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', 'one');
     world.unassign(ALICE);
@@ -320,7 +320,7 @@ describe('commands of a session', () => {
   });
 });
 
-describe('time', () => {
+describe('as time passes,', () => {
   test('event timestamps do not follow a clock that goes back by less than a second', () => {
     const world = World.withTwo();
     world.timeMs = 500;
@@ -352,7 +352,7 @@ describe('time', () => {
   test.each([
     [0, false],
     [1, true],
-  ])("whether a sweep is due %d ms after a session's TTL: %s", (ms, due) => {
+  ])('an offline session is due for cleanup only after its TTL (%d ms past the TTL, due: %s)', (ms, due) => {
     const world = World.withTwo();
     unassign(world, ALICE);
     expect(world.state.sweepDue(world.state.monotonicTime + LIMITS.sessionTtlMs + ms)).toBe(due);

@@ -41,7 +41,7 @@ test.each([
   [quiet('07:00', '07:00'), 'bad-text'],
   [quiet('22:00', '07:00', ''), 'bad-text'],
   [quiet('22:00', '07:00', 'Mars/Olympus'), 'bad-text'],
-])('%j gets the refusal %s', (command, code) => {
+])('with a full keyword list, the settings command %j gives the error code %s', (command, code) => {
   const world = World.withTwo();
   for (let at = 0; at < MAX_KEYWORDS; at += 1) world.does(ALICE, keyword(`w${at}`));
   expect((refusalOf(command, 1000) ?? world.does(ALICE, command).outcomes[0]?.refusal)?.code).toBe(code);
@@ -72,10 +72,13 @@ test.each([
   ['00:00', '02:30', '27T22:59', false],
   ['00:00', '02:30', '27T23:10', true],
   ['00:00', '02:30', '28T01:00', false],
-])('whether quiet hours from %s to %s in Paris apply at %s UTC: %s', (from, to, time, expected) => {
-  const settings = { pausedUntil: 0, quietHours: { from, to }, timeZone: 'Europe/Paris' };
-  expect(isPaused(settings, Date.parse(`2027-03-${time}Z`))).toBe(expected);
-});
+])(
+  "quiet hours from %s to %s follow the user's Paris time zone (at %s UTC, paused: %s)",
+  (from, to, time, expected) => {
+    const settings = { pausedUntil: 0, quietHours: { from, to }, timeZone: 'Europe/Paris' };
+    expect(isPaused(settings, Date.parse(`2027-03-${time}Z`))).toBe(expected);
+  },
+);
 
 test('erasing a person erases their settings', () => {
   const world = World.withTwo().governedBy(ALICE);

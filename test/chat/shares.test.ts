@@ -126,17 +126,20 @@ test('when a person has too many unconfirmed command outcomes, the session with 
   ]);
 });
 
-test.each(['x'.repeat(32), 'a'.repeat(33), 'a'.repeat(31), 'A'.repeat(32)])('the hash %s is refused', (hash) => {
-  const world = World.withTwo().governedBy(ALICE);
-  const done = world.does(
-    ALICE,
-    { type: 'invite', code: hash },
-    { type: 'add-password', name: '', code: hash },
-    { type: 'invite-person', nick: 'carol', code: hash },
-    { type: 'recover', nick: 'bob', code: hash },
-  );
-  expect(verdicts(done)).toEqual(Array(4).fill('bad-code'));
-});
+test.each(['x'.repeat(32), 'a'.repeat(33), 'a'.repeat(31), 'A'.repeat(32)])(
+  'invitations, passwords and recoveries refuse the malformed code hash %s',
+  (hash) => {
+    const world = World.withTwo().governedBy(ALICE);
+    const done = world.does(
+      ALICE,
+      { type: 'invite', code: hash },
+      { type: 'add-password', name: '', code: hash },
+      { type: 'invite-person', nick: 'carol', code: hash },
+      { type: 'recover', nick: 'bob', code: hash },
+    );
+    expect(verdicts(done)).toEqual(Array(4).fill('bad-code'));
+  },
+);
 
 describe('anonymous users', () => {
   const withAnonymousUsers = (limits: Partial<ChatLimits>) => {

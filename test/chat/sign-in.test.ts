@@ -41,13 +41,16 @@ test.each([
   ['chat.example.org', true],
   ['new.example.org', false],
   ['example.org', false],
-])('with the chat at %s, a chat.example.org passkey is a usable credential: %s', (webHost, counts) => {
-  const world = World.withTwo().governedBy(ALICE, { webHost });
-  world.does(BOB, { ...addPasskey(1), origin: 'https://chat.example.org:8443' });
-  expect(methods(world)).toMatchObject({ rows: [{ passkey: counts }] });
-  world.does(BOB, { type: 'remove-device', device: 'laptop' });
-  expect(names(world)).toEqual(counts ? ['passkey'] : ['laptop', 'passkey']);
-});
+])(
+  'a passkey for chat.example.org counts as a credential only on that host (chat at %s, counts: %s)',
+  (webHost, counts) => {
+    const world = World.withTwo().governedBy(ALICE, { webHost });
+    world.does(BOB, { ...addPasskey(1), origin: 'https://chat.example.org:8443' });
+    expect(methods(world)).toMatchObject({ rows: [{ passkey: counts }] });
+    world.does(BOB, { type: 'remove-device', device: 'laptop' });
+    expect(names(world)).toEqual(counts ? ['passkey'] : ['laptop', 'passkey']);
+  },
+);
 
 test('a new recovery code replaces the old one, and is neither a password nor a token', () => {
   const world = prepared();

@@ -156,7 +156,7 @@ test('servers whose states differ at a round have different digests there', () =
   );
 });
 
-test('the readable ranges after a position are those where the person was a member and that are still kept', () => {
+test("a person's missed events are exactly the retained ones from rooms that they were in at the time", () => {
   fc.assert(
     fc.property(logs, fc.nat(60), (log, after) => {
       const state = new ChatMachine();

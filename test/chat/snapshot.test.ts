@@ -207,7 +207,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ],
     ['a future room position', field([5, 2, 4], 99_999), 'room lobby refers to a log position after the snapshot'],
     ['no retention floor', field([5, 2, 7], []), `position: ${NO_COUNT}`],
-  ])('%s', (_, spoil, reason) => {
+  ])('this defect: %s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(9);
     spoil(chunks);

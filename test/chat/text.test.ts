@@ -55,7 +55,7 @@ describe('texts packed into one buffer', () => {
     );
   });
 
-  test('are plain if each is printable ASCII, not blank, and short enough', () => {
+  test('pass `arePlain` only if each is printable ASCII, not blank, and within the length limit', () => {
     const plain = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 9 }), { minLength: 1, maxLength: 4 });
     fc.assert(
       fc.property(plain, (texts) => {

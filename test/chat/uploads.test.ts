@@ -137,7 +137,7 @@ test.each<[string, (world: World) => unknown]>([
   expect([world.state.table(Files).used, world.state.unerased.files.length]).toEqual([0, 1]);
 });
 
-test('chunks without a message are dropped after an hour, and one that comes later is erased as well', () => {
+test('an unfinished upload is dropped after an hour, and a chunk that arrives later is queued for erasure', () => {
   const world = World.withTwo();
   send(world, ALICE, 1);
   world.does(ALICE, upload(2));

@@ -90,11 +90,14 @@ test.each([
     65,
     /move them away/,
   ],
-])('%s gives a one-line error and the matching exit status', async (_, mistake, command, status, expected) => {
-  mistake();
-  const failure = await failureOf(command);
-  expect([failure.status, failure.message.split('\n')]).toEqual([status, [expect.stringMatching(expected)]]);
-});
+])(
+  'a command that meets %s fails with a one-line error and the matching exit status',
+  async (_, mistake, command, status, expected) => {
+    mistake();
+    const failure = await failureOf(command);
+    expect([failure.status, failure.message.split('\n')]).toEqual([status, [expect.stringMatching(expected)]]);
+  },
+);
 
 test.each([
   ['no keys', gone('keys')],
@@ -102,7 +105,7 @@ test.each([
   ['a truncated server key', file('keys/server-1.key', '{"clu')],
   ['a truncated client key', file('keys/client.key', '{"clu')],
   ['a truncated key list', file('keys/public.json', '{"clu')],
-])('%s: the command that the error names repairs it', async (_, mistake) => {
+])('with %s, running the keygen command that the error suggests fixes the problem', async (_, mistake) => {
   mistake();
   const { message } = await failureOf(useKeys);
   if (/move \S+ away/.test(message)) fs.renameSync(at('keys'), at('away'));

@@ -54,7 +54,7 @@ describe('a configuration is accepted', () => {
     expect(config.servers[0]?.dataDir).toBe(path.resolve(CONFIGS, `../data/cluster-${size}/server-1`));
   });
 
-  test('for all clusters of the repository at the same time', () => {
+  test('for each example cluster in the repository, and they share no name, address or folder', () => {
     const configs = readdirSync(CONFIGS).map((name) => loadConfig(path.join(CONFIGS, name)));
     const addresses = configs.flatMap(({ balancers, servers }) => [
       ...balancers.flatMap((one) => [one.clients, one.servers]),
@@ -74,7 +74,7 @@ describe('a configuration is accepted', () => {
     expect(config.limits.paxos).toMatchObject({ heartbeatMs: 50, windowRounds: 8, batchBytes: 262_144 });
   });
 
-  test('and needs invitations unless it says otherwise', () => {
+  test('without an access mode, which defaults to invitation only', () => {
     const without = (config: Written) => Object.assign(config, { access: undefined, people: undefined });
     expect(load(written(without)).access).toEqual({ mode: 'closed', unlimited: [], anonymousUsers: false });
     const [firstAdmin, url] = ['A'.repeat(43), 'https://chat.example.org'];
@@ -82,7 +82,7 @@ describe('a configuration is accepted', () => {
     expect(open).toMatchObject({ url, access: { mode: 'open', firstAdmin } });
   });
 
-  test('and each setting has its effect', () => {
+  test('with custom timeouts and limits, which reach the components that use them', () => {
     const config = load(
       written((config) => {
         config.timeouts = { electionTimeoutMs: 800 };
@@ -144,7 +144,7 @@ describe('the address where a process listens', () => {
     ['tcp://localhost:7302', 'tcp://localhost:7302'],
     ['tcp://10.0.0.1:7302', 'tcp://10.0.0.1:7302'],
     ['tcp://[2001:db8::1]:7302', 'tcp://[2001:db8::1]:7302'],
-  ])('for %s defaults to %s', (pub, expected) => {
+  ])('is derived from its public address: %s gives %s', (pub, expected) => {
     expect(listening((config) => Object.assign(server(config, 0), { pub }))[1]).toBe(expected);
   });
 
@@ -195,7 +195,7 @@ describe('the address where a process listens', () => {
   });
 });
 
-describe('a configuration is refused with', () => {
+describe('loading a configuration', () => {
   test.each<[string, (config: Written) => void, string]>([
     [
       'a wrong type',
@@ -296,7 +296,7 @@ describe('a configuration is refused with', () => {
       },
       'timeouts.electionTimeoutMs: found 100, allowed: a whole number of milliseconds from 200 to 600000',
     ],
-  ])('%s', (_, change, line) => {
+  ])('fails with one line that describes the mistake: %s', (_, change, line) => {
     expect(problems(written(change))).toEqual([line]);
   });
 
@@ -309,7 +309,7 @@ describe('a configuration is refused with', () => {
     'tcp://a b:1',
     'ipc:///x',
     'tcp://::1:7101',
-  ])('the address %s', (address) => {
+  ])('fails for the invalid address %s', (address) => {
     const text = written((config) => {
       config.balancer.servers = address;
     });
@@ -317,7 +317,7 @@ describe('a configuration is refused with', () => {
   });
 
   test.each(['tcp://localhost:1', 'tcp://[::1]:7101', 'tcp://node-1.example.org:65535'])(
-    'an invalid address only: %s is accepted',
+    'succeeds for the valid address %s',
     (address) => {
       const text = written((config) => {
         config.balancer.servers = address;
@@ -327,7 +327,7 @@ describe('a configuration is refused with', () => {
   );
 
   test.each(['', '/../server-1', '/inner'])(
-    'a data folder that is the same as, or inside, that of another server: %p',
+    'fails if a data folder is the same as, or inside, that of another server: %p',
     (inner) => {
       const text = written((config) => {
         server(config, 2).dataDir = `${server(config, 0).dataDir}${inner}`;
@@ -338,7 +338,7 @@ describe('a configuration is refused with', () => {
     },
   );
 
-  test('all of its problems listed at once', () => {
+  test('reports all of its problems at once', () => {
     const text = written((config) => {
       delete config.cluster;
       config.storage = 'tape';
@@ -347,7 +347,7 @@ describe('a configuration is refused with', () => {
     expect(problems(text)).toHaveLength(3);
   });
 
-  test.each(['[]', 'null', '3', '"text"'])('a file that holds %s', (text) => {
+  test.each(['[]', 'null', '3', '"text"'])("fails if the file's whole content is %s", (text) => {
     expect(problems(text)).toEqual([
       expect.stringMatching(/^the whole file: found .*, allowed: an object with cluster/),
     ]);

@@ -100,7 +100,7 @@ test.each([
   ['colour', 'x', /^colour: unknown key, allowed: theme/],
   ['theme', 'pink', /^theme: found "pink", allowed: dark, light/],
   ['__proto__', 'x', /^__proto__: unknown key/],
-])('%s %s is refused, and nothing is written', (key, text, problem) => {
+])('setting the preference %s to %s is refused, and nothing is written', (key, text, problem) => {
   expect(changed(key, text)).toEqual({ problem: expect.stringMatching(problem) });
   expect(readdirSync(folder)).toEqual([]);
 });

@@ -30,7 +30,7 @@ function digestOf(messages: readonly Record<string, unknown>[]): string {
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
-test('a backup under load has all acknowledged posts; running clients and a stale server adopt its restore', async () => {
+test('a backup under load has all acknowledged posts, and clients and a stale server continue from its restore', async () => {
   const [cluster, single] = [await created(3), await created(1)];
   const backup = path.join(cluster.folder, 'backup');
   cluster.startAll();
@@ -119,7 +119,7 @@ test('somebody from an imported log gets their nick by an invitation, and an exp
   ]);
 }, 120_000);
 
-test('if a round crashes every server, a backup from a stopped folder has all confirmed before it', async () => {
+test('if one round crashes every server, a backup of a data folder rescues the messages confirmed before it', async () => {
   const cluster = await created(3);
   const rescued = path.join(cluster.folder, 'rescued');
   const withBug = (FATAL: string, ...args: readonly string[]) => {
@@ -159,7 +159,7 @@ test('if a round crashes every server, a backup from a stopped folder has all co
   expect((await run(cluster, 'history', '--json')).match(/(?<="text":")\w+/g)).toEqual(['before', 'after']);
 }, 120_000);
 
-test('a Slack export replaces a used cluster only when told to; then its links work, and a bot gets its name back', async () => {
+test('a Slack import overwrites a used cluster only on request; invitations then work, and bots reclaim their names', async () => {
   const cluster = await created(1);
   const at = (name: string) => path.join(cluster.folder, name);
   mkdirSync(at('slack/general'), { recursive: true });

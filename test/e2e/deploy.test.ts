@@ -43,11 +43,14 @@ test.each([
   ['c*) echo no route >&2; exit 255;;', 'cannot log in as root (no route)'],
   ['c*) exit 102;;', 'has no Node'],
   ['c*) echo a;;', 'is the same machine as a.example.org'],
-])('if the last host answers with "%s", one line says why, and no host is changed', (cases, why) => {
-  const { status, stderr, log } = deploy(cases);
-  expect([status, ...stderr.trim().split('\n')]).toEqual([1, expect.stringContaining(`c.example.org: ${why}`)]);
-  expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
-});
+])(
+  'a deploy changes no host and says why in one line if the last host fails its check (simulated by "%s")',
+  (cases, why) => {
+    const { status, stderr, log } = deploy(cases);
+    expect([status, ...stderr.trim().split('\n')]).toEqual([1, expect.stringContaining(`c.example.org: ${why}`)]);
+    expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
+  },
+);
 
 test("a copy of a host's folder is deployed to that host, and not to this machine", () => {
   const { log } = deploy('a*) exit 255;;', 'mine/a.example.org', 'a.example.org');

@@ -18,7 +18,7 @@ function textsOf(output: string): readonly string[] {
     .map((line) => (JSON.parse(line) as { text: string }).text);
 }
 
-test('prints all messages of a room, a part of them, or those that a search finds', async () => {
+test('synod history prints all messages of a room, a range of them, or the matches of a search', async () => {
   cluster = await Cluster.create();
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   cluster.startAll();

@@ -121,7 +121,7 @@ describe('the installed package', () => {
   });
 });
 
-test('three replicas agree, though their leader crashes', async () => {
+test('in the example program replicas.js, three replicas agree although their leader crashes', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [path.join(project, 'replicas.js')]);
   const words = stdout
     .trim()
@@ -132,7 +132,7 @@ test('three replicas agree, though their leader crashes', async () => {
   expect(words[0]?.match(/still-here-\d/g)).toHaveLength(2);
 });
 
-test('the bot answers in rooms and conversations, but no notice and no bot, and leaves on SIGTERM', async () => {
+test('the example bot answers !ping in rooms and direct messages, ignores notices and bots, and exits on SIGTERM', async () => {
   const [alice, twin] = [await person('alice'), await bot()];
   await twin.send({ type: 'add-consumer', name: 'pings' });
   await alice.post('ops', '!ping', { isNotice: true });
@@ -241,7 +241,7 @@ test('a consumer commits nothing when its loop breaks, and continues after refus
   expect((await chat.history('ops', { limit: 3 })).map(({ text }) => text)).toEqual(['end', 'got one', 'got two']);
 });
 
-test('a post is in the log once, and a command keeps its lock, even if the leader dies', async () => {
+test('when the leader is killed, each library post is logged once, and a running lock holder keeps its lock', async () => {
   const code = `
     import { connect } from 'synod';
     const chat = await connect({ key: process.argv[1], nick: 'writer' });

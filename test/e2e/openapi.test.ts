@@ -58,7 +58,7 @@ function callerOf(token: string) {
   };
 }
 
-test('real results and events have the fields and types that the document says', async () => {
+test('real API results and events have the fields and types that the OpenAPI document declares', async () => {
   const call = callerOf(String((await alice.command('/devices token')).token));
   const room = 'ops';
   await call('join', { room });

@@ -30,19 +30,30 @@ function statusOf(history: readonly object[], what = 'posts'): number | null {
 (lack ? describe.skip : describe)('Porcupine', () => {
   afterAll(removeFolder);
 
-  test.each(RIGHT)('accepts as linearizable: %s', (_, steps, kept) => expect(statusOf(historyOf(steps, kept))).toBe(0));
+  test.each(RIGHT)('the Porcupine checker accepts a chat history as linearizable: %s', (_, steps, kept) =>
+    expect(statusOf(historyOf(steps, kept))).toBe(0),
+  );
 
-  test.each(NOT_LINEARIZABLE)('detects "%s" in the history %s, if the room has %s', (_, steps, kept) => {
-    expect(statusOf(historyOf(steps, kept))).toBe(1);
-  });
+  test.each(NOT_LINEARIZABLE)(
+    'the Porcupine checker finds the violation "%s" in the client steps %s with the stored messages %s',
+    (_, steps, kept) => {
+      expect(statusOf(historyOf(steps, kept))).toBe(1);
+    },
+  );
 
-  test.each(RIGHT_LOCKS)('accepts %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(0));
+  test.each(RIGHT_LOCKS)('the Porcupine checker accepts a correct lock history: %s', (_, steps) =>
+    expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(0),
+  );
 
-  test.each(WRONG_LOCKS)('detects %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1));
+  test.each(WRONG_LOCKS)('the Porcupine checker rejects an incorrect lock history: %s', (_, steps) =>
+    expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1),
+  );
 
-  test.each(['posts', 'locks'])('refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
+  test.each(['posts', 'locks'])('the Porcupine checker refuses an empty history of the kind "%s"', (what) =>
+    expect(statusOf([], what)).toBe(2),
+  );
 
-  test("agrees with our checker on an hour's history, also with two messages swapped where a part ends", () => {
+  test("Porcupine and our own checker both accept an hour's history, and reject it with two messages swapped", () => {
     const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];
     expect(verdicts(longHistory())).toEqual([0, 0]);
     expect(verdicts(longHistory(57_999))).toEqual([1, 1]);

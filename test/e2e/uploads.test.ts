@@ -93,7 +93,7 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   expect(await run('history', '--search', WORD)).toMatchObject({ status: 0, stdout: '' });
 });
 
-test('the window sends and saves a file, a link serves it harmlessly, and IRC clients upload and search', async () => {
+test('files can be sent and saved in the terminal, downloaded safely by link, and uploaded and searched over IRC', async () => {
   cluster = await Cluster.create({ servers: 1 });
   cluster.configure(({ limits }) => Object.assign(limits, { fileBytes: 1_000_000 }));
   cluster.startAll();

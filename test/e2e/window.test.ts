@@ -99,7 +99,7 @@ test('the window reports a lost majority at once, and posts typed meanwhile are 
   }
 });
 
-test(`${EARLIER} messages are paged back, each of them once`, async () => {
+test(`PgUp scrolls back through all ${EARLIER} earlier messages, and shows each once`, async () => {
   const running = await started();
   const poster = running.client('poster');
   await poster.joined();

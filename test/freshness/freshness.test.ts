@@ -79,7 +79,7 @@ test('an open client shows what a fresh one shows after a random sequence of com
   );
 });
 
-test('every public command is applied with invented arguments, unless it is listed with a reason', async () => {
+test('the test generator produces an accepted instance of every public command, except the listed ones', async () => {
   const isDestructive = (type: string) => Number(/^(remove|erase|delete|retain|leave|kick|mute|make-guest)/.test(type));
   const types = [...DESCRIPTIONS.keys()].sort((a, b) => isDestructive(a) - isDestructive(b));
   const refused = await check(
@@ -92,7 +92,10 @@ test('every public command is applied with invented arguments, unless it is list
 for (const [situation, steps] of Object.entries(EXAMPLES))
   test(`an open client shows what a fresh one shows after ${situation}`, async () => void (await check(steps)));
 
-test.each(STILL_DIFFERENT)('an open client still differs from a fresh one in %j', async (aspects, steps) => {
-  const { differences } = await play(steps);
-  expect([...new Set(differences.map(({ aspect }) => aspect))]).toEqual(expect.arrayContaining([...aspects]));
-});
+test.each(STILL_DIFFERENT)(
+  'known limitation: a long-running client differs from a newly opened one in the aspects %j',
+  async (aspects, steps) => {
+    const { differences } = await play(steps);
+    expect([...new Set(differences.map(({ aspect }) => aspect))]).toEqual(expect.arrayContaining([...aspects]));
+  },
+);

@@ -119,7 +119,7 @@ describe('a server with the default rates', () => {
     expect(server.acked(MAL, MAL).length + server.toldTo(MAL, 'failed').length).toBe(40);
   });
 
-  test('charges for sending the outcomes of repeated commands again', () => {
+  test('rate-limits its acknowledgements to a client that keeps resending the same command', () => {
     const { server } = setUp();
     for (let times = 0; times < 40; times += 1) server.submit(MAL, MAL, 3, [say(text)]);
     expect(server.toldTo(MAL, 'acks').length).toBeLessThanOrEqual(AFFORDED);

@@ -125,7 +125,7 @@ test('every text and list of the state has a bound', () => {
   expect(unboundedFields(LIMITS)).toEqual([]);
 });
 
-test('the greedy member sends every kind of command', () => {
+test('the generator that simulates an abusive member produces every kind of command', () => {
   const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, maxBytes: 100, others: () => [] });
   const sent = new Set(
     Array.from({ length: 1200 }, () =>

@@ -14,7 +14,7 @@ test('packed numbers are unpacked exactly', () => {
   );
 });
 
-test('a flat list validates every field', () => {
+test('decoding a flattened list of records rejects an invalid field and too many records', () => {
   const read = (...values: unknown[]) => fromRow(flatListOf({ room: text, index: count }, 2), [values], 'list');
   expect(read('a', 1, 'b', 2)).toEqual(['a', 1, 'b', 2]);
   expect(() => read('a', 1, 'b', -2)).toThrow('index: not a whole number');

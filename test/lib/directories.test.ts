@@ -32,7 +32,7 @@ test.each([1, 2, 3, 4, 5].flatMap((call) => ['a', 'a/b', 'a/b/c'].map((made) => 
   },
 );
 
-test('shareIdentity succeeds if another process creates the second name first', () => {
+test('shareIdentity succeeds if another process creates the same link to the key file first', () => {
   const [file, other] = [path.join(folder, 'bob.pem'), path.join(folder, 'robert.pem')];
   fs.writeFileSync(file, 'key');
   jest.spyOn(fs, 'linkSync').mockImplementation((from, to) => {

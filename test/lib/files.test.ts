@@ -64,7 +64,7 @@ describe('an escaped file name', () => {
     ['a/b', 'a%2fb'],
     ['été', 'été'],
     ['%2f', '%252f'],
-  ])('for %s is %s', (name, expected) => {
+  ])('for the name %s is the path-safe text %s', (name, expected) => {
     expect(fileName(name)).toBe(expected);
   });
 

@@ -9,6 +9,6 @@ test.each([
   ['a process with an id that nobody has is gone', own.replace(/-\d+-/, '-4194304999-'), 'gone'],
   ['a process on another host, or before the last boot, is unknown', 'abc-1-1', 'unknown'],
   ['a malformed process mark counts as gone', 'x', 'gone'],
-])('%s', (_, mark, state) => {
+])('the check whether a recorded process is still alive finds that %s', (_, mark, state) => {
   expect(stateOfProcess(mark)).toBe(state);
 });

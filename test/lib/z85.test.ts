@@ -10,7 +10,7 @@ test('encodes only the view of a larger buffer', () => {
   expect(z85(whole.subarray(3, 7))).toBe('Hello');
 });
 
-test('encodes all bits unset, and all bits set', () => {
+test('Z85 encodes four 0x00 bytes and four 0xff bytes to their known texts', () => {
   expect(z85(new Uint8Array(4))).toBe('00000');
   expect(z85(new Uint8Array(4).fill(255))).toBe('%nSc0');
 });

@@ -41,7 +41,7 @@ class Watch {
   }
 }
 
-test('a dead host causes one alert within two minutes, including its gateway, and one when it is back', () => {
+test('a dead host causes one alert for all its processes within two minutes, and one notice when it is back', () => {
   const watch = new Watch();
   const servers = [server(1), server(2), { id: 3, state: 'unreachable' } as const];
   expect(watch.during(20_000, report({ servers }))).toEqual([]);
@@ -62,7 +62,7 @@ test.each<[string, ClusterReport]>([
   ['server 1 on node1 has only 5 GB', withAll({ disk: { freeBytes: 5 * GIB, sizeBytes: 100 * GIB } })],
   ['Renewal can fail while a dead host is still in DNS', withAll({}, () => ({ certificate: expiringIn(9) }))],
   ['the last backup is 3 days old', withAll({ backup: { round: 1, ageMs: 3 * DAY_MS } })],
-])('announces once, and resolves once: %s', (text, found) => {
+])('the problem "%s" causes one alert, and one "Resolved" message when it ends', (text, found) => {
   const watch = new Watch();
   expect(watch.during(10 * MINUTE_MS, found)).toEqual([expect.stringContaining(text)]);
   expect(watch.during(10 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
@@ -99,7 +99,7 @@ test.each([
   expect(counts).toEqual([1, 1, 0, 0]);
 });
 
-test('a full disk is not resolved by the death of its server, but by its removal', () => {
+test('a full-disk alert stays open when its server dies, and is resolved when the server is removed', () => {
   const watch = new Watch();
   watch.during(2 * MINUTE_MS, withFree(5));
   expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('Alert: server 3')]);

@@ -120,7 +120,7 @@ test.each<[string, ClusterReport]>([
   ['a cluster of one day has no backup', withAll({ backup: { round: 0, ageMs: DAY_MS } })],
 ])('raises no alarm if %s', (_, found) => expect(failing(found)).toEqual([]));
 
-test('without hairpin NAT, a dead gateway is still found by its own server', () => {
+test('if hosts cannot reach their public URLs, a dead gateway is still detected by a probe from its own host', () => {
   const found = withAll({}, ({ isLocal }, from) => (!isLocal || from === 2) && NO_ANSWER);
   expect(failing(found)).toEqual(['warning: https://node2/ does not answer (timeout)']);
 });
@@ -144,7 +144,7 @@ test('a configuration that differs from the members of the log is a problem', ()
   ]);
 });
 
-test('the metric has the level of each check', () => {
+test('each failing health check is exported as a metric whose value is its severity', () => {
   expect(checkMetrics(checked(WITHOUT_NODE_3))[0]?.values.filter(({ value }) => value > 0)).toEqual([
     { labels: { subject: 'servers', name: 'server 3' }, value: 2 },
     { labels: { subject: 'balancers', name: 'balancer 3' }, value: 2 },

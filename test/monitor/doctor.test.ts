@@ -53,7 +53,7 @@ test.each<[Partial<WebProbe>, string]>([
   [{ status: 200 }, 'problem: U answers, but WebSockets do not get through'],
   [{ status: 502 }, 'problem: U answers with 502'],
   [{ error: 'ENOTFOUND' }, 'warning: this host cannot reach U: ENOTFOUND'],
-])('diagnoses the web app from the probe result %j', (webApp, expected) => {
+])('synod doctor says what, if anything, is wrong with the web app for the probe result %j', (webApp, expected) => {
   expect(diagnosed({ webApp: { url: 'U', status: 0, error: '', ...webApp } }).join()).toBe(expected);
 });
 
@@ -120,7 +120,7 @@ test.each<[string, Partial<Checkup>]>([
   ['problem: server 3: a sync takes 900.0 ms', { disk: { ...DISK, syncUs: 900_000 } }],
   ['problem: server 3 cannot write to its data folder (EROFS)', { disk: { ...DISK, error: 'EROFS' } }],
   ['warning: server 3 has its data in memory', { disk: { ...DISK, isMemory: true } }],
-])('reports "%s"', (text, checkup) => {
+])('synod doctor reports a faulty host with the finding "%s"', (text, checkup) => {
   expect(found({ checkup: { ...WELL, ...checkup } })).toEqual([expect.stringContaining(text)]);
 });
 
@@ -135,7 +135,7 @@ test('blames the clock that differs from the majority, and does not take a slow 
   expect(found({ clock: { aheadMs: 1500, errorMs: 700 } })).toEqual([]);
 });
 
-test('a server does one checkup at a time, answers meanwhile, and never passes an old one off as new', async () => {
+test('a server runs one health check at a time, replies "not yet" meanwhile, and returns no stale result', async () => {
   const { core } = new ServerHarness();
   const check = jest.fn(async () => WELL);
   const tools = new ToolRequests(check, () => core.status());

@@ -26,7 +26,7 @@ async function sendRequest(path: string, options: RequestOptions = {}) {
 
 afterEach(() => server?.close().closeAllConnections());
 
-test('a port alone serves OpenMetrics to this host', async () => {
+test('given only a port, the metrics endpoint listens on 127.0.0.1 and serves OpenMetrics', async () => {
   await open();
   expect(server?.address()).toMatchObject({ address: '127.0.0.1' });
   for (const { type, body } of [await sendRequest('/metrics'), await sendRequest('/metrics?again')]) {

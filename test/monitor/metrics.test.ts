@@ -63,7 +63,7 @@ test('a server that cannot serve, or does not vote, is not ready', () => {
   expect(serverHealth({ ...figures, status: recovering })).toMatchObject({ isReady: false });
 });
 
-test('the watchdog is fed while a gateway waits for a balancer', () => {
+test('a gateway keeps sending systemd watchdog notifications while it has no balancer', () => {
   const health = gatewayHealth('no balancer');
   const [notify, every] = [jest.fn(), jest.fn()];
   keepNotifying(notify, () => health, { every } as unknown as Timers, '20000000');

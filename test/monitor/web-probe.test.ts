@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { GatewayProbes } from '../../src/monitor/web-probe';
 import { CONFIG } from './reports';
 
-test('a server probes /readyz below the URL, by its name and on its own host, and says why nothing answers', async () => {
+test("a server probes the gateway's /readyz both by public URL and locally, and records connection errors", async () => {
   const gateway = createServer(({ url }, response) => response.writeHead(url === '/chat/readyz' ? 200 : 404).end());
   await once(gateway.listen(0, '127.0.0.1'), 'listening');
   const url = `http://localhost:${(gateway.address() as AddressInfo).port}/chat/`;

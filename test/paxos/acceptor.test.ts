@@ -58,7 +58,7 @@ describe('the acceptor', () => {
     expect(sent(bench.flush(), 'Promise').map(({ granted }) => granted)).toEqual([true, false]);
   });
 
-  test('promises a ballot by accepting a value in it', () => {
+  test("refuses lower ballots after accepting a value, as if it had promised that value's ballot", () => {
     const bench = new Bench();
     bench.step(3, accept(ballot(4, 3), 0, 'a'));
     expect(writesOf(bench).at(-1)?.state?.promised).toEqual(ballot(4, 3));

@@ -3,8 +3,8 @@ import { accepted, Bench, ballot, sent } from './bench';
 const acceptsOf = (effects: Parameters<typeof sent>[0]) =>
   sent(effects, 'Accept').map(({ round, value }) => `${round}:${Buffer.from(value).toString() || 'nop'}`);
 
-describe('phase 1', () => {
-  test('asks for all rounds that are not committed', () => {
+describe('Paxos phase 1', () => {
+  test('sends a Prepare that starts at the first uncommitted round', () => {
     const held = ['a', 'b'].map((text, round) => accepted(round, ballot(1, 2), text));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });
     bench.becomeCandidate();

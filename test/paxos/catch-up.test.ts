@@ -11,7 +11,7 @@ const values = (from: number, count: number, committed: number) =>
     first: 0,
   }) as const;
 
-describe('catch-up', () => {
+describe('a replica that is catching up', () => {
   test('asks the leader for committed rounds that have not arrived after a short time', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
@@ -78,14 +78,17 @@ describe('catch-up', () => {
   test.each([
     [2, 80, 3],
     [3, 280, 2],
-  ])('does not wait long for server %d once its connection has closed', (gone, requestedAfterMs, other) => {
-    const bench = new Bench();
-    bench.step(2, heartbeat(3));
-    bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0, busy: false });
-    expect(requestsTo(bench.wait(requestedAfterMs), 'RequestValue').at(-1)).toBe(gone);
-    bench.setConnection(gone, 'down');
-    expect(requestsTo(bench.wait(110), 'RequestValue')).toEqual([other]);
-  });
+  ])(
+    'soon asks another peer if its connection to the one that it asked (server %d) closes',
+    (gone, requestedAfterMs, other) => {
+      const bench = new Bench();
+      bench.step(2, heartbeat(3));
+      bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0, busy: false });
+      expect(requestsTo(bench.wait(requestedAfterMs), 'RequestValue').at(-1)).toBe(gone);
+      bench.setConnection(gone, 'down');
+      expect(requestsTo(bench.wait(110), 'RequestValue')).toEqual([other]);
+    },
+  );
 
   test('works in the same way for a server that may not vote', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
@@ -96,7 +99,7 @@ describe('catch-up', () => {
   });
 });
 
-describe('a peer that has truncated the missing rounds from its log', () => {
+describe('a lagging replica, told that a peer has truncated the rounds that it lacks,', () => {
   const cutOff = (from: number, first: number) => ({ type: 'Values', from, values: [], committed: 30, first }) as const;
   const behind = (effects: Parameters<typeof ofType>[0]) =>
     ofType(effects, 'behind').map(({ peer, first }) => `${peer} from ${first}`);
@@ -117,14 +120,14 @@ describe('a peer that has truncated the missing rounds from its log', () => {
     throw new Error(`server ${peer} is not asked`);
   };
 
-  test('is reported, and the other peers are asked for the rounds in turn', () => {
+  test('reports that it needs a snapshot, and asks the other peers for the rounds in turn', () => {
     const bench = requesting();
     expect(behind(bench.step(2, cutOff(0, 20)))).toEqual(['2 from 20']);
     expect(requestsTo(bench.wait(700), 'RequestValue').slice(0, 3)).toEqual([3, 4, 5]);
     expect(bench.replica.view().behind).toBe(30);
   });
 
-  test('is reported once, until another peer says the same', () => {
+  test('reports its need for a snapshot once, and again only when a different peer says so', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     for (let times = 0; times < 3; times += 1) expect(behind(answers(bench, 2, cutOff(0, 20)))).toEqual([]);
@@ -133,14 +136,14 @@ describe('a peer that has truncated the missing rounds from its log', () => {
     expect(behind(answers(bench, 2, cutOff(0, 20)))).toEqual(['2 from 20']);
   });
 
-  test('is reported again if this server made progress and is still behind', () => {
+  test('reports its need for a snapshot again if it has made progress and is still behind', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     answers(bench, 3, values(0, 2, 30));
     expect(behind(answers(bench, 2, cutOff(2, 20)))).toEqual(['2 from 20']);
   });
 
-  test('is reported at most once within a request timeout', () => {
+  test('reports its need for a snapshot at most once per request timeout', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     bench.setConnection(3, 'up');
@@ -149,21 +152,21 @@ describe('a peer that has truncated the missing rounds from its log', () => {
     expect(behind(answers(bench, 3, cutOff(0, 20)))).toEqual(['3 from 20']);
   });
 
-  test('is not reported if the rounds have arrived meanwhile', () => {
+  test('reports no need for a snapshot if the rounds have arrived meanwhile', () => {
     const bench = requesting();
     bench.step(3, values(0, 4, 30));
     expect(behind(bench.step(2, cutOff(0, 4)))).toEqual([]);
     expect(behind(answers(bench, 2, cutOff(4, 5)))).toEqual(['2 from 5']);
   });
 
-  test('is reported to a new server only once it may vote', () => {
+  test('reports its need for a snapshot if it is recovering, but not while it is new', () => {
     const bench = requesting({ standing: 'new' });
     expect(behind(bench.step(2, cutOff(0, 20)))).toEqual([]);
     const other = requesting({ standing: 'recovering' });
     expect(behind(other.step(2, cutOff(0, 20)))).toEqual(['2 from 20']);
   });
 
-  test('does not delay the requests for rounds after an installed snapshot', () => {
+  test('requests the later rounds without delay once it has installed a snapshot', () => {
     const bench = requesting();
     bench.step(2, cutOff(0, 20));
     bench.wait(60);

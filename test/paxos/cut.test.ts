@@ -19,7 +19,7 @@ const full = () => new Bench({ state: { promised: LED, committed: 5 }, accepted:
 /** The same, with rounds 0 to 2 cut off. */
 const short = () => new Bench({ state: { promised: LED, committed: 5 }, first: 3, accepted: held(3, 3) });
 
-describe('a truncated log', () => {
+describe('a replica with a truncated log', () => {
   test('keeps later rounds, the promise and accepted values, and persists the truncation once', () => {
     const bench = full();
     const { log } = bench.replica.context.memory;
@@ -74,7 +74,7 @@ describe('a truncated log', () => {
     expect(answer).toEqual({ type: 'Values', from: 3, values: held(3, 2), committed: 5, first: 3 });
   });
 
-  test('gives no promise to a candidate that lacks the truncated rounds, and follows its leader', () => {
+  test('refuses a promise to a candidate that lacks the truncated rounds, and keeps its current leader', () => {
     const bench = short();
     bench.step(2, beat(5));
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(9, 3), from: 2 });
@@ -88,7 +88,7 @@ describe('a truncated log', () => {
     expect(promise?.accepted.map(({ round }) => round)).toEqual([3, 4, 5, 6]);
   });
 
-  test('gives no pre-vote to a candidate that lacks the truncated rounds, even within the window', () => {
+  test('refuses a pre-vote to a candidate that lacks the truncated rounds, even if it is barely behind', () => {
     const sendRequest = (bench: Bench, committed: Round) =>
       bench.sendRequest(3, { type: 'PreVote', ballot: ballot(9, 3), committed });
     expect(sendRequest(short(), 2)).toMatchObject({ granted: false, committed: 5 });
@@ -102,7 +102,7 @@ describe('a truncated log', () => {
     expect(bench.ignored('cut off')).toBe(1);
   });
 
-  test('does not stop its server from leading', () => {
+  test('can still be the leader', () => {
     const bench = new Bench();
     const own = bench.lead();
     for (let round = 0; round < 4; round += 1) {
@@ -132,7 +132,7 @@ describe('a truncated log', () => {
   });
 });
 
-describe('a snapshot that is installed', () => {
+describe('installing a snapshot on a replica', () => {
   /** Rounds 0 and 1 committed; 5, 6 and 8 accepted in the leader's ballot. */
   const gapped = () => {
     const bench = new Bench({ state: { promised: LED, committed: 2 }, accepted: held(0, 2) });
@@ -141,7 +141,7 @@ describe('a snapshot that is installed', () => {
     return bench;
   };
 
-  test('starts the log at its end, and keeps the promise and what was accepted from there on', () => {
+  test('truncates the log up to the snapshot, and keeps the promise and later accepted values', () => {
     const bench = gapped();
     const effects = bench.install(6);
     expect(writes(effects)).toEqual([{ state: expect.objectContaining({ promised: LED, committed: 6 }), cut: 6 }]);
@@ -153,7 +153,7 @@ describe('a snapshot that is installed', () => {
     expect(sent(bench.flush(), 'Promise')[0]?.accepted.map(({ round }) => round)).toEqual([6, 8]);
   });
 
-  test('empties the log if it is beyond all stored rounds, and the log continues after it', () => {
+  test('empties the log if the snapshot is beyond all stored rounds, and the log continues after it', () => {
     const bench = gapped();
     bench.install(100);
     expect(bench.replica.context.memory.log.end).toBe(100);
@@ -161,13 +161,13 @@ describe('a snapshot that is installed', () => {
     expect(bench.committed).toEqual(['v100']);
   });
 
-  test('is ignored if this server has committed as much itself', () => {
+  test('does nothing if the replica has already committed that far', () => {
     const bench = full();
     for (const round of [0, 4, 5]) expect(bench.install(round)).toEqual([]);
     expect(bench.replica.view()).toMatchObject({ first: 0, committed: 5 });
   });
 
-  test('lets rounds after it commit at once if a majority voted for them, and drops the votes below', () => {
+  test('commits the following rounds that already have a majority, and drops votes for earlier rounds', () => {
     const bench = gapped();
     bench.vote(2, LED, 5, 6);
     const commits = ofType(bench.install(6), 'commit');
@@ -184,7 +184,7 @@ describe('a snapshot that is installed', () => {
     expect(sent(effects, 'RequestValue')).toEqual([{ type: 'RequestValue', from: 10 }]);
   });
 
-  test('does not prevent the use of values from a late answer', () => {
+  test('still lets it commit later rounds from a catch-up response that was requested before', () => {
     const bench = gapped();
     bench.step(2, beat(9));
     bench.wait(80);
@@ -193,7 +193,7 @@ describe('a snapshot that is installed', () => {
     expect(bench.committed).toEqual(['v4', 'v5']);
   });
 
-  test('makes a leader step down, because its rounds may have been chosen in another ballot', () => {
+  test('that is the leader makes it step down', () => {
     const bench = new Bench();
     bench.lead();
     bench.propose('mine');
@@ -209,7 +209,7 @@ describe('a snapshot that is installed', () => {
     expect(bench.becomeCandidate()).toEqual(ballot(2, 1));
   });
 
-  test('ends a candidacy, which would ask for rounds that are gone', () => {
+  test('that is a candidate makes it a follower, and its next Prepare starts after the snapshot', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.install(3);
@@ -230,7 +230,7 @@ describe('a snapshot that is installed', () => {
     expect(bench.replica.context.memory.log.end).toBe(2 + 65_536 + 1);
   });
 
-  test('is installed completely or not at all after a crash', () => {
+  test('is atomic across a crash', () => {
     const bench = gapped();
     const [write] = writes(bench.install(6));
     const again = new Bench({ state: write!.state!, first: write!.cut!, accepted: [accepted(8, LED, 'v8')] });

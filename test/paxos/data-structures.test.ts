@@ -23,7 +23,7 @@ describe('ballots', () => {
 });
 
 describe('a quorum', () => {
-  test('intersects every other quorum, and any f+1 other servers if one of its own is removed', () => {
+  test('overlaps every other quorum, even after one of its servers has lost its data', () => {
     for (const servers of [1, 3, 5, 7]) {
       const majority = majorityOf(servers);
       expect(2 * majority).toBeGreaterThan(servers);
@@ -139,7 +139,7 @@ describe("a replica's durable state", () => {
     expect(memory.voteSummaryOf(1)).toEqual(NOBODY[1]);
   });
 
-  test('promises the ballot of every value that it holds', () => {
+  test('raises its promised ballot to that of any value that it stores', () => {
     const memory = new Memory(0, 3, undefined);
     memory.hold(accepted(0, ballot(2, 2), 'a'));
     expect(memory.promised).toEqual(ballot(2, 2));
@@ -168,7 +168,7 @@ describe("a replica's durable state", () => {
   });
 });
 
-describe('the backlog', () => {
+describe('the backlog of commands to propose', () => {
   test('returns commands in order, in batches of the requested size', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { maxLength: 60 });
     fc.assert(
@@ -189,7 +189,7 @@ describe('the backlog', () => {
     );
   });
 
-  test('takes all of the commands or none', () => {
+  test('refuses a whole list of commands if they do not all fit', () => {
     const backlog = new Backlog(400);
     expect(backlog.add([bytes('x'.repeat(100))])).toBe(true);
     expect(backlog.add([bytes('y'), bytes('z'.repeat(300))])).toBe(false);
@@ -210,7 +210,7 @@ describe('the backlog', () => {
   });
 });
 
-describe('options', () => {
+describe("in a replica's input,", () => {
   const options = {
     me: 1,
     servers: [1, 2, 3],
@@ -227,7 +227,7 @@ describe('options', () => {
     ['a limit of zero', { limits: { ...TEST_LIMITS, windowRounds: 0 } }],
     ['a heartbeat slower than the election', { limits: { ...TEST_LIMITS, heartbeatMs: 500 } }],
     ['a pipeline longer than the window', { limits: { ...TEST_LIMITS, pipelineRounds: 9 } }],
-  ])('%s is refused', (_, change) => {
+  ])('an invalid option fails with `bad-options`: %s', (_, change) => {
     expect(() => checkOptions(options)).not.toThrow();
     expect(() => checkOptions({ ...options, ...change })).toThrow(expect.objectContaining({ code: 'bad-options' }));
   });

@@ -129,7 +129,7 @@ describe('a pre-vote', () => {
     expect(bench.sendRequest(3, preVote(5, 3, 1))).toMatchObject({ granted: true });
   });
 
-  test('is granted at once if the connection to that leader is closed, or if that leader asks', () => {
+  test('is granted despite a recent heartbeat if the leader has disconnected or is itself the requester', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     expect(bench.sendRequest(2, preVote(5, 2))).toMatchObject({ granted: true });
@@ -146,7 +146,7 @@ describe('a pre-vote', () => {
     expect(bench.sendRequest(2, preVote(5, 2))).toMatchObject({ granted: true });
   });
 
-  test('is refused for a candidate that lacks more than a window of committed rounds', () => {
+  test('is refused for a candidate that is too many committed rounds behind', () => {
     const held = Array.from({ length: 9 }, (_, round) => accepted(round, ballot(1, 2), 'a'));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 9 }, accepted: held });
     expect(bench.sendRequest(3, preVote(5, 3, 0))).toMatchObject({ granted: false, committed: 9 });
@@ -269,7 +269,7 @@ describe('a candidate', () => {
     }
   });
 
-  test('soon asks a peer again that may not vote yet, and counts its promise', () => {
+  test('soon resends Prepare to a peer that could not vote yet, and wins with its promise', () => {
     const bench = new Bench();
     const own = bench.becomeCandidate();
     bench.promise(2, own, [], { granted: false, promised: ballot(0, 0) });
@@ -332,7 +332,7 @@ describe('a leader', () => {
     });
   });
 
-  test('counts votes in its ballot as answers', () => {
+  test('keeps leading without heartbeat replies as long as a majority votes for its proposals', () => {
     const bench = new Bench();
     const own = bench.lead();
     for (let round = 0; round < 30; round += 1) {
@@ -344,7 +344,7 @@ describe('a leader', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'leader', majority: true });
   });
 
-  test('steps down after a pause, because answers from before the pause and from non-voters do not count', () => {
+  test('steps down after a long pause if it hears only stale heartbeat replies and non-voters', () => {
     const bench = new Bench();
     bench.lead();
     bench.wait(60);
@@ -370,8 +370,8 @@ describe('a leader', () => {
   });
 });
 
-describe('a promise to a candidate that failed', () => {
-  test('is reported to a leader with a lower ballot, once the candidate has timed out', () => {
+describe('after a follower promised a higher ballot to a candidate,', () => {
+  test('it tells the old leader of that ballot only once the candidate has timed out', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
@@ -381,7 +381,7 @@ describe('a promise to a candidate that failed', () => {
     expect(sent(bench.step(2, heartbeat(1, 2, 0, 5)), 'Alive')).toMatchObject([{ ballot: ballot(2, 3), beat: 5 }]);
   });
 
-  test('is not reported by a server that follows a higher leader', () => {
+  test("it does not answer the old leader's heartbeats if the candidate has won", () => {
     const bench = new Bench();
     bench.sendRequest(3, { type: 'Prepare', ballot: ballot(2, 3), from: 0 });
     bench.flush();
@@ -391,7 +391,7 @@ describe('a promise to a candidate that failed', () => {
     expect(sent(bench.step(2, heartbeat(1, 2)), 'Alive')).toEqual([]);
   });
 
-  test('makes a leader with a lower ballot request pre-votes and lead again in a higher one', () => {
+  test('the old leader that learns of it stands for election again with a still higher ballot', () => {
     const bench = new Bench();
     bench.lead();
     const effects = bench.step(2, alive(4, 3, 9));

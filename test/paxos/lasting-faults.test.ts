@@ -45,22 +45,25 @@ test('a server that cannot catch up holds only a bounded part of the new rounds,
 });
 
 describe('an overloaded server', () => {
-  test.each(['leader', 'follower'])('that is the %s gets no more rounds, and catches up later', (role) => {
-    const cluster = healthy(3, 1);
-    const slow = cluster.living.find(({ replica }) => replica?.view().role === role)!;
-    const other = cluster.living.find((node) => node !== slow)!;
-    const before = slow.applied.length;
-    slow.overloaded = true;
-    cluster.run(10);
-    for (let count = 0; count < 20; count += 1) {
-      const command = cluster.propose(other.id);
-      expect(cluster.runUntil(() => isCommitted(cluster, command))).toBe(true);
-      cluster.run(100);
-    }
-    expect(slow.applied).toHaveLength(before);
-    slow.overloaded = false;
-    expect(cluster.runUntil(() => slow.applied.length === other.applied.length)).toBe(true);
-  });
+  test.each(['leader', 'follower'])(
+    'in the role of %s applies no new rounds while the others continue, and catches up later',
+    (role) => {
+      const cluster = healthy(3, 1);
+      const slow = cluster.living.find(({ replica }) => replica?.view().role === role)!;
+      const other = cluster.living.find((node) => node !== slow)!;
+      const before = slow.applied.length;
+      slow.overloaded = true;
+      cluster.run(10);
+      for (let count = 0; count < 20; count += 1) {
+        const command = cluster.propose(other.id);
+        expect(cluster.runUntil(() => isCommitted(cluster, command))).toBe(true);
+        cluster.run(100);
+      }
+      expect(slow.applied).toHaveLength(before);
+      slow.overloaded = false;
+      expect(cluster.runUntil(() => slow.applied.length === other.applied.length)).toBe(true);
+    },
+  );
 
   test('stalls the cluster only while the majority needs its vote', () => {
     const cluster = healthy(3, 1);
@@ -135,7 +138,7 @@ describe('a leader whose heartbeats are answered, but which commits nothing', ()
   });
 });
 
-test('a follower that hears heartbeats but gets no values is stalled, until it gets them', () => {
+test('a follower that gets heartbeats but no proposed values reports a stall, until the values arrive', () => {
   const cluster = healthy(3, 1);
   const follower = cluster.living.find((node) => node !== cluster.leader())!;
   const isStalled = () => follower.replica!.view().stalled;
@@ -240,7 +243,7 @@ describe('with connections that are cut in one direction', () => {
     for (let ms = 0; ms < 5000; ms += 50) expect(serves(cluster.run(50), follower)).toBe(true);
   });
 
-  test('a follower that reaches nobody does not say that it can serve just because the leader changed', () => {
+  test('a follower that can reach no peer keeps reporting that it cannot serve after a leader change', () => {
     const cluster = healthy(5, 7);
     const leader = cluster.leader()!.id;
     const follower = cluster.servers.find((id) => id !== leader)!;
@@ -250,7 +253,7 @@ describe('with connections that are cut in one direction', () => {
     expect(cluster.leader()).toBeDefined();
   });
 
-  test('servers that say they can serve do commit, some always can, and leaders rarely change', () => {
+  test('servers that report being available do commit, a connected majority has one, and leaders are stable', () => {
     for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
       const cluster = healthy(pick(random, [3, 5]), seed);

@@ -93,7 +93,7 @@ describe('the learner', () => {
     expect(bench.committed).toEqual(['chosen']);
   });
 
-  test('holds durably what a peer committed, in the higher of the two ballots', () => {
+  test('commits and persists values fetched from a peer, but keeps its own copy if that has a higher ballot', () => {
     const held = [accepted(0, ballot(3, 2), 'a')];
     const bench = new Bench({ state: { promised: ballot(3, 2) }, accepted: held });
     const values = [accepted(0, ballot(1, 3), 'a'), accepted(1, ballot(2, 3), 'b')];

@@ -22,29 +22,35 @@ test.each([
   ['the leader', { type: 'Heartbeat', ballot: OLD, committed: 2, beat: 1, clients: 0 }],
   ['votes', { type: 'Accepted', ballot: OLD, rounds: [{ from: 0, to: 1 }], vector: [1, 1, 1], votes: 0 }],
   ['catch-up', { ...TOLD, values: VALUES }],
-] as const)('old rounds after a membership change are not committed by %s, even after a restart', (_, message) => {
-  const bench = server('first');
-  for (const value of VALUES) bench.step(2, { type: 'Accept', ...value, committed: 0 });
-  bench.flush();
-  const effects = bench.step(2, message);
-  expect(bench.replica.view()).toMatchObject({ committed: 1, generation: 1, servers: [1, 4, 5] });
-  const state = effects.find((effect) => effect.type === 'persist')?.write.state ?? {};
-  const restarted = server('second', { state, accepted: VALUES, unanswered: true });
-  expect(restarted.replica.view().servers).toEqual([1, 4, 5]);
-  for (const { replica } of [bench, restarted]) expect(replica.context.memory.log.end).toBe(1);
-});
+] as const)(
+  'committing a membership change (learned from %s) discards later rounds of the old members for good',
+  (_, message) => {
+    const bench = server('first');
+    for (const value of VALUES) bench.step(2, { type: 'Accept', ...value, committed: 0 });
+    bench.flush();
+    const effects = bench.step(2, message);
+    expect(bench.replica.view()).toMatchObject({ committed: 1, generation: 1, servers: [1, 4, 5] });
+    const state = effects.find((effect) => effect.type === 'persist')?.write.state ?? {};
+    const restarted = server('second', { state, accepted: VALUES, unanswered: true });
+    expect(restarted.replica.view().servers).toEqual([1, 4, 5]);
+    for (const { replica } of [bench, restarted]) expect(replica.context.memory.log.end).toBe(1);
+  },
+);
 
 test.each([
   ['voter', 'first', 'first'],
   ['starting', 'first', 'second'],
   ['recovering', 'second', 'second'],
-])('a server enters a new generation as %s with its %s disk and %s process', (standing, disk, process) => {
-  const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
-  bench.step(2, TOLD);
-  expect(bench.replica.view().standing).toBe(standing);
-});
+])(
+  'after a membership change, a server has the status "%s" if it runs on its %s disk and %s process',
+  (standing, disk, process) => {
+    const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
+    bench.step(2, TOLD);
+    expect(bench.replica.view().standing).toBe(standing);
+  },
+);
 
-test('a server issues its ticket for a membership change only once the ticket is durable', () => {
+test('a server writes its ticket (consent to a membership change) to disk before it sends anything', () => {
   const [effect, ...others] = new Bench().replica.issueTicket('first', 0);
   expect(effect).toMatchObject({ type: 'persist', write: { state: { members: { disk: 'first' } } } });
   expect(others).toEqual([]);
@@ -69,7 +75,7 @@ test('a candidate requests a pre-vote again as soon as a member enters the new g
   expect(ofType(effects, 'request')).toMatchObject([{ type: 'request', to: 4, message: { type: 'PreVote' } }]);
 });
 
-test('a server rolled back, with its process, to before a membership change detects it and stops voting', () => {
+test('a server whose disk and memory were rolled back to before a membership change stops voting', () => {
   const bench = server('first');
   bench.step(2, TOLD);
   bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 1, beat: 1, clients: 0 });
@@ -99,7 +105,7 @@ test('a removed server does not vote, but still serves committed values', () => 
 test.each([
   ['an empty disk', { empty: true, options: { generation: 0 } }],
   ['an older copy', { options: { generation: 1 } }],
-])('the only founder of a cluster that has grown does not lead alone with %s', (_, options) => {
+])('the first server of a cluster that has since grown does not elect itself if restarted with %s', (_, options) => {
   const bench = server('second', { servers: 1, ...options });
   bench.wait(3000);
   expect(bench.replica.view().role).toBe('follower');

@@ -4,7 +4,7 @@ const acceptsOf = (effects: Parameters<typeof sent>[0]) =>
   sent(effects, 'Accept').map(({ round, value }) => `${round}:${Buffer.from(value).toString() || 'nop'}`);
 
 describe('the proposer', () => {
-  test('proposes at once if it is idle: the Accept leaves before the disk has finished, its own vote after', () => {
+  test('when idle sends an Accept at once, but counts its own vote only after the disk write', () => {
     const bench = new Bench();
     const own = bench.lead();
     const effects = bench.propose('a');
@@ -88,7 +88,7 @@ describe('the proposer', () => {
     expect(acceptsOf(bench.wait(20))).toEqual(['1:b']);
   });
 
-  test('repeats once for peers that answer for the first time on their connections, without backing off', () => {
+  test('resends pending Accepts at once, one time, when newly connected peers first respond', () => {
     const bench = new Bench({ servers: 5 });
     const alive = { type: 'Alive', ballot: bench.lead(), committed: 0, beat: 1, clients: 0, busy: false } as const;
     const afterAnswers = (ms: number) =>

@@ -46,7 +46,7 @@ describe('a server with an empty disk', () => {
     expect(requestsTo(bench.flush(), 'Recover')).toContain(3);
   });
 
-  test('is new if no peer knows it, and votes once all of them have durably noted it', () => {
+  test('counts as new if no peer knows it, and votes once all peers have stored its incarnation number', () => {
     const bench = new Bench({ empty: true });
     bench.step(2, told(0, [0, 1, 0], { standing: 'new' }));
     expect(stateOf(bench)).toBeUndefined();
@@ -60,7 +60,7 @@ describe('a server with an empty disk', () => {
     expect(stateOf(bench)).toMatchObject({ standing: 'voter', incarnation: 1 });
   });
 
-  test('does not count an answer that does not confirm that it was noted', () => {
+  test("does not vote while one peer's reply does not yet confirm its incarnation number", () => {
     const bench = new Bench({ state: { standing: 'new' } });
     bench.flush();
     bench.step(2, told(1, [1, 1, 1]));
@@ -78,7 +78,7 @@ describe('a server with an empty disk', () => {
     expect(stateOf(bench)).toMatchObject({ standing: 'recovering', incarnation: 4 });
   });
 
-  test('takes the next incarnation if a peer knows it and f+1 voters have answered, and recovers', () => {
+  test('that a peer remembers starts recovery with a higher incarnation number once f+1 voters have replied', () => {
     const bench = new Bench({ servers: 5, empty: true });
     bench.step(2, told(0, [1, 1, 1, 1, 1], { known: 1 }));
     bench.step(3, told(0, [1, 1, 1, 1, 1], { known: 1, standing: 'recovering' }));
@@ -89,7 +89,7 @@ describe('a server with an empty disk', () => {
     expect(sent(bench.flush(), 'Recover').filter(({ incarnation }) => incarnation === 5)).toHaveLength(4);
   });
 
-  test('keeps no crash vector and counts no votes, because it could not tell which are void', () => {
+  test('counts no votes of its peers, and records none of their incarnation numbers', () => {
     const bench = new Bench({ empty: true });
     bench.vote(2, ballot(1, 2), 0, 0, [1, 1, 1]);
     expect(bench.replica.learner.counting).toBe(0);
@@ -177,7 +177,7 @@ describe('a recovering server', () => {
     }
   });
 
-  test('takes a higher incarnation number and asks again if it had another incarnation in between', () => {
+  test('restarts recovery with a higher incarnation number if a peer knows a later one than its own', () => {
     const bench = recovering();
     bench.flush();
     bench.step(2, told(2, [2, 1, 1]));
@@ -256,7 +256,7 @@ describe('a recovering server whose peers have truncated their logs', () => {
     expect(bench.replica.context.memory.log.get(9)).toEqual(accepted(9, ballot(7, 3), 'open'));
   });
 
-  test('counts the peers whose answers cover its missing rounds, whatever the others have truncated', () => {
+  test('votes once f+1 peers that still have its missing rounds have replied', () => {
     const bench = recovering(5);
     bench.step(2, told(2, vector, { first: 4, next: 4 }));
     bench.wait(160);
@@ -281,7 +281,7 @@ describe('a recovering server whose peers have truncated their logs', () => {
     expect(standing(bench)).toBe('voter');
   });
 
-  test('asks again from its own progress on if those rounds are too far ahead', () => {
+  test("keeps requesting from its own committed round if the peers' logs start far ahead", () => {
     const bench = recovering();
     bench.flush();
     const far = { first: 1_000_000, next: 1_000_000, committed: 1_000_010 };
@@ -342,7 +342,7 @@ describe('a server that gets a Recover request from a peer that lost its data', 
     expect(sent(effects, 'Promise')[0]?.vector).toEqual([1, 1, 2]);
   });
 
-  test('does not confirm an incarnation as long as it has none itself', () => {
+  test("does not record the peer's incarnation number if its own disk is empty too", () => {
     const bench = new Bench({ empty: true });
     bench.sendRequest(3, recover(1));
     expect(sent(bench.flush(), 'RecoverReply')).toMatchObject([{ vector: [0, 0, 0] }]);
@@ -364,7 +364,7 @@ describe('a server that gets a Recover request from a peer that lost its data', 
     expect(requestsTo(bench.flush(), 'Recover')).toEqual([]);
   });
 
-  test('asks a peer that it waits for when the connection comes up', () => {
+  test('resends its own Recover request as soon as a peer connects, if it is recovering too', () => {
     const bench = recovering();
     bench.flush();
     bench.nowMs += 60;
@@ -389,7 +389,7 @@ describe('when too many servers lost their memory', () => {
     expect(halts[0]?.reason).not.toMatch(/\n/);
   });
 
-  test('they do not halt after one round of answers, which may be from different moments', () => {
+  test('a recovering server does not halt after only one set of replies, which may be outdated', () => {
     const bench = recovering();
     bench.step(2, lost());
     bench.step(3, told(2, [2, 2, 1]));
@@ -397,7 +397,7 @@ describe('when too many servers lost their memory', () => {
     expect(ofType(bench.done, 'halt')).toEqual([]);
   });
 
-  test('they do not halt before all peers have answered, and new servers never do', () => {
+  test('a server does not halt before all peers have replied, or if those peers are merely new', () => {
     const one = recovering();
     for (let times = 0; times < 4; times += 1) one.step(2, lost());
     expect(ofType(one.done, 'halt')).toEqual([]);
@@ -570,18 +570,21 @@ describe('a server that starts with its data', () => {
     ['new', 1],
     ['recovering', 2],
     ['outdated', 2],
-  ] as const)('detects a rollback to when it was %s, if it has voted since', (standing, incarnation) => {
-    const bench = new Bench({ state: { standing, incarnation, vector: [incarnation, 1, 1] } });
-    expect(sent(bench.flush(), 'Recover')).toEqual([recover(incarnation), recover(incarnation)]);
-    const vector = [incarnation, 1, 1];
-    bench.step(2, told(incarnation, vector, { known: incarnation, voteSummary: voteSummary(4, 3) }));
-    expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
-    for (const peer of [2, 3]) bench.step(peer, told(0, vector, { known: incarnation }));
-    expect(bench.replica.view().standing).not.toBe('voter');
-    expect(stateOf(bench)).toMatchObject({ incarnation: incarnation + 1 });
-  });
+  ] as const)(
+    'detects that its disk was rolled back to the status "%s" if a peer has seen it vote since',
+    (standing, incarnation) => {
+      const bench = new Bench({ state: { standing, incarnation, vector: [incarnation, 1, 1] } });
+      expect(sent(bench.flush(), 'Recover')).toEqual([recover(incarnation), recover(incarnation)]);
+      const vector = [incarnation, 1, 1];
+      bench.step(2, told(incarnation, vector, { known: incarnation, voteSummary: voteSummary(4, 3) }));
+      expect(sent(bench.flush(), 'Recover')).toEqual([recover(0), recover(0)]);
+      for (const peer of [2, 3]) bench.step(peer, told(0, vector, { known: incarnation }));
+      expect(bench.replica.view().standing).not.toBe('voter');
+      expect(stateOf(bench)).toMatchObject({ incarnation: incarnation + 1 });
+    },
+  );
 
-  test('learns from a peer the ballot that it had promised itself as a candidate', () => {
+  test('is told by a peer the ballot of its own earlier Prepare', () => {
     const bench = new Bench();
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));
@@ -641,7 +644,7 @@ describe('one server whose disk is restored from a backup', () => {
   test.each([
     ['that was made while it ran', false],
     ['that was made before its last start', true],
-  ])('%s loses nothing that it and the leader alone had agreed on', (_, restarts) => {
+  ])('loses no value that only it and the leader had accepted, for a backup %s', (_, restarts) => {
     for (const seed of seeds(20)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect().id;
@@ -671,7 +674,7 @@ describe('one server whose disk is restored from a backup', () => {
 });
 
 describe('a cluster whose disks were all restored from backups', () => {
-  test.each([3, 5])('of %i servers, made one after the other while it ran, continues', (servers) => {
+  test.each([3, 5])('commits again, although its %i servers were backed up at different times', (servers) => {
     for (const seed of seeds(20)) {
       const cluster = new Cluster(servers, seed).startAll();
       cluster.elect();

@@ -86,15 +86,18 @@ test('a member reacts, replies with a text or a file, and edits the reply, unles
   expect(commands.flatMap((command) => scene.does(BOB, command))).toEqual(Array(4).fill('muted'));
 });
 
-test.each(['@channel', '@here'])('%s in a reply reaches the whole room only from a moderator', (text) => {
-  const scene = new Scene();
-  const [member, moderator] = [BOB, ANN].map((who) => {
-    scene.does(who, { ...REPLY, text });
-    const { threadOnly, everyone } = JSON.parse(scene.lastEvent()?.details ?? '');
-    return { threadOnly, everyone };
-  });
-  expect([member, moderator]).toEqual([{ threadOnly: true }, { threadOnly: false, everyone: text.slice(1) }]);
-});
+test.each(['@channel', '@here'])(
+  'in an announcements room, the mention %s in a reply notifies everybody only if a moderator wrote it',
+  (text) => {
+    const scene = new Scene();
+    const [member, moderator] = [BOB, ANN].map((who) => {
+      scene.does(who, { ...REPLY, text });
+      const { threadOnly, everyone } = JSON.parse(scene.lastEvent()?.details ?? '');
+      return { threadOnly, everyone };
+    });
+    expect([member, moderator]).toEqual([{ threadOnly: true }, { threadOnly: false, everyone: text.slice(1) }]);
+  },
+);
 
 test('a member cannot get text into an announcements room through a lock or a leave message', () => {
   const scene = new Scene();

@@ -103,7 +103,7 @@ test('no response contains a deleted message or its edits, before, during or aft
 describe.each<[string, Command, (text: string) => Command]>([
   ['an edit', say(SECRET), (text) => edit(1, text)],
   ['a new topic', { type: 'topic', room: 'lobby', text: SECRET }, (text) => ({ type: 'topic', room: 'lobby', text })],
-])('%s', (_, first, replace) => {
+])('replacing a text by %s', (_, first, replace) => {
   test('removes the earlier texts from all responses at once', () => {
     const scene = new Scene().does(ANN, first, say('other')).does(ANN, replace(`${SECRET} again`), replace('harmless'));
     expect(scene.answers()).not.toContain(SECRET);
@@ -120,7 +120,7 @@ describe.each<[string, Command, (text: string) => Command]>([
     expect(await scene.inFiles()).toContain('harmless');
   });
 
-  test('that is repeated causes at most one erasure per two `erasePauseMs`', async () => {
+  test('again and again causes at most one disk erasure per two `erasePauseMs` intervals', async () => {
     const scene = new Scene().does(ANN, first);
     for (let turn = 0; turn < 7; turn += 1) {
       scene.does(ANN, replace(`text ${turn}`)).pass(LIMITS.server.erasePauseMs / 2, 1000);

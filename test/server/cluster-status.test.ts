@@ -11,7 +11,7 @@ function saidToOne(): ServerHarness {
 }
 
 describe('a single server', () => {
-  test('tells clients without a session about the servers, a limited number of times, and nothing else', () => {
+  test('answers only cluster status queries from a client without a session, and rate-limits those', () => {
     const server = saidToOne();
     server.assign(8);
     server.request(8, { type: 'query', id: 5, what: 'rooms', args: {} });

@@ -51,7 +51,7 @@ class Story {
 }
 
 test.each(['deliver', 'history'] as const)(
-  'with %s, each reader sees only their own reason for being notified',
+  'in a "%s" response, each reader sees only their own reason for being notified',
   (how) => {
     const story = new Story().does(BOB, { type: 'keyword', text: 'deploy', on: true }, say('may I?'));
     story.does(ANN, say('bob'), say('Deploy!')).does(ANN, say('@bob @all'), reply(1), say('@here'));
@@ -109,7 +109,7 @@ test('a reply that overtakes its parent is applied when it is sent again', () =>
   expect(story.unread(BOB)).toEqual([2]);
 });
 
-test('a group with very many mentions is applied whole', () => {
+test("a batch of 128 messages with 100 mentions each reaches the mentioned person's inbox in full", () => {
   const story = new Story().does(ANN, ...Array(128).fill(say('@bob '.repeat(100))));
   story.server.pass(5000, 50);
   expect(story.unread(BOB)).toHaveLength(128);
@@ -123,7 +123,7 @@ test("a sender cannot tell that their message matched another person's keyword",
   expect(runs.slice(-2).map(({ details }) => details)).toEqual([undefined, undefined]);
 });
 
-test('a keyword notifies in the post of a webhook, which names no room', () => {
+test("a webhook's post triggers keyword notifications, even though its command names no room", () => {
   const story = withKeyword().does(ANN, {
     type: 'add-webhook',
     nick: 'ci',

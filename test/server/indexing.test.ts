@@ -23,7 +23,7 @@ async function copiedAfter(groups: readonly (readonly Command[])[]): Promise<num
   return tasks.flatMap((task) => (task.type === 'add' ? blocksIn(task.blocks).flatMap(runsOf) : [])).length;
 }
 
-test('search indexing does not copy the nick changes between messages', async () => {
+test('search indexing skips nick change events without copying them in memory', async () => {
   const changes = Array.from({ length: 50 }, (_, at) => [{ type: 'nick', nick: `ann${at % 2}` } as const]);
   expect(await copiedAfter([...changes, IN_EACH_ROOM])).toBeLessThan(2 * ROOMS.length);
 });
@@ -33,24 +33,27 @@ test('search indexing does not copy messages of many interleaved rooms again at 
   expect(await copiedAfter(groups)).toBeLessThan(2 * groups.flat().length);
 });
 
-test.each([0, 4000])('a server logs the progress of building the index, at %d ms a step', async (stepMs) => {
-  const server = new ServerHarness({ snapshotBytes: 1500 });
-  const run = server.index.run.bind(server.index);
-  jest.spyOn(server.index, 'run').mockImplementation((task) => {
-    if (task.type === 'add') server.nowMs += stepMs;
-    return run(task);
-  });
-  server.enter(1, 1, 'ann');
-  for (let seq = 2; seq < 1000; seq += 100) {
-    server.submit(1, 1, seq, new Array(100).fill(say('hello to everybody in this room')), seq - 1);
-    server.pass(20);
-    await server.work();
-  }
-  for (let turn = 0; turn < 20; turn += 1) {
-    server.pass(500, 500);
-    await server.work();
-  }
-  const log = server.effects.flatMap((effect) => (effect.type === 'log' ? [effect.text] : []));
-  expect(log.join()).toMatch(/search index: \d\d %.*search index: 100 %/);
-  expect(log.filter((text) => text.includes('search index: ')).length > 2).toBe(stepMs > 0);
-});
+test.each([0, 4000])(
+  'a server logs the progress of building the search index, more often if it is slow (%d ms per step)',
+  async (stepMs) => {
+    const server = new ServerHarness({ snapshotBytes: 1500 });
+    const run = server.index.run.bind(server.index);
+    jest.spyOn(server.index, 'run').mockImplementation((task) => {
+      if (task.type === 'add') server.nowMs += stepMs;
+      return run(task);
+    });
+    server.enter(1, 1, 'ann');
+    for (let seq = 2; seq < 1000; seq += 100) {
+      server.submit(1, 1, seq, new Array(100).fill(say('hello to everybody in this room')), seq - 1);
+      server.pass(20);
+      await server.work();
+    }
+    for (let turn = 0; turn < 20; turn += 1) {
+      server.pass(500, 500);
+      await server.work();
+    }
+    const log = server.effects.flatMap((effect) => (effect.type === 'log' ? [effect.text] : []));
+    expect(log.join()).toMatch(/search index: \d\d %.*search index: 100 %/);
+    expect(log.filter((text) => text.includes('search index: ')).length > 2).toBe(stepMs > 0);
+  },
+);

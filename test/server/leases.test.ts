@@ -29,14 +29,17 @@ describe('on one server', () => {
     return { server, claimsAfter };
   }
 
-  test.each([RENEW, LOCK])('a lease lasts its whole time after the last `$type`, and not much longer', (command) => {
-    const { server, claimsAfter } = holding();
-    for (const seq of [3, 4, 5]) {
-      expect(claimsAfter(LEASE_MS)).toBe(1);
-      server.submit(1, 1, seq, [command]);
-    }
-    expect([claimsAfter(LEASE_MS), claimsAfter(300)]).toEqual([1, 0]);
-  });
+  test.each([RENEW, LOCK])(
+    "a lock's lease expires one full lease period after the last `$type` command, and not much later",
+    (command) => {
+      const { server, claimsAfter } = holding();
+      for (const seq of [3, 4, 5]) {
+        expect(claimsAfter(LEASE_MS)).toBe(1);
+        server.submit(1, 1, seq, [command]);
+      }
+      expect([claimsAfter(LEASE_MS), claimsAfter(300)]).toEqual([1, 0]);
+    },
+  );
 
   test('a jump of the wall clock does not end a lease', () => {
     const { server, claimsAfter } = holding();

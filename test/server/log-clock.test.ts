@@ -192,7 +192,7 @@ describe('downtime of the whole cluster', () => {
     return cluster;
   }
 
-  test.each([1, 3])('is added to the monotonic time an hour after %d servers start', (count) => {
+  test.each([1, 3])("is added to the log's monotonic time one hour after the restart (cluster size: %d)", (count) => {
     const cluster = back(count, 0);
     cluster.pass(59 * MINUTE_MS);
     expect(cluster.error).toEqual([0, (-10 * DAY_MS) / 1000]);

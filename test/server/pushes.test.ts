@@ -209,7 +209,7 @@ describe('while the person is active, a push waits', () => {
     ['has been idle for a while', (story) => story.pass(ACTIVE_MS)],
     ['has left a screen that goes dark much later', (story) => story.pass(ACTIVE_MS).active(false)],
     ['closes the chat', (story) => story.does(BOB, { type: 'close' })],
-  ])('until the person %s, also if a client has moved the read marker by itself', (_, goes) => {
+  ])('until the person %s, even if their client has marked the message read automatically', (_, goes) => {
     const story = new Story().active().does(ANN, say('@bob')).does(BOB, read(1));
     expect([story.pushes(), story.sendQuery().againMs !== undefined]).toEqual([[], true]);
     goes(story);
@@ -250,7 +250,7 @@ describe('a notification is dismissed', () => {
   });
 });
 
-describe('the cost of push notifications', () => {
+describe('to keep push notifications cheap,', () => {
   test('without a subscription, the gateway is not signalled and activity reports cause no log round', () => {
     const story = new Story('none');
     story.sendQuery();
@@ -258,7 +258,7 @@ describe('the cost of push notifications', () => {
     expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 
-  test('with a subscription, the gateway is signalled once per query and activity reports are throttled', () => {
+  test("the gateway is signalled once until it polls again, and a subscriber's activity reports are throttled", () => {
     const story = new Story();
     story.sendQuery();
     const { rounds } = story.does(ANN, say('one')).does(ANN, say('two'));

@@ -1,7 +1,7 @@
 import { eventsOf } from '../../src/chat/messages/events';
 import { ServerHarness, say } from './harness';
 
-test('a page has its messages and their reactions, however many of these follow them', async () => {
+test('a history page includes its messages and all their reactions, even if there are many reactions', async () => {
   const server = new ServerHarness({ pageBytes: 8000 });
   server.enter(1, 1, 'alice');
   const reactions = Array.from(

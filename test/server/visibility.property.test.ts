@@ -550,7 +550,7 @@ test.each<[string, Step['person'] | Step['bot'], Step['act'][]]>([
   ],
   ['a bot whose owner lost access', 'helper', ['push', 'privacy']],
   ['a bot that got a new token after its owner lost access', 'helper', ['recover', 'privacy', 'rename', 'renew']],
-])('%s gets no text and no later name of the room, and no hidden person', async (_, nick, acts) => {
+])("a private room's texts, later names and hidden people are not revealed to %s", async (_, nick, acts) => {
   const scene = new Scene();
   const person = nick === 'ivy' ? nick : 'mal';
   for (const act of [...acts, 'rename'] as const) await scene.take({ act, person, bot: 'helper', room: 0, on: true });

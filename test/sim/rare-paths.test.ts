@@ -40,7 +40,7 @@ function recovering() {
 afterEach(() => jest.restoreAllMocks());
 
 // Seed 518263601 found this.
-test('the recovery check ignores a reply that reached Paxos only after the server voted again', () => {
+test("the simulator's recovery check ignores a peer's reply that is processed after recovery has finished", () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2]) {
     core.onPeer(peer, '', answer(EARLIER));
@@ -61,7 +61,7 @@ test('the recovery check fails if a server votes without adopting the replies th
   expect(check).toThrow('votes again without all that it was told');
 });
 
-test('the recovery check does not count a reply that has not reached Paxos among the f+1', () => {
+test("the simulator's recovery check fails if a server votes before it has processed f+1 replies", () => {
   const { bench, core, check } = recovering();
   for (const peer of [5, 2, 1]) core.onPeer(peer, 'log-id', answer(EARLIER));
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
@@ -69,7 +69,7 @@ test('the recovery check does not count a reply that has not reached Paxos among
   expect(check).toThrow('told by 2 voters');
 });
 
-test('the recovery check does not count a reply among the f+1 after its sender lost its data', () => {
+test("the simulator's recovery check fails if a server counts a reply whose sender has since lost its data", () => {
   const { bench, check } = recovering();
   for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
   bench.step(1, { ...answer(EARLIER), vector: [1, 1, 2, 1, 2] });

@@ -31,7 +31,7 @@ test.each([4, 11])("posts go on while one host's links drop large packets, with 
 });
 
 test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
-  'the mutant %s still matches the source',
+  'the code that the mutation test "%s" replaces still occurs exactly once in its source file',
   (_, changes) => {
     for (const { path: file, from } of changes) {
       const source = readFileSync(path.join(__dirname, '../..', file), 'utf8');

@@ -9,7 +9,7 @@ import { batchesOf, logs } from '../chat/snapshot-log';
 import { restored } from '../chat/world';
 import { firstDifference } from './states';
 
-test('two states differ in a list exactly if that list is encoded differently', () => {
+test("the simulator's state comparison reports a table exactly if its encoded rows differ", () => {
   const property = fc.property(logs, (log) => {
     const state = new ChatMachine();
     for (const [round, batch] of batchesOf(log).entries()) {
@@ -28,15 +28,18 @@ test('two states differ in a list exactly if that list is encoded differently', 
   fc.assert(property, { numRuns: 3 });
 });
 
-test.each(Object.keys(NO_MARK))('two states differ if a retention mark has another %s, packed or not', (field) => {
-  const { head, lists } = new ChatMachine().image();
-  const withMarks = (marks: Marks) => ({
-    head,
-    lists: { ...lists, rooms: [{ ...newRoom('lobby', 'lobby', head), marks }] },
-  });
-  const changed = [{ ...NO_MARK, [field]: 1 }];
-  for (const marks of [changed, packMarks(changed)]) {
-    expect(firstDifference(withMarks([NO_MARK]), withMarks(marks))).toBe('rooms');
-    expect(firstDifference(withMarks(changed), withMarks(marks))).toBeUndefined();
-  }
-});
+test.each(Object.keys(NO_MARK))(
+  "the simulator's state comparison detects a change in the field %s of a retention mark, packed or not",
+  (field) => {
+    const { head, lists } = new ChatMachine().image();
+    const withMarks = (marks: Marks) => ({
+      head,
+      lists: { ...lists, rooms: [{ ...newRoom('lobby', 'lobby', head), marks }] },
+    });
+    const changed = [{ ...NO_MARK, [field]: 1 }];
+    for (const marks of [changed, packMarks(changed)]) {
+      expect(firstDifference(withMarks([NO_MARK]), withMarks(marks))).toBe('rooms');
+      expect(firstDifference(withMarks(changed), withMarks(marks))).toBeUndefined();
+    }
+  },
+);

@@ -7,6 +7,9 @@ test.each([
   ['the name is not valid; use a-z and _.:/-', 'The name is not valid; use a-z and _.:/-'],
   ['there is no #anm. Did you mean ann?', 'There is no #anm. Did you mean ann?'],
   ['the topic is now https://example.org/plan', 'The topic is now https://example.org/plan'],
-])('a notice becomes a sentence: %s', (notice, expected) => {
-  expect(sentence(notice)).toBe(expected);
-});
+])(
+  'the notice "%s" is capitalized and punctuated for display, without altering nicks or commands',
+  (notice, expected) => {
+    expect(sentence(notice)).toBe(expected);
+  },
+);

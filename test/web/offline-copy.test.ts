@@ -52,7 +52,7 @@ test('a room is not cached after a kick, because later deletions there would be 
   expect([kicked, back].map((model) => kept(model).rooms.length)).toEqual([0, 1]);
 });
 
-test('the last messages are kept, and long ones do not fill the storage', () => {
+test("the offline cache keeps a room's last 30 messages, and stays small even if messages are long", () => {
   const rooms = Array.from({ length: 20 }, (_, at) => `room${at}`);
   const messages = (room: string, text: (index: number) => string) =>
     Array.from({ length: 40 }, (_, at) => message({ room, index: at + 1, position: at + 1, text: text(at + 1) }));

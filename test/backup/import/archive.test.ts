@@ -58,7 +58,7 @@ test.each([
   ['[{}, 7]', 'record 2: Invalid input'],
   ['{"messages": []}', 'is not a JSON list'],
   ['[] []', 'has text after'],
-])('%s is refused', async (json, what) => {
+])('an import refuses a file with the malformed JSON %s, and names the file', async (json, what) => {
   await expect(imported({ ...FILES, '雑談/2024-05-18.json': json })).rejects.toMatchObject({
     status: 65,
     message: expect.stringContaining(`雑談/2024-05-18.json: ${what}`),

@@ -25,7 +25,7 @@ test.each([
   'https://files.slack.com.example.org/a',
   'https://files.slack.com:8443/a',
   'https://example.org/files.slack.com',
-])('%s is not requested, even after a redirect', async (url) => {
+])("the URL %s is outside Slack's file host and is not requested, even after a redirect", async (url) => {
   const { downloads, get, log } = slackWith([status(302, { location: url })]);
   expect(downloads.refuse({ ...FILE, url })).toBe('not stored at Slack');
   expect(await get()).toMatch('refused');

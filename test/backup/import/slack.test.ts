@@ -144,7 +144,7 @@ test('malformed messages and unsupported files are skipped and counted', async (
   ]);
 });
 
-test('reactions come with their message, and those without a name are counted', async () => {
+test('reactions are imported with their message, and those of unlisted users are reported as skipped', async () => {
   const reactions = [
     { name: '+1::skin-tone-3', users: ['U1'], count: 3 },
     { name: 'ourlogo', users: ['U1'], count: 1 },
@@ -201,7 +201,7 @@ test('people keep their profiles, and gain no rights', async () => {
   ]);
 });
 
-test('threads and reactions find their messages, whichever are missing, repeated or out of order', async () => {
+test('imported replies and reactions keep their targets despite missing, repeated or reordered messages', async () => {
   const tsOf = (at: number) => `1715938200.00000${at}`;
   const reactions = [{ name: 'tada', users: ['U1'], count: 1 }];
   // Messages 0 to 2 start threads, and all the others reply.

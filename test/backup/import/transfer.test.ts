@@ -29,7 +29,7 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 /** An import gives out numbers of its own, so only `fenceAbove` differs in its export. */
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
-describe('JSON Lines', () => {
+describe('in JSON Lines exports and imports,', () => {
   test('an imported chat starts at the newest protocol version', async () => {
     const { chat } = await imported({ all: jsonl({ type: 'person', nick: 'eve' }) });
     expect(chat.cluster.version).toBe(PROTOCOL_VERSION);
@@ -85,7 +85,7 @@ describe('JSON Lines', () => {
     expect(told).toContain('eve was invited by a member, and cannot invite until an admin allows it');
   });
 
-  test('an export keeps addresses, identities and suspensions, but no refresh token', async () => {
+  test('email addresses, sign-on identities and suspensions are kept, but refresh tokens are not', async () => {
     const [gateway, maria] = [id(0xd00), id(3)];
     const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
     world.timeMs = 1;
@@ -216,7 +216,7 @@ describe('JSON Lines', () => {
     expect(chat.table(Pins).rows()).toEqual([{ room: 'lobby', index: 2, author, by }]);
   });
 
-  test('bots and webhooks come back as such, with their owner, their token and the mark on their messages', async () => {
+  test("bots and webhooks keep their role, owner and token, and their messages stay marked as a bot's", async () => {
     const world = World.withTwo();
     const add = (type: 'add-bot' | 'add-webhook', nick: string) =>
       world.does(BOB, { type, nick, room: 'lobby', renew: false, code: code(nick) });
@@ -247,7 +247,7 @@ describe('JSON Lines', () => {
     expect(chat.table(Passkeys).rows()).toEqual([world.state.table(Passkeys).rows()[0]]);
   });
 
-  test('fencing numbers do not go back in an import, even if they were ahead of the clock', async () => {
+  test('the fencing numbers of locks keep increasing, even if they were ahead of the clock', async () => {
     const world = World.withTwo();
     world.state.lastNumber = 5e12;
     const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
@@ -411,7 +411,7 @@ describe('JSON Lines', () => {
     expect(messages.at(-1)?.nick).toMatch(/^NickServ/);
   });
 
-  test('nicks that look alike stay as they are in an export, where they already stood side by side', async () => {
+  test('two lookalike nicks from a Synod export are both imported unchanged', async () => {
     const all = jsonl(
       { type: 'synod', version: 1 },
       { type: 'person', nick: 'bob' },

@@ -6,6 +6,6 @@ test.each([
   [path.resolve('config/cluster-3.json'), 'npm run chat'],
   ['config/cluster-5.json', 'npx synod chat --config config/cluster-5.json'],
   ['my cluster/cluster.json', "npx synod chat --config 'my cluster/cluster.json'"],
-])('the balancer prints the command that opens a chat with %s', (file, command) => {
+])('for the configuration file %s, the suggested chat command opens that cluster', (file, command) => {
   expect(chatCommand({ file })).toBe(command);
 });

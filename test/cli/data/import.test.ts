@@ -34,13 +34,16 @@ test.each([
   [undefined, 'ann,bob,eve,gwen', '4 personal links'],
   [{ domains: ['Example.org'], required: false }, 'ann,eve,gwen', 'leads to 1 account'],
   [{ domains: ['example.org'], required: true }, 'ann,gwen', 'ADDRESS: eve'],
-])('with single sign-on %j, invitation links are created for %s', async (oidc, nicks, advice) => {
-  const { chat } = await imported(FILES, 'ann');
-  const { csv, lines } = inviteEverybody(chat, { device: me.key, baseLink: 'https://example.org/#', file: '', oidc });
-  expect(csv.match(/^\w+/gm)?.join()).toBe(`username,${nicks}`);
-  expect(csv).toContain(`gwen,"'=1,""a"";'+2",,guest,https://example.org/#join=`);
-  expect(lines.join()).toContain(advice);
-});
+])(
+  'with the single sign-on settings %j, an import creates invitation links for the users %s',
+  async (oidc, nicks, advice) => {
+    const { chat } = await imported(FILES, 'ann');
+    const { csv, lines } = inviteEverybody(chat, { device: me.key, baseLink: 'https://example.org/#', file: '', oidc });
+    expect(csv.match(/^\w+/gm)?.join()).toBe(`username,${nicks}`);
+    expect(csv).toContain(`gwen,"'=1,""a"";'+2",,guest,https://example.org/#join=`);
+    expect(lines.join()).toContain(advice);
+  },
+);
 
 test('the folders of all hosts get the same snapshot, and one host cannot import alone', async () => {
   const [out, { from }] = [newFolder(), await imported(FILES)];

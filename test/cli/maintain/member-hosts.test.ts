@@ -25,9 +25,12 @@ test.each([
   ['remove', 'b c', '2 3'],
   ['add', 'c d', '3=c:7402 6=d:7402'],
   ['replace', '3 9=d:7420', '3 9=d:7420'],
-])('synod members %s %s resolves to the servers %s, without reusing an ID', (action, words, expected) => {
-  expect(serverWordsOf(action, words.split(' '), config, [1, 2, 3, 5]).join(' ')).toBe(expected);
-});
+])(
+  'synod members with the action %s and the hosts %s picks the servers %s, without reusing an ID',
+  (action, words, expected) => {
+    expect(serverWordsOf(action, words.split(' '), config, [1, 2, 3, 5]).join(' ')).toBe(expected);
+  },
+);
 
 test('a host without a server cannot leave', () => {
   expect(() => serverWordsOf('remove', ['d'], config, [1, 2, 3])).toThrow('d: has no server');
@@ -51,7 +54,7 @@ test("a new host serves the chat's URL if all existing hosts do", () => {
   });
 });
 
-test('if the balancers run on hosts of their own, a new server brings none', () => {
+test('adding a server adds no balancer if the balancers run on separate hosts', () => {
   const before = configWith([balancerAt('edge', 1)]);
   expect(balancersFor(before, [...before.servers, serverAt('d', 4)])).toEqual(before.balancers);
 });

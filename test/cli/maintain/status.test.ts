@@ -26,7 +26,7 @@ function answering(info: BalancerInfo): Transport {
   return { connectDealer, connectRequester } as unknown as Transport;
 }
 
-test('the balancer of the cluster is shown', async () => {
+test("synod status shows the balancer's state, clients, servers, uptime and process ID", async () => {
   const report = await fetchReport(config, answering(INFO));
   expect(report.balancer).toEqual({ id: 1, ...INFO });
   expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 61 s   pid 7');

@@ -162,7 +162,7 @@ describe('if nothing is wrong, verify reports', () => {
   test.each([
     ['127.0.0.1', true],
     ['host-b.example', false],
-  ])('which servers it could not check, with the others at %s', async (host, isEmpty) => {
+  ])('which servers it skipped because they have no local data (their host: %s)', async (host, isEmpty) => {
     const folder = configure(host);
     await fill(folder, 1, CUT);
     if (isEmpty) for (const id of [2, 3]) mkdirSync(path.join(folder, String(id)));
@@ -176,7 +176,7 @@ describe('if nothing is wrong, verify reports', () => {
     expect([ok, servers.map((server) => server.found)]).toEqual([true, ['data', found, found]]);
   });
 
-  test('a server that returned after the others had cut their logs', async () => {
+  test('a server as intact but not comparable if the others have truncated all its rounds', async () => {
     const folder = configure();
     for (const id of [1, 2]) await fill(folder, id, CUT);
     await write(folder, 3, { state: { ...STATE, committed: 50 }, accepted: accepted(0, 50) });

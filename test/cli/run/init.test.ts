@@ -137,7 +137,7 @@ test('a folder that cannot be created is reported', async () => {
   }
 });
 
-describe('with --url', () => {
+describe('in synod init with --url,', () => {
   const URL = 'https://chat.example.org';
   const textOf = (out: string, name: string) => readFileSync(path.join(out, name), 'utf8');
 
@@ -169,7 +169,7 @@ describe('with --url', () => {
     expect(textOf(out, 'Caddyfile')).toContain('\tredir /team /team/\n\thandle_path /team/* {');
   });
 
-  test('at localhost without TLS, nothing listens for other hosts', async () => {
+  test('an http://localhost URL gives no Caddyfile, no trusted proxy and no public listening address', async () => {
     const out = next();
     await init({ url: 'http://localhost:8080', basePort: 7400, out });
     expect(readdirSync(out)).not.toContain('Caddyfile');
@@ -187,12 +187,12 @@ describe('with --url', () => {
     { url: 'http://localhost:7400' },
     { url: URL, nick: 'a b' },
     { url: URL, basePort: 65_532 },
-  ])('%j is a usage error', async (flags) =>
+  ])('the flags %j are a usage error', async (flags) =>
     expect((await failure(init({ basePort: 7400, out: next(), ...flags }))).status).toBe(2),
   );
 });
 
-describe('on several hosts', () => {
+describe('in synod init for several hosts,', () => {
   test('each host gets the configuration, the list of keys, and the secret keys that it needs', async () => {
     const out = next();
     const told = await init({ hosts: 'node1, Node2,2001:db8::3', basePort: 7400, out });
@@ -245,7 +245,7 @@ describe('on several hosts', () => {
     };
     const caddyfileIn = (out: string, host: string) => readFileSync(path.join(out, host, 'Caddyfile'), 'utf8');
 
-    test('each host gets the files and the parts of a single host, and the DNS records are printed', async () => {
+    test('each host is set up with a server, a balancer and a gateway, and the DNS records are printed', async () => {
       const out = next();
       const told = await init({ ...flags, out });
       for (const [at, host] of flags.hosts.split(',').entries()) {
@@ -279,11 +279,14 @@ describe('on several hosts', () => {
     test.each([
       [undefined, expect.any(String)],
       ['ann', undefined],
-    ])('with --nick %s, the first admin is either this user or invited', async (nick, firstAdmin) => {
-      const out = next();
-      await init({ ...flags, out, ...(nick && { nick }) });
-      expect(loadConfig(path.join(out, 'cluster.json'))).toMatchObject({ firstNick: nick, access: { firstAdmin } });
-    });
+    ])(
+      "the current user's key becomes the first admin only if --nick is absent (--nick: %s)",
+      async (nick, firstAdmin) => {
+        const out = next();
+        await init({ ...flags, out, ...(nick && { nick }) });
+        expect(loadConfig(path.join(out, 'cluster.json'))).toMatchObject({ firstNick: nick, access: { firstAdmin } });
+      },
+    );
 
     test("a host with the chat's name is refused", async () => {
       const { message } = await failure(init({ ...flags, hosts: 'a,b,Chat.example.org', out: next() }));
@@ -317,7 +320,7 @@ describe('on several hosts', () => {
   });
 
   test.each([{ for: 'client' }, { for: 'balancer' }, { for: 'server-1' }])(
-    'after keygen %j, a host that is set up again gets the new keys, and only its own',
+    "keygen with the flags %j updates a host's folder, and adds no key of another server",
     async (flags) => {
       const out = next();
       await init({ hosts: 'a,b,c', basePort: 7400, out });

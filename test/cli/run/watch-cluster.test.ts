@@ -11,7 +11,7 @@ import { ServerHarness } from '../../server/harness';
 
 afterEach(() => jest.useRealTimers());
 
-test('the leader starts the grace period for a backup, and tells the first admin of a dead balancer, once', async () => {
+test("the leader's monitor starts the backup-age clock, and alerts the first admin once to a dead balancer", async () => {
   jest.useFakeTimers();
   const harness = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   const proposed: string[] = [];

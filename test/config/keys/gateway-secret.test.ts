@@ -12,11 +12,14 @@ afterEach(() => rmSync(keys, { recursive: true }));
 test.each([
   ['irc.secret', 'gateway.secret', /irc\.secret: .*rename it to gateway\.secret$/],
   ['gateway.secret', 'irc.secret', /irc\.secret: was renamed; use --secret .*gateway\.secret$/],
-])('if %s exists, creating %s is refused with a hint about the new name', (present, wanted, error) => {
-  makeGatewaySecret(path.join(keys, present));
-  expect(() => makeGatewaySecret(path.join(keys, wanted))).toThrow(error);
-  expect(readdirSync(keys)).toEqual([present]);
-});
+])(
+  'if the secret file %s exists, creating %s is refused with a hint that the file was renamed',
+  (present, wanted, error) => {
+    makeGatewaySecret(path.join(keys, present));
+    expect(() => makeGatewaySecret(path.join(keys, wanted))).toThrow(error);
+    expect(readdirSync(keys)).toEqual([present]);
+  },
+);
 
 test('a leftover irc.secret is an error even for commands that work without a secret', () => {
   makeGatewaySecret(path.join(keys, 'irc.secret'));

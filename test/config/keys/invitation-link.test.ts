@@ -16,7 +16,7 @@ test.each([
   [['tcp://node1:7400']],
   [['tcp://10.0.0.1:7400', 'tcp://node-2.example.org:7408']],
   [['tcp://[::1]:7400', 'tcp://[2001:db8::7]:7408']],
-])('a link to %j gives back the key file, the code, the nick and the room', (endpoints) => {
+])('an invitation link for the addresses %j parses back to its key file, code, nick and room', (endpoints) => {
   const key = keyFor(endpoints);
   const link = linkOf(baseLinkOf(WEB_APP, endpoints, key), OWN);
   expect(parseInvitation(` ${link}\n`)).toEqual({ ...PERSON, key });
@@ -45,5 +45,5 @@ describe('an invitation link is rejected', () => {
     ['if it leads to a remote host without TLS', link.replace('https:', 'http:')],
     ['with an invalid address', link.replace(':7408', '')],
     ['with too long a key', `${link}AAAA`],
-  ])('%s', (_, spoiled) => expect(parseInvitation(spoiled)).toBeUndefined());
+  ])('in this case: %s', (_, spoiled) => expect(parseInvitation(spoiled)).toBeUndefined());
 });

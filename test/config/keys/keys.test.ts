@@ -114,7 +114,7 @@ describe('synod keygen', () => {
     expect(readFileSync(publicKeysFile(config), 'utf8')).toBe(before);
   });
 
-  it('does not create a second list where a host has only its own key', async () => {
+  it('refuses to run on a host that has a key but no public.json, and advises copying that file', async () => {
     rmSync(publicKeysFile(config));
     await expect(makeKeys(config)).rejects.toThrow(/keys: has no public\.json; copy it from another host/);
   });
@@ -205,7 +205,7 @@ describe('a key file is refused', () => {
     ],
     ['with an unknown field', () => change(file(), '{', '{ "more": 1,'), /not a key file/],
     ['of an unknown holder', () => change(file(), 'server-1', 'mallory'), /not a key file .*: see holder; /],
-  ])('%s', (_, damage, expected) => {
+  ])('with a one-line error, for a file %s', (_, damage, expected) => {
     damage();
     let message = '';
     try {
@@ -231,7 +231,7 @@ test.each([
   ['that root owns and reads may be readable for root only', 0, 0, 0o077],
   ['may be readable only by the user who owns it', 1000, 1000, 0o077],
   ['of another user may be readable for that user only', 1001, 1000, 0o077],
-])('a secret key %s', (_, owner, reader, bits) => {
+])('the file permission check says that a secret key %s', (_, owner, reader, bits) => {
   expect(forbiddenFor(owner, reader).bits).toBe(bits);
 });
 
@@ -263,7 +263,7 @@ describe('a list of public keys is refused', () => {
       () => change(list(), /("client": ").*"/, '$1none"'),
       /not a list of public keys .*: see keys.client/,
     ],
-  ])('%s', (_, damage, expected) => {
+  ])('with an explanation, for a list %s', (_, damage, expected) => {
     damage();
     expect(() => readPublicKeys(config)).toThrow(expected);
   });
@@ -386,7 +386,7 @@ test.each([
   ['client-..', undefined],
   ['client--', undefined],
   ['', undefined],
-])('the role of %p is %p', (holder, role) => {
+])('the key holder name %p maps to the role %p', (holder, role) => {
   expect(roleOf(holder)).toBe(role);
 });
 
@@ -403,7 +403,7 @@ test('a server that is not in the configuration may connect to nobody, and can b
   expect([...readPublicKeys(config).keys()]).not.toContain('server-5');
 });
 
-test('the balancer may connect to nobody', () => {
+test("the balancer's key is admitted neither to server ports nor to client ports", () => {
   expect(['servers', 'clients'].filter((domain) => isAdmitted(config, 'balancer', domain))).toEqual([]);
 });
 

@@ -18,13 +18,13 @@ const SOURCES = readdirSync(RELEASES).flatMap((version): [string, string][] =>
   (version === '0.3.0' ? ['export.jsonl'] : ['export.jsonl', 'data-folder']).map((source) => [version, source]),
 );
 
-test('this version has its files in test/releases', async () => {
+test('test/releases has credentials, a data folder and an export recorded for the current version', async () => {
   const folder = path.join(RELEASES, VERSION);
   if (process.env.SYNOD_REWRITE && !existsSync(folder)) await recordRelease(folder);
   expect(readdirSync(folder)).toEqual(['credentials.json', 'data-folder', 'export.jsonl']);
 });
 
-describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => {
+describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (version, source) => {
   const fileOf = (name: string) => path.join(RELEASES, version, name);
   const kept: Credentials & { voicedWebhook: string } = JSON.parse(readFileSync(fileOf('credentials.json'), 'utf8'));
   let chat: TeamChat;
@@ -107,7 +107,7 @@ describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => 
     ['sam', 'sam'],
     ['stolen', 'device-removed'],
     ['rita', 'removed'],
-  ] as const)('signing in with the key "%s" gives %s', async (key, outcome) => {
+  ] as const)('signing in with the device key "%s" gives the account or error "%s"', async (key, outcome) => {
     expect(await chat.signIn(KEYS[key])).toBe(outcome);
   });
 
@@ -152,7 +152,7 @@ describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => 
   // In the chat of 0.3.0, the team also used the features that were removed afterwards.
   if (version !== '0.3.0') return;
 
-  test('a moderated room has announcements, which the webhook of its moderator still posts', async () => {
+  test("a formerly moderated room lets members only reply, while its moderator's webhook can still post", async () => {
     const bob = chat.api(kept.bob);
     await expect(bob.post('post', { room: 'news', text: 'I had voice' })).rejects.toThrow(/^403/);
     await bob.post('post', { room: 'news', text: 'A reply', target: 1 });
@@ -177,8 +177,11 @@ describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => 
     ['by-count', 0],
     ['by-size', 0],
     ['by-age', 30 * DAY_MS],
-  ])('#%s keeps only its retention by age, and is reported', async (room, retentionMs) => {
-    expect((await chat.api(kept.ann).get(`settings?name=${room}`)).rows).toMatchObject([{ retentionMs }]);
-    expect(report).toContain(`#${room}: retention by count or size is dropped`);
-  });
+  ])(
+    'the room #%s loses its retention by count or size, keeps that by age, and the import reports it',
+    async (room, retentionMs) => {
+      expect((await chat.api(kept.ann).get(`settings?name=${room}`)).rows).toMatchObject([{ retentionMs }]);
+      expect(report).toContain(`#${room}: retention by count or size is dropped`);
+    },
+  );
 });

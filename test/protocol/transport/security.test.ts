@@ -81,7 +81,7 @@ function connect(kind: Kind, transport: Transport, heard: string[]): () => void 
   return ignore;
 }
 
-describe.each(KINDS)('a bound %s', (kind) => {
+describe.each(KINDS)('a listening socket of the type %s', (kind) => {
   /**
    * Whether a socket with these keys receives anything. Waits until it was refused, and until one with the right keys
    * has received something.
@@ -133,7 +133,7 @@ describe.each(KINDS)('a bound %s', (kind) => {
   });
 });
 
-describe.each(KINDS)('a bound %s whose list of keys has changed', (kind) => {
+describe.each(KINDS)('a listening socket of the type %s, whose list of keys has changed,', (kind) => {
   it('ends the connection of a key that was removed, and keeps serving all others', async () => {
     const stop = await PORTS[kind](create(member));
     const leaver = new TestSecurity(() => port);

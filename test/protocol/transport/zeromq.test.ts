@@ -168,7 +168,7 @@ describe('the ZeroMQ transport', () => {
     expect(pings(clients)).toBe(0);
   });
 
-  it('sends ZMTP heartbeats from a requester, but not from a client of one balancer', async () => {
+  it("sends ZMTP heartbeats on a request socket, but not on a client's connection to its only balancer", async () => {
     const heard = new Map<Socket, string>();
     const peer = createServer((socket) => {
       socket.write(Buffer.concat([greeting('NULL'), Buffer.from(READY.toString().replace('DEALER', 'ROUTER'))]));

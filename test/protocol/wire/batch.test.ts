@@ -54,7 +54,7 @@ describe('decoding a command group', () => {
     expect(decodeGroup(encodeEntry(group([say('x')], Number.MAX_SAFE_INTEGER)))).toHaveProperty('bad');
   });
 
-  test("refuses a `settled` number that is not below the group's first sequence number", () => {
+  test('refuses a group that claims its own commands are already acknowledged (`settled`)', () => {
     const known = (settled: number) => ({ ...group([say('x')], 5), settled });
     expect(decodeGroup(encodeEntry(known(4)))).toEqual(known(4));
     for (const settled of [5, 6, -1, 0.5]) expect(decodeGroup(encodeEntry(known(settled)))).toHaveProperty('bad');

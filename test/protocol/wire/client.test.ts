@@ -99,7 +99,7 @@ test('a decoded request does not keep the receive buffer in memory', () => {
   expect(request.group.buffer.byteLength).toBe(10);
 });
 
-describe('runs of events', () => {
+describe('when consecutive events are encoded as runs,', () => {
   test('consecutive messages of one author share one header', () => {
     const events = Array.from({ length: 128 }, (_, at) => message(at));
     expect(runsOf(events)).toHaveLength(1);
@@ -119,7 +119,7 @@ describe('runs of events', () => {
     { session: 'fedcba9876543210' },
     { nick: 'bob' },
     { seq: 777 },
-  ])('an event that differs in %j starts a new run, and round-trips', (difference) => {
+  ])('an event that differs from the previous one by %j starts a new run, and decodes unchanged', (difference) => {
     const events = [message(0), message(1, difference)];
     expect(runsOf(events)).toHaveLength(2);
     expect(decodeMessage(delivered(events))).toEqual({ type: 'deliver', epoch: '', runs: events.map(runOf) });
@@ -154,7 +154,7 @@ describe('runs of events', () => {
   });
 });
 
-test('an acknowledgement is refused unless it has four numbers and a bounded count', () => {
+test('decoding refuses an acknowledgement with a missing field, an extra field or a huge command count', () => {
   const acks: ServerMessage = { type: 'acks', runs: [{ firstSeq: 1, count: 2, firstPosition: 3, round: 4 }] };
   const fields = unpacked(encodeMessage(acks)) as [number, string, unknown[]];
   for (const numbers of [

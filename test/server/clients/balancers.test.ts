@@ -62,7 +62,7 @@ test('one heartbeat in four is padded, and every one to a balancer that does not
   expect([0, 1].map(paddedShareOf)).toEqual([1 / 4, 1]);
 });
 
-test('the end of an assignment is repeated in case it was lost, but not to a restarted balancer', () => {
+test("a server resends `unassign` at the balancer's next heartbeat, unless the balancer has restarted", () => {
   const server = new ServerHarness();
   const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance }, 0);
   const unassign = { type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } };

@@ -49,7 +49,7 @@ test('a group that is already waiting is not proposed again', () => {
   expect(taken(pending)).toEqual(['one']);
 });
 
-test('a group is refused if the one before it got lost; the client sends both again', () => {
+test('a command group after a gap in sequence numbers is refused, and accepted once the gap is filled', () => {
   const pending = new Pending(LIMITS, unlimited());
   expect(pending.add('a', 4, 6, 1, bytes('late'))).toBe(false);
   expect(pending.add('a', 4, 5, 1, bytes('next'))).toBe(true);
@@ -235,7 +235,7 @@ describe('a session that posts too fast', () => {
     expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
   });
 
-  test('retries deferred commands once their fan-out is paid for, and is charged again only for their bytes', () => {
+  test('has its deferred commands proposed again only once its rate limit has recovered', () => {
     const { pending, rateLimiter } = paced();
     pending.add('a', 0, 1, 4, bytes('nicks'));
     expect(proposed(pending, 0)).toEqual(['nicks']);
@@ -244,7 +244,7 @@ describe('a session that posts too fast', () => {
     expect([proposed(pending, 0), proposed(pending, 1000), proposed(pending, 1001)]).toEqual([[], [], ['nicks']]);
   });
 
-  test('pays again for long commands that are logged again behind a deferred one', () => {
+  test('is charged against its rate limit again when a long command is retried after a deferred one', () => {
     const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
     pending.add('a', 0, 1, 1, bytes('nick'));
     pending.add('a', 0, 2, 1, bytes('long', 24 * 1024));

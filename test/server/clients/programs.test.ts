@@ -90,7 +90,7 @@ describe("an event consumer's replies", () => {
     return { server, step };
   }
 
-  test('are not mistaken for the acknowledgement of the next command', () => {
+  test('cause no acknowledgement of sequence numbers that the client has not sent', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b')), step(1)]);
     const confirmed = server
@@ -99,7 +99,7 @@ describe("an event consumer's replies", () => {
     expect(new Set(confirmed)).toEqual(new Set([1, 2, 3]));
   });
 
-  test('are delivered after the refusal of one of them, so the client does not assume success', () => {
+  test('are delivered only after the error, if one of them was refused', () => {
     const { server, step } = consuming();
     server.submit(PROGRAM, PROGRAM, 2, [step(0, say('a'), say('b', 'garden'))]);
     expect(toProgram(server).slice(-2)).toMatchObject([

@@ -118,7 +118,7 @@ test('connections that share a budget, as file links do, cannot create unbounded
   expect([enqueue(-1, 'links'), enqueue(0, 'links'), enqueue(-2, 'ann')]).toEqual([false, true, true]);
 });
 
-describe('many people at once', () => {
+describe('many people who send queries at once', () => {
   /** Each person has a query that is answered synchronously. Four queries use up the server's budget for a tick. */
   function crowd(people: number) {
     const queue = new QueryQueue({ ...LIMITS, answerBytesPerTick: 400_000 });
@@ -145,7 +145,7 @@ describe('many people at once', () => {
     expect(answered).toEqual(Array.from({ length: 100 }, (_, person) => person));
   });
 
-  test('keep their turn when they run an urgent query', () => {
+  test('do not lose their place in the queue by also sending an urgent query', () => {
     const { queue, answered } = crowd(10);
     queue.enqueue('lookups', (done) => done(0), 'person 4', { isUrgent: true });
     queue.tick(10);

@@ -63,21 +63,24 @@ test('a person who left a private room learns nothing new about it, even if invi
 test.each<[string, number, Command]>([
   ['kick', ALICE, { type: 'kick', room, who: 'rob', text: 'bye' }],
   ['leave', BOB, { type: 'leave', room, text: 'bye' }],
-])('after a %s, a replay has only what the client needs to follow its membership', (kind, sender, command) => {
-  const server = withTwo();
-  server.enter(3, 3, 'carol');
-  server.submit(BOB, BOB, 2, [say('line 1'), say('line 2'), { type: 'nick', nick: 'rob' }]);
-  server.submit(ALICE, ALICE, 2, [PRIVATE, { ...KICK, who: 'carol' } as Command, RENAME]);
-  server.submit(sender, sender, 5, [command]);
-  server.request(BOB, REPLAY);
-  const events = eventsOf(server.toldTo(BOB, 'page').at(-1)?.runs ?? []);
-  expect(events.map((one) => `${one.kind} ${one.room} ${one.text}`)).toEqual([
-    'join lobby ',
-    'nick lobby rob',
-    'renamed lobby hall',
-    `${kind} hall bye`,
-  ]);
-});
+])(
+  "after a %s from a private room, a replay has only the user's own membership events and renames",
+  (kind, sender, command) => {
+    const server = withTwo();
+    server.enter(3, 3, 'carol');
+    server.submit(BOB, BOB, 2, [say('line 1'), say('line 2'), { type: 'nick', nick: 'rob' }]);
+    server.submit(ALICE, ALICE, 2, [PRIVATE, { ...KICK, who: 'carol' } as Command, RENAME]);
+    server.submit(sender, sender, 5, [command]);
+    server.request(BOB, REPLAY);
+    const events = eventsOf(server.toldTo(BOB, 'page').at(-1)?.runs ?? []);
+    expect(events.map((one) => `${one.kind} ${one.room} ${one.text}`)).toEqual([
+      'join lobby ',
+      'nick lobby rob',
+      'renamed lobby hall',
+      `${kind} hall bye`,
+    ]);
+  },
+);
 
 test('a member who has left a public room still gets its messages in a replay', () => {
   const server = withTwo();
@@ -104,13 +107,16 @@ async function duringRead(query: ClientRequest, commands: readonly Command[]): P
   return server;
 }
 
-test.each([HISTORY, THREAD, SEARCH])('a person kicked during the disk read gets no result for $type', async (query) => {
-  const server = await duringRead(query, [KICK]);
-  expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
-});
+test.each([HISTORY, THREAD, SEARCH])(
+  'a person who is kicked while their $type query reads the disk gets `no-such-room`',
+  async (query) => {
+    const server = await duringRead(query, [KICK]);
+    expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
+  },
+);
 
 test.each([HISTORY, THREAD, SEARCH, REPLAY])(
-  'a person kicked during a $type gets no message, even if a public room takes the name',
+  'a person kicked during their $type request gets no messages, even if a public room takes the name',
   async (query) => {
     const server = await duringRead(query, [KICK, RENAME, { type: 'join', room, create: true }]);
     const answers = (['history', 'thread', 'found', 'page'] as const).flatMap((type) => server.toldTo(BOB, type));

@@ -77,7 +77,7 @@ test('a burst of session openings is verified gradually, one per assignment, in 
   expect(welcomes(server, many)).toBe(many.length);
 });
 
-test('a client may send more before its welcome, and nothing is checked for a client that has left', () => {
+test('while logins are queued, an early request causes no error, and a disconnected client is skipped', () => {
   const many = Array.from({ length: 40 }, (_, at) => at + 1);
   const server = assigned(...many);
   for (const number of many) {

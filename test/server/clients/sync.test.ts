@@ -181,7 +181,7 @@ test.each(['connected', 'asleep'])(
   },
 );
 
-test("a profile is sent again when another person's action changes it: a lookalike, an allowance, an invitee's arrival", () => {
+test('subscribers get a profile again when others change it indirectly, such as by taking a lookalike nick', () => {
   const scene = new Scene();
   scene.does(BOB, { type: 'set-profile', who: '', name: 'Bob Lee' });
   const ann = new Subscriber(scene, ANN, profileOf('bob'));
@@ -198,7 +198,7 @@ test("a profile is sent again when another person's action changes it: a lookali
   expect(ann.rows(profileOf('bob'))).toMatchObject([{ mayInvite: false }]);
 });
 
-test('the most subscriptions fit in one request, and are answered in parts', () => {
+test('a client with the maximum number of subscriptions gets all their results within two requests', () => {
   const calls = Array.from({ length: MAX_SUBSCRIBED }, (_, at) => profileOf(`nobody${at}`));
   const ann = new Subscriber(new Scene(), ANN, ...calls);
   // Three subscriptions are the standard ones.

@@ -117,7 +117,7 @@ function longUploads({ chunkBytes = 64, limits = {} } = {}) {
   return { server, stored, sendChunk, fill, step, refunded };
 }
 
-test('waiting upload chunks are batched, uploaders take turns, and only proposed chunks get a rate limit refund', () => {
+test('queued upload chunks are batched fairly across uploaders, and only proposed ones are exempt from the rate limit', () => {
   const { server, stored, sendChunk, fill, step, refunded } = longUploads();
   fill(12);
   for (const index of [1, 1, 2, 9]) sendChunk(2, index);
@@ -167,7 +167,7 @@ test.each([
   [20, (3 * UPLOAD_MS_PER_SEC) / 20],
   [80, 16],
 ])(
-  'while people post, with rounds of %d ms, only an endless upload is slowed, to %d chunks a second',
+  'while people post, an upload is throttled after its first burst (%d ms rounds: %d chunks a second)',
   (roundMs, slowed) => {
     const { server, stored, sendChunk, fill, step } = longUploads();
     let posts = 0;

@@ -62,7 +62,7 @@ const step = fc.record({
   tasks: fc.nat(12),
 });
 
-test('a server with delayed disk writes produces the same snapshots, although retention has deleted more', async () => {
+test('a server with delayed disk writes produces the same snapshots as a fast one, while retention deletes messages', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
       const [prompt, late] = [new Server(), new Server()];

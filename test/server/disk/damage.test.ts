@@ -25,33 +25,36 @@ async function served() {
   return { server, segments, sendQuery };
 }
 
-test.each([0, 1])('a single server that lost segment %d refuses its messages and serves the rest', async (number) => {
-  const { server, segments, sendQuery } = await served();
-  await server.disk.remove(segments[number] as string);
-  const all = await sendQuery(0, MESSAGES);
-  const [first] = all.messages;
-  expect(all.more).toBe(true);
-  expect(all.messages).toHaveLength(MESSAGES + 1 - (first?.index ?? 0));
-  expect((await sendQuery(first?.index ?? 0, 10)).messages).toEqual([]);
-  expect(server.toldTo(1, 'error').at(-1)).toMatchObject({
-    id: first?.index,
-    code: 'damaged',
-    message: 'a file with these messages is damaged on server 1; ask its operator to run synod verify',
-  });
-  const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
-  expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(segments[number] as string) })]);
-  if (number > 0)
-    expect((await sendQuery(11, 10)).messages.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
-  // A client that resumes from before the lost segment still catches up.
-  server.gone(1);
-  server.assign(2);
-  server.open(2, CLIENT, 'alice', { resume: true, position: 1 });
-  for (let after = 1, isLive = false; !isLive; ) {
-    server.request(2, { type: 'read', after });
-    await server.work();
-    const page = server.toldTo(2, 'page').at(-1);
-    expect(page?.through).toBeGreaterThan(after);
-    [after, isLive] = [page?.through ?? 0, page?.live ?? false];
-  }
-  expect(server.effects.filter(({ type }) => type === 'damaged' || type === 'stop')).toEqual([]);
-});
+test.each([0, 1])(
+  'a lone server that lost history segment number %d gives an error for its messages, and serves the rest',
+  async (number) => {
+    const { server, segments, sendQuery } = await served();
+    await server.disk.remove(segments[number] as string);
+    const all = await sendQuery(0, MESSAGES);
+    const [first] = all.messages;
+    expect(all.more).toBe(true);
+    expect(all.messages).toHaveLength(MESSAGES + 1 - (first?.index ?? 0));
+    expect((await sendQuery(first?.index ?? 0, 10)).messages).toEqual([]);
+    expect(server.toldTo(1, 'error').at(-1)).toMatchObject({
+      id: first?.index,
+      code: 'damaged',
+      message: 'a file with these messages is damaged on server 1; ask its operator to run synod verify',
+    });
+    const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
+    expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(segments[number] as string) })]);
+    if (number > 0)
+      expect((await sendQuery(11, 10)).messages.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+    // A client that resumes from before the lost segment still catches up.
+    server.gone(1);
+    server.assign(2);
+    server.open(2, CLIENT, 'alice', { resume: true, position: 1 });
+    for (let after = 1, isLive = false; !isLive; ) {
+      server.request(2, { type: 'read', after });
+      await server.work();
+      const page = server.toldTo(2, 'page').at(-1);
+      expect(page?.through).toBeGreaterThan(after);
+      [after, isLive] = [page?.through ?? 0, page?.live ?? false];
+    }
+    expect(server.effects.filter(({ type }) => type === 'damaged' || type === 'stop')).toEqual([]);
+  },
+);

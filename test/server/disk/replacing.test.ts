@@ -80,33 +80,36 @@ test('a server killed at any step of a repair keeps its intact segments when it 
   }
 });
 
-test.each(['missing', 'damaged'])('a segment stays while its replacement is %s, and is erased later', async (how) => {
-  const { cluster, own, peers, intact, copies } = await repaired();
-  const [old = ''] = intact;
-  const names = await cluster.disk(peers[0] ?? 0).list('history');
-  const replacement = names.find((name) => startOf(name) === startOf(old)) ?? '';
-  for (const rollBack of copies) {
-    rollBack();
-    const present = await cluster.disk(own).list('history');
-    if (names.every((name) => present.includes(name))) break;
-  }
-  const disk = cluster.disk(own);
-  for (const name of (await disk.list('snapshots')).slice(0, -1)) await disk.remove(`snapshots/${name}`);
-  if (how === 'missing') await disk.remove(`history/${replacement}`);
-  else await (await disk.open(`history/${replacement}`, false)).write(20, [Buffer.from('damage')]);
-  await cluster.startServer(own);
-  await cluster.pass(1000);
-  cluster.kill(own);
-  await cluster.startServer(own);
-  await cluster.pass(1000);
-  expect(await disk.list('history')).toContain(old);
-  const erasedOn = (id: number) => (cluster.core(id) as unknown as Opened).context.erasedOn(id);
-  expect(erasedOn(own)).toBe(0);
-  for (const id of peers) await cluster.startServer(id);
-  await cluster.until('the erasure', () => erasedOn(own) > 0);
-  expect(await disk.list('history')).toEqual(names);
-  expect(await hasDeletedText(cluster, own)).toBe(false);
-});
+test.each(['missing', 'damaged'])(
+  'an old history segment is kept while its rewritten copy is %s, and erased once peers supply that copy',
+  async (how) => {
+    const { cluster, own, peers, intact, copies } = await repaired();
+    const [old = ''] = intact;
+    const names = await cluster.disk(peers[0] ?? 0).list('history');
+    const replacement = names.find((name) => startOf(name) === startOf(old)) ?? '';
+    for (const rollBack of copies) {
+      rollBack();
+      const present = await cluster.disk(own).list('history');
+      if (names.every((name) => present.includes(name))) break;
+    }
+    const disk = cluster.disk(own);
+    for (const name of (await disk.list('snapshots')).slice(0, -1)) await disk.remove(`snapshots/${name}`);
+    if (how === 'missing') await disk.remove(`history/${replacement}`);
+    else await (await disk.open(`history/${replacement}`, false)).write(20, [Buffer.from('damage')]);
+    await cluster.startServer(own);
+    await cluster.pass(1000);
+    cluster.kill(own);
+    await cluster.startServer(own);
+    await cluster.pass(1000);
+    expect(await disk.list('history')).toContain(old);
+    const erasedOn = (id: number) => (cluster.core(id) as unknown as Opened).context.erasedOn(id);
+    expect(erasedOn(own)).toBe(0);
+    for (const id of peers) await cluster.startServer(id);
+    await cluster.until('the erasure', () => erasedOn(own) > 0);
+    expect(await disk.list('history')).toEqual(names);
+    expect(await hasDeletedText(cluster, own)).toBe(false);
+  },
+);
 
 test('a segment with one damaged chunk stays until a peer has sent a whole copy', async () => {
   let isCutOff = true;

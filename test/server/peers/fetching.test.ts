@@ -123,7 +123,7 @@ test('the only copy of a file is fetched again if it got damaged on its way', as
   expect([fetched, gone]).toEqual([[NAMES[0]], []]);
 });
 
-test('a file that no peer sends is given up provisionally, and finally once every peer has answered', async () => {
+test('a file that cannot be fetched is reported as possibly lost, and as lost once every peer has replied', async () => {
   let isSilent = true;
   const [file] = FILES as [PeerFile];
   const late: Peer = () => (isSilent ? undefined : {});

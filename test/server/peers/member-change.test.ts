@@ -12,7 +12,7 @@ function reports(ids: readonly number[], others: Partial<MemberReport> = {}): Me
   });
 }
 
-test('replacing a dead server proposes a change that carries a ticket from each future member', () => {
+test('replacing a dead server proposes a membership change with the consent (ticket) of each future member', () => {
   const change = { generation: 2, tickets: [2, 3, 5].map(ticketOf) };
   expect(new ChangeOfMembers([5], [4]).next(reports([5, 3, 2]))).toEqual({ type: 'propose', to: 2, change });
 });
@@ -31,7 +31,7 @@ test.each([
   expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });
 });
 
-test('under load, a new server only has to reach the round that was committed at the previous poll', () => {
+test('a membership change is proposed once the new server has the rounds committed at the previous poll', () => {
   const change = new ChangeOfMembers([5], [4]);
   expect(change.next(reports([2, 3])).type).toBe('wait');
   expect(change.next([...reports([2, 3], { committed: 120 }), ...reports([5])]).type).toBe('propose');
@@ -48,9 +48,12 @@ test.each([
   [[1], [4], {}, 'the server id 1 was used before; choose 5'],
   [[], [4], {}, 'would have 2 members'],
   [[], [3, 4], { members: [2, 3, 4, 5, 6] }, 'would leave no majority'],
-])('adding %j and removing %j with %j is refused', (add, remove, state, reason) => {
-  expect(new ChangeOfMembers(add, remove).objection(reports([2, 3, 4], state))).toContain(reason);
-});
+])(
+  'an unsafe membership change is refused with a reason (add servers %j, remove %j, cluster state %j)',
+  (add, remove, state, reason) => {
+    expect(new ChangeOfMembers(add, remove).objection(reports([2, 3, 4], state))).toContain(reason);
+  },
+);
 
 test('cancelling a replacement does not wait for the dead server, but completing a change does', () => {
   expect(new ChangeOfMembers([], [5]).next(reports([2, 3])).type).toBe('done');

@@ -40,7 +40,7 @@ test('a protocol version is proposed once all members support it on their curren
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
 });
 
-test('a new log starts at the newest version although a server is absent, but not above that of a connected one', () => {
+test('a new log starts at the newest protocol version that all connected servers support', () => {
   const { members } = leader(0);
   members.onPeerVersion(2, NEXT_VERSION);
   expect(members.foundingVersion).toBe(NEXT_VERSION);
@@ -56,7 +56,7 @@ test('a new command is not proposed while the log is at an older version', () =>
   expect(server.toldTo(1, 'failed')).toEqual([]);
 });
 
-test('a server issues one ticket for membership changes, and proposes only the next generation', () => {
+test('a server consents to membership changes only once, and proposes none that skips a generation number', () => {
   const { members, propose, issueTicket } = leader(OLDEST_VERSION);
   for (const generation of [1, 2]) {
     members.tick(0);
@@ -68,23 +68,29 @@ test('a server issues one ticket for membership changes, and proposes only the n
 test.each([
   [OLDEST_VERSION, []],
   [NEXT_VERSION, [{ type: 'raiseFormat' }]],
-])("at protocol version %d, the effects that upgrade the data folder's format are %j", (version, effects) => {
-  const { members, send } = leader(version);
-  for (const nowMs of [0, 1]) members.tick(nowMs);
-  expect(send.mock.calls.flat()).toEqual(effects);
-});
+])(
+  "the data folder's format is upgraded once, only at a new protocol version (version %d, effects %j)",
+  (version, effects) => {
+    const { members, send } = leader(version);
+    for (const nowMs of [0, 1]) members.tick(nowMs);
+    expect(send.mock.calls.flat()).toEqual(effects);
+  },
+);
 
 test.each([
   [undefined, 0],
   [0, 0],
   [1, 1],
-])('a server that stays at generation 0 while %s is configured warns %d times', (generation, times) => {
-  const { members, send } = leader(OLDEST_VERSION, generation);
-  for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
-  expect(send).toHaveBeenCalledTimes(times);
-});
+])(
+  'a server warns once if its membership generation is behind the configured one (configured: %s, warnings: %d)',
+  (generation, times) => {
+    const { members, send } = leader(OLDEST_VERSION, generation);
+    for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
+    expect(send).toHaveBeenCalledTimes(times);
+  },
+);
 
-test('a newcomer does not warn while it fetches a long history', () => {
+test('a new server does not warn about its outdated member list while it is still fetching history', () => {
   const { members, send } = leader(OLDEST_VERSION, 1);
   members.tick(0);
   for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);

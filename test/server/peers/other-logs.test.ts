@@ -66,23 +66,26 @@ const factsOf = (cluster: VirtualCluster, id: number) => {
   return { logId, position };
 };
 
-test.each([1, 3])('server %i, left over from an earlier restore, gives up its log', async (old) => {
-  const cluster = await afterFirstRestore();
-  const first = factsOf(cluster, old);
-  const [one, other] = cluster.ids.filter((id) => id !== old) as [number, number];
-  cluster.kill(old);
-  await restore(cluster, [one, other]);
-  await start(cluster, [one, other]);
-  await talk(cluster, 3, 1);
-  const second = factsOf(cluster, one);
-  expect(second.logId).not.toBe(first.logId);
-  await cluster.startServer(old);
-  await cluster.pass(3000);
-  expect([...cluster.damaged.keys()]).toEqual([old]);
-  expect([one, other].map((id) => factsOf(cluster, id))).toEqual([second, second]);
-});
+test.each([1, 3])(
+  'a server (ID %i) that missed the latest restore treats its log as damaged, and the others are unaffected',
+  async (old) => {
+    const cluster = await afterFirstRestore();
+    const first = factsOf(cluster, old);
+    const [one, other] = cluster.ids.filter((id) => id !== old) as [number, number];
+    cluster.kill(old);
+    await restore(cluster, [one, other]);
+    await start(cluster, [one, other]);
+    await talk(cluster, 3, 1);
+    const second = factsOf(cluster, one);
+    expect(second.logId).not.toBe(first.logId);
+    await cluster.startServer(old);
+    await cluster.pass(3000);
+    expect([...cluster.damaged.keys()]).toEqual([old]);
+    expect([one, other].map((id) => factsOf(cluster, id))).toEqual([second, second]);
+  },
+);
 
-test('a restored server does not join a server of an earlier restore, but waits for a majority of its own', async () => {
+test('a restored server ignores a peer from an earlier restore, and waits for a majority with the same backup', async () => {
   const cluster = await afterFirstRestore();
   const first = factsOf(cluster, 3);
   await restore(cluster, [1, 2]);
@@ -148,24 +151,27 @@ test('an empty server and a server with an earlier log cannot outvote the third 
 test.each([
   ['more', 40, 1],
   ['fewer', 1, 40],
-])('after a majority is rolled back, a server with %s rounds gives up its log', async (_, lost, kept) => {
-  const cluster = await VirtualCluster.start({ limits: LIMITS });
-  await talk(cluster, 1, 2);
-  for (const id of cluster.ids) cluster.kill(id);
-  const copies = [await cluster.save(1), await cluster.save(2)];
-  await start(cluster, cluster.ids);
-  await talk(cluster, 2, lost);
-  for (const id of cluster.ids) cluster.kill(id);
-  for (const rollBack of copies) rollBack();
-  await start(cluster, [1, 2]);
-  await talk(cluster, 3, kept);
-  const facts = factsOf(cluster, 1);
-  await cluster.startServer(3);
-  await cluster.pass(3000);
-  expect([...cluster.damaged.keys()]).toEqual([3]);
-  expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
-  expect(cluster.leader()).not.toBe(0);
-});
+])(
+  'after two of three servers are rolled back, the third treats its log as damaged (it has %s rounds)',
+  async (_, lost, kept) => {
+    const cluster = await VirtualCluster.start({ limits: LIMITS });
+    await talk(cluster, 1, 2);
+    for (const id of cluster.ids) cluster.kill(id);
+    const copies = [await cluster.save(1), await cluster.save(2)];
+    await start(cluster, cluster.ids);
+    await talk(cluster, 2, lost);
+    for (const id of cluster.ids) cluster.kill(id);
+    for (const rollBack of copies) rollBack();
+    await start(cluster, [1, 2]);
+    await talk(cluster, 3, kept);
+    const facts = factsOf(cluster, 1);
+    await cluster.startServer(3);
+    await cluster.pass(3000);
+    expect([...cluster.damaged.keys()]).toEqual([3]);
+    expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
+    expect(cluster.leader()).not.toBe(0);
+  },
+);
 
 test('two states count as the same log only if their log IDs and their overlapping epochs match', () => {
   const log = (logId: string, position: number, ...epochs: readonly [string, number][]) => {

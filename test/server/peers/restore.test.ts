@@ -63,7 +63,7 @@ async function filesOf(disk: MemoryDisk): Promise<ReadonlyMap<string, string>> {
   return files;
 }
 
-test('the two snapshots share no file, so a server that loses any one part still starts', async () => {
+test("a server's two latest snapshots share no file, so it still starts after losing any one snapshot file", async () => {
   const { cluster, server } = await started({ servers: 1 });
   await cluster.pass(1000);
   cluster.kill(server);
@@ -126,7 +126,7 @@ async function everyMessageOf(
 test.each([
   ['comes back wiped', true],
   ['was away while the log was cut', false],
-])('a server that %s gets everything again, and votes', async (_, wiped) => {
+])('a server that %s fetches all messages from its peers, and votes again', async (_, wiped) => {
   const cluster = await VirtualCluster.start({ limits: LIMITS });
   const server = cluster.leader();
   const [away, other] = followers(cluster);

@@ -71,7 +71,7 @@ test('a snapshot that this server cannot open is requested again only after a pa
   expect(refusals.length).toBeLessThanOrEqual(6);
 });
 
-test('a segment is not declared lost while a silent peer may have the files of a snapshot that replaces it', async () => {
+test('a damaged history segment is not declared lost while an unresponsive peer may have a replacement', async () => {
   const { chat } = played(roundsOf(9));
   const segmentAt = (after: number) => {
     return {

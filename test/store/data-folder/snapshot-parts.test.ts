@@ -91,17 +91,20 @@ test('a damaged or missing part makes its snapshot unusable, and the next snapsh
   expect(await openStored(storage, file)).toHaveProperty('chat');
 });
 
-test.each([0, 1])('a lost part of copy %d is replaced with its other copy', async (copy) => {
-  const { state } = crowd(3).world;
-  const { disk, storage, write } = newStore(1);
-  await write(state, [], 1 - copy);
-  const { file, parts } = await write(state, [], copy);
-  await disk.remove(parts[1]?.name ?? '');
-  expect(await openRepaired(storage, file)).toHaveProperty('chat');
-  expect(await openStored(storage, file)).toHaveProperty('chat');
-});
+test.each([0, 1])(
+  'a snapshot file that is missing from copy number %d is repaired from the other copy',
+  async (copy) => {
+    const { state } = crowd(3).world;
+    const { disk, storage, write } = newStore(1);
+    await write(state, [], 1 - copy);
+    const { file, parts } = await write(state, [], copy);
+    await disk.remove(parts[1]?.name ?? '');
+    expect(await openRepaired(storage, file)).toHaveProperty('chat');
+    expect(await openStored(storage, file)).toHaveProperty('chat');
+  },
+);
 
-test('a part is not reused for rows that a table changed while it restored them', async () => {
+test('a snapshot file is written anew, not reused, if its rows were reordered during loading', async () => {
   const { storage, write } = newStore(1);
   const { file } = await write(crowd(3).world.state);
   const { restore } = Table.prototype;
@@ -172,18 +175,21 @@ test('an obsolete snapshot without its parts, left by an abandoned transfer, is 
   expect((await examine(storage)).problems).toEqual([]);
 });
 
-test.each(['parts', 'segments'])('missing %s ahead of the log are reported as an unfinished transfer', async (kind) => {
-  const { storage, log } = await stopped();
-  const { state } = crowd(1).world;
-  const parts = kind === 'parts' ? (await newStore(1).write(state)).parts : [];
-  const segment = { name: `history/0-${'0'.repeat(32)}`, bytes: 100, after: 0, through: state.position };
-  const head = { round: 2, position: state.position, size: 0, segments: kind === 'segments' ? [segment] : [] };
-  const { name } = await storage.keep('snapshots', 2, snapshotChunks(head, state.beginSnapshot(), parts));
-  const summary = expect.stringContaining(`the transfer of ${name} is unfinished`);
-  expect(await examine(storage)).toMatchObject({ problems: [], lost: [], summary });
+test.each(['parts', 'segments'])(
+  'a snapshot ahead of the log that lacks its %s is reported as an unfinished transfer, not as damage',
+  async (kind) => {
+    const { storage, log } = await stopped();
+    const { state } = crowd(1).world;
+    const parts = kind === 'parts' ? (await newStore(1).write(state)).parts : [];
+    const segment = { name: `history/0-${'0'.repeat(32)}`, bytes: 100, after: 0, through: state.position };
+    const head = { round: 2, position: state.position, size: 0, segments: kind === 'segments' ? [segment] : [] };
+    const { name } = await storage.keep('snapshots', 2, snapshotChunks(head, state.beginSnapshot(), parts));
+    const summary = expect.stringContaining(`the transfer of ${name} is unfinished`);
+    expect(await examine(storage)).toMatchObject({ problems: [], lost: [], summary });
 
-  // A server may have written a snapshot itself if its log reaches it, even before it has recorded the commit.
-  const accepted = [{ round: 1, ballot: STATE.promised, value: new Uint8Array() }];
-  jest.spyOn(storage, 'load').mockResolvedValue({ ...log, accepted });
-  expect((await examine(storage)).problems[0]).toContain('is missing or damaged');
-});
+    // A server may have written a snapshot itself if its log reaches it, even before it has recorded the commit.
+    const accepted = [{ round: 1, ballot: STATE.promised, value: new Uint8Array() }];
+    jest.spyOn(storage, 'load').mockResolvedValue({ ...log, accepted });
+    expect((await examine(storage)).problems[0]).toContain('is missing or damaged');
+  },
+);

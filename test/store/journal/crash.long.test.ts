@@ -99,7 +99,7 @@ describe('after the first start on a data folder was killed', () => {
     expect(await ownerOf(new FolderDisk(folder))).toEqual({ ...identity, state: 'ready' });
   });
 
-  test.each(steps)('%s: the next start succeeds', async (_, prepare) => {
+  test.each(steps)('at the step "%s", the next start succeeds', async (_, prepare) => {
     const folder = folders.next();
     await folders.close(await folders.open(folder));
     for (const name of readdirSync(folder)) rmSync(path.join(folder, name), { recursive: true });

@@ -187,7 +187,7 @@ describe('an erasure', () => {
     expect(holding(files, 'secret')).toEqual([]);
   });
 
-  test('keeps data that was set aside after it, which only the next erasure deletes', async () => {
+  test('that is repeated keeps damaged data that was set aside since, and only a new erasure deletes it', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.erase(0, 'first');

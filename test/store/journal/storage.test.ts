@@ -99,20 +99,23 @@ test('once a storage is closed, nothing changes in its folder any more, even if 
   expect(await disk.list('history')).toEqual(names);
 });
 
-test.each([10_000, 300_000])('history writes outpace a journal that gets %d bytes in each write', async (bytes) => {
-  const storage = await openDisk(new MemoryDisk(), { ...options, journalFileBytes: 4_000_000 });
-  await storage.load();
-  const chunks = Array.from({ length: 400 }, () => Buffer.alloc(10_000));
-  let kept: KeptFile | undefined;
-  void storage.keep('history', 1, chunks).then((file) => {
-    kept = file;
-  });
-  let rounds = 0;
-  for (; !kept; rounds += 1) {
-    await storage.write([{ state: hardState(1), accepted: [value(rounds, 'x'.repeat(bytes))] }]);
-  }
-  expect(rounds * bytes).toBeLessThan(kept.bytes);
-});
+test.each([10_000, 300_000])(
+  'continuous journal writes of %d bytes each do not starve the writing of a history file',
+  async (bytes) => {
+    const storage = await openDisk(new MemoryDisk(), { ...options, journalFileBytes: 4_000_000 });
+    await storage.load();
+    const chunks = Array.from({ length: 400 }, () => Buffer.alloc(10_000));
+    let kept: KeptFile | undefined;
+    void storage.keep('history', 1, chunks).then((file) => {
+      kept = file;
+    });
+    let rounds = 0;
+    for (; !kept; rounds += 1) {
+      await storage.write([{ state: hardState(1), accepted: [value(rounds, 'x'.repeat(bytes))] }]);
+    }
+    expect(rounds * bytes).toBeLessThan(kept.bytes);
+  },
+);
 
 test('completing a file that already exists needs no sync, so a slow disk does not delay a restore', async () => {
   const syncs: string[] = [];

@@ -148,7 +148,7 @@ test('after a kill, the next process resumes indexing from the stored progress',
 test.each([
   ['a shutdown', () => database.close()],
   ['a kill', () => kill()()],
-])('after %s, the index passes its check', (_, restart) => {
+])('the search index passes its integrity check and keeps its progress when reopened after %s', (_, restart) => {
   database.run({ type: 'erase', erasure: new Erasure().stored, round: 9 });
   add(MESSAGES + 1, MESSAGES + 500);
   restart();
@@ -183,7 +183,7 @@ test('the integrity check runs in steps, and tolerates erasures between them', (
   expect(check().progress.position).toBe(MESSAGES);
 });
 
-describe('in one large table', () => {
+describe('in a large SQLite search index,', () => {
   function fill(count: number, textOf: (index: number) => string): void {
     database.close();
     database = open(1e9);
@@ -233,7 +233,7 @@ describe('in one large table', () => {
     }
   });
 
-  test('rows that have moved between pages leave no copies', () => {
+  test('erased words remain in no file, even if their rows had moved between database pages', () => {
     fill(MESSAGES, (index) => `${wordOf(index)} `.repeat(1 + ((index * index) % 11)));
     const order = Array.from({ length: MESSAGES }, (_, at) => 1 + ((at * 611) % MESSAGES));
     for (let end = 250; end < MESSAGES; end += 250) {
@@ -272,7 +272,7 @@ test('losing an open transaction leaves no gap in the index', () => {
   expect(check().progress.position).toBe(MESSAGES);
 });
 
-test('an erasure reaches the messages of an open transaction, in all its tables', () => {
+test('an erasure also removes messages that the search index has not committed yet', () => {
   add(MESSAGES + 1, 2000, [], true);
   add(2001, 3000, [], true);
   const floors = [{ room: 'lobby', from: floor(0), to: floor(2999) }];
@@ -281,7 +281,7 @@ test('an erasure reaches the messages of an open transaction, in all its tables'
   expect([MESSAGES + 1, 2999, 3000].map((index) => filesWith(folder, endOf(index)).length)).toEqual([0, 0, 1]);
 });
 
-test('wherever a kill interrupts an erasure, its words are in no file once the index reports it', () => {
+test('after a kill at any step of an erasure, no index file has the erased words once it is reported done', () => {
   const { exec } = Database.prototype;
   const indexes = fc.uniqueArray(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLength: 8 });
   fc.assert(
@@ -306,18 +306,21 @@ test('wherever a kill interrupts an erasure, its words are in no file once the i
 
 const DAMAGES = [0, 0.5, 0.9].flatMap((share) => [true, false].map((hasSum) => [share, hasSum] as const));
 
-test.each(DAMAGES)('damage at %d of the file is found, and leaves an empty index (checksum: %s)', (share, hasSum) => {
-  database.close();
-  if (!hasSum) rmSync(path.join(folder, 'index.db.sum'));
-  const file = path.join(folder, 'index.db');
-  const bytes = readFileSync(file);
-  const at = 4096 * Math.floor((share * bytes.length) / 4096);
-  writeFileSync(file, bytes.fill(0x55, at, at + 8192));
-  database = open();
-  expect(check()).toMatchObject({ progress: NO_PROGRESS, failure: expect.any(String) });
-  add(1, 5);
-  expect(find('all').found?.places).toHaveLength(5);
-});
+test.each(DAMAGES)(
+  'a search index corrupted at the fraction %d of its file is detected and reset (checksum file: %s)',
+  (share, hasSum) => {
+    database.close();
+    if (!hasSum) rmSync(path.join(folder, 'index.db.sum'));
+    const file = path.join(folder, 'index.db');
+    const bytes = readFileSync(file);
+    const at = 4096 * Math.floor((share * bytes.length) / 4096);
+    writeFileSync(file, bytes.fill(0x55, at, at + 8192));
+    database = open();
+    expect(check()).toMatchObject({ progress: NO_PROGRESS, failure: expect.any(String) });
+    add(1, 5);
+    expect(find('all').found?.places).toHaveLength(5);
+  },
+);
 
 test('a long search stops after each part, and returns a cursor to continue from', () => {
   let ms = 0;
