@@ -55,12 +55,15 @@ test('after a few wrong passwords each further one waits longer', async () => {
 test.each([
   ['wrong', 51, [1000]],
   ['right', 300, []],
-] as const)('of 300 %s passwords for as many names at once, %i are tried', async (verdict, tried, waits) => {
-  const { attempt, taken } = guessing();
-  const verdicts = await Promise.all(Array.from({ length: 300 }, (_, at) => attempt(`name${at}`, 'proxy', verdict)));
-  expect(verdicts.filter((each) => each === verdict)).toHaveLength(tried);
-  expect(taken()).toEqual(waits);
-});
+] as const)(
+  'only failed logins are throttled: of 300 simultaneous logins with %s passwords, %i are checked',
+  async (verdict, tried, waits) => {
+    const { attempt, taken } = guessing();
+    const verdicts = await Promise.all(Array.from({ length: 300 }, (_, at) => attempt(`name${at}`, 'proxy', verdict)));
+    expect(verdicts.filter((each) => each === verdict)).toHaveLength(tried);
+    expect(taken()).toEqual(waits);
+  },
+);
 
 test('many wrong passwords delay new logins, but not an account at an address that it has used before', async () => {
   const { attempt, taken } = guessing();

@@ -23,7 +23,7 @@ describe('the PROXY header', () => {
     ['198.51.100.7', binary('21 11 0010 c6336407 c0000201 c350 1a29 04 0001 00')],
     ['2001:0db8:0001:0002:0000:0000:0000:0003', binary(`21 21 0024 ${V6} ${V6} c350 1a29`)],
     [undefined, binary('20 00 0000')],
-  ])('gives the client address %s once it is complete: %#', (client, header) => {
+  ])('yields the client address %s only once all its bytes have arrived (case %#)', (client, header) => {
     for (let end = 1; end < header.length; end += 1)
       expect(readProxyHeader(header.subarray(0, end))).toBe('incomplete');
     expect(readProxyHeader(Buffer.concat([header, Buffer.from('NICK a\r\n')]))).toEqual({
@@ -80,15 +80,18 @@ test.each([
   [undefined, false, 'closed'],
   ['203.0.113.5', true, 'accepted'],
   ['::ffff:127.0.0.1', false, 'accepted'],
-])('with a proxy configured, a connection from %s (TLS: %s): %s', (remoteAddress, hasTls, wanted) => {
-  jest.useFakeTimers();
-  const outcome: string[] = [];
-  const socket = { remoteAddress, on: () => socket, once: () => socket, destroy: () => outcome.push('closed') };
-  const clientAddresses = new ClientAddresses(['10.0.0.0/8'], () => outcome.push('warned'));
-  clientAddresses.admit(socket as unknown as Socket, hasTls, () => outcome.push('accepted'));
-  jest.useRealTimers();
-  expect(outcome.join(', ') || 'waits').toBe(wanted);
-});
+])(
+  'with a trusted proxy configured, a connection from the address %s (TLS: %s) has the outcome "%s"',
+  (remoteAddress, hasTls, wanted) => {
+    jest.useFakeTimers();
+    const outcome: string[] = [];
+    const socket = { remoteAddress, on: () => socket, once: () => socket, destroy: () => outcome.push('closed') };
+    const clientAddresses = new ClientAddresses(['10.0.0.0/8'], () => outcome.push('warned'));
+    clientAddresses.admit(socket as unknown as Socket, hasTls, () => outcome.push('accepted'));
+    jest.useRealTimers();
+    expect(outcome.join(', ') || 'waits').toBe(wanted);
+  },
+);
 
 describe('with real sockets', () => {
   let listener: Listener;

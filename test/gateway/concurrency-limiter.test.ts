@@ -25,7 +25,7 @@ test("runs 128 tasks at a time, favours logged-in clients, and frees a slow task
   jest.useRealTimers();
 });
 
-test('isCrowded stays true until the tasks finish, even after their slots have timed out', async () => {
+test('the concurrency limiter reports `isCrowded` until its tasks finish, even after their slots time out', async () => {
   jest.useFakeTimers();
   const limiter = new ConcurrencyLimiter(systemTimers);
   for (let count = 0; count < 100; count += 1)

@@ -44,12 +44,15 @@ test.each([
   ['http://localhost:8080', false],
   ['http://[::1]', false],
   ['', false],
-])('an IRC client with the origin "%s" may connect; it has to log in: %s', async (origin, needsLogin) => {
-  const onClient = jest.fn(() => SILENT);
-  listener = await listenForWeb(PLACE, onClient, warn, () => new Response());
-  expect(await visit(listener.port, origin)).toBe('let in');
-  expect(onClient).toHaveBeenCalledWith(expect.objectContaining({ needsLogin }));
-});
+])(
+  'IRC over WebSocket requires a login only from remote websites (origin "%s", login required: %s)',
+  async (origin, needsLogin) => {
+    const onClient = jest.fn(() => SILENT);
+    listener = await listenForWeb(PLACE, onClient, warn, () => new Response());
+    expect(await visit(listener.port, origin)).toBe('let in');
+    expect(onClient).toHaveBeenCalledWith(expect.objectContaining({ needsLogin }));
+  },
+);
 
 test('a gateway closes though a client does not read', async () => {
   let hasSent = false;
@@ -135,12 +138,15 @@ test('a sender that closes without reading loses no line, though writes to it fa
   expect(lines).toEqual(sent);
 });
 
-test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is named: %#', async (cert) => {
-  await expect(async () => new GatewayTls({ cert, key: 'key.pem' }, warn)).rejects.toMatchObject({
-    status: EXIT.config,
-    message: expect.stringContaining(`${cert}: cannot be used`),
-  });
-});
+test.each([__filename, `${__filename}.missing`, devNull])(
+  'an invalid, missing or empty TLS certificate gives an error that names the file (case %#)',
+  async (cert) => {
+    await expect(async () => new GatewayTls({ cert, key: 'key.pem' }, warn)).rejects.toMatchObject({
+      status: EXIT.config,
+      message: expect.stringContaining(`${cert}: cannot be used`),
+    });
+  },
+);
 
 test.each([
   [{ webPort: 6667 }, 'this port is already used for IRC'],
@@ -161,9 +167,12 @@ test.each([
   ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
   ['2001:db8::7', '2001:db8:0:0::/64'],
   ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
-])('login attempts from %s are rate-limited as %s', (remoteAddress, origin) => {
-  expect(addressOf({ remoteAddress })).toBe(origin);
-});
+])(
+  'login attempts from the address %s count toward the rate limit of the address or subnet %s',
+  (remoteAddress, origin) => {
+    expect(addressOf({ remoteAddress })).toBe(origin);
+  },
+);
 
 test('connections that arrive together are started in one turn of the event loop', async () => {
   const begun: number[] = [];

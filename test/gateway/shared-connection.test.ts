@@ -254,7 +254,7 @@ test("the balancer's client limit also applies to the clients of a shared connec
   expect(scene.assigned.size).toBe(LIMITS.clients);
 });
 
-test('a stalled client makes the gateway unready only while no client receives anything', () => {
+test('a stalled client makes the gateway report "not ready" only if nothing was delivered recently', () => {
   const scene = new Scene();
   const client = scene.client();
   scene.pass(5);

@@ -10,7 +10,7 @@ test.each([
   ['/who', '/names'],
   ['/exit', '/quit'],
   ['/lastlog two words', '/search two words'],
-])('%s does the same as %s', (short, long) => {
+])('the alias %s is parsed like the command %s', (short, long) => {
   expect(parseInput(short, 'lobby', 'window')).toEqual(parseInput(long, 'lobby', 'window'));
 });
 

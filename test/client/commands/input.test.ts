@@ -137,7 +137,7 @@ describe('a line typed in #lobby', () => {
     ['/retain 90m', retain({ ageMs: 90 * 60_000 })],
     ['/retain forever', retain({})],
     ['/topic -', command({ type: 'topic', room: 'lobby', text: '' })],
-  ])('parses %s', (line, expected) => {
+  ])('is parsed into the action that it stands for: %s', (line, expected) => {
     expect(parseInput(line, 'lobby', 'window')).toEqual(expected);
   });
 });
@@ -202,11 +202,11 @@ test('help names every command', () => {
   ]);
 });
 
-describe.each(['plain', 'json'] as const)('in --%s', (mode) => {
+describe.each(['plain', 'json'] as const)('in the headless mode --%s,', (mode) => {
   const listed = [...helpLines('', mode), ...helpLines('admins', mode)].join('\n');
 
   test.each(COMMANDS.map(({ name }) => name))(
-    '/%s works if help lists it, and names an alternative otherwise',
+    'the command /%s either works and is listed by /help, or fails and names an alternative',
     (name) => {
       const actions = ['', 'x', '5', 'on'].map((rest) => parseInput(`/${name} ${rest}`, 'lobby', mode));
       const isThere = new RegExp(`^/${name}\\b`, 'm').test(listed);
@@ -398,7 +398,7 @@ describe('lines of standard input', () => {
     ['one\r\ntwo', ['one', 'two']],
     ['\n\none', ['', '', 'one']],
     ['a\rb\n', ['a\rb']],
-  ])('are split correctly for %j', async (text, expected) => {
+  ])('are split at LF and CRLF only, for the input %j', async (text, expected) => {
     expect(await heard([Buffer.from(text)])).toEqual(expected);
   });
 

@@ -97,7 +97,7 @@ describe('invalid input', () => {
     ['/theme dark', 'line 2: there is no /set here: set notify in config.json'],
     ['/RETRY all', 'line 2: there is no /retry here: send the failed message again yourself'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
-  ])('%.20s gives an error with its line number, and exit status 1', async (line, expected) => {
+  ])('such as the line %.20s gives an error with its line number, and exit status 1', async (line, expected) => {
     const model = new ModelTransport();
     const { status, complaints } = await run(`one\n${line}\n\nthree\n`, {}, model);
     expect(status).toBe(1);
@@ -260,7 +260,7 @@ describe('an interactive user', () => {
   });
 });
 
-describe('no server reachable', () => {
+describe('a headless client that reaches no server', () => {
   test('exits with status 69 if no balancer answers', async () => {
     const model = Object.assign(new ModelTransport(), { answers: false });
     const { status, complaints } = await runOut('hi\n', {}, model);
@@ -271,7 +271,7 @@ describe('no server reachable', () => {
   test.each([
     [0, 69, 'no server reachable: the balancer at tcp://127.0.0.1:7300 found no available server in 0.3 s'],
     [1, 75, '1 post was not confirmed in 0.6 s'],
-  ])('says why it timed out with %i of 3 servers', async (connected, expected, complaint) => {
+  ])('says why it timed out when %i of 3 servers are connected', async (connected, expected, complaint) => {
     const wait = { type: 'wait', reason: 'starting', connected, needed: 3 } as const;
     const { status, complaints } = await runOut(
       'hi\n',
@@ -348,7 +348,7 @@ describe('/join', () => {
   });
 });
 
-describe('an output that cannot be written', () => {
+describe('when writing to standard output fails', () => {
   function failing(code: string): Writable {
     return new Writable({
       write: (_chunk, _encoding, done) => done(Object.assign(new Error(`${code}: no`), { code })),
@@ -358,7 +358,7 @@ describe('an output that cannot be written', () => {
   test.each([
     ['ENOSPC', 74, ['standard output cannot be written: ENOSPC: no']],
     ['EPIPE', 0, []],
-  ])('%s: the lines are posted and the session is closed', async (code, expected, complaints) => {
+  ])('with the error %s, the input is still posted and the session is closed', async (code, expected, complaints) => {
     const model = new ModelTransport();
     const ended = await run('one\n', { output: failing(code) }, model);
     expect(ended).toMatchObject({ status: expected, complaints });

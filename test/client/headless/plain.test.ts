@@ -53,7 +53,7 @@ test.each<[string, ClientEvent, string]>([
     { type: 'history', room: 'lobby', messages: [roomEvent({ event: 'omitted' })], more: false },
     '09:10 #lobby some earlier joins and other events are not shown\n',
   ],
-])('prints the expected text, if any, for %s', (_, event, expected) => {
+])('--plain prints events meant for the user as readable text, and omits the others: %s', (_, event, expected) => {
   expect(shown(event)).toBe(expected);
 });
 
@@ -73,11 +73,14 @@ test.each([
   ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
   ['renamed', 'hall', 'bob renamed this room to #hall'],
   ['room-deleted', '', 'bob deleted this room'],
-] as const)('formats the room event %s with %j', (event, more, expected) => {
-  expect(eventText(roomEvent({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
-    expected,
-  );
-});
+] as const)(
+  '--plain describes a room event of the kind %s with the details %j in a sentence',
+  (event, more, expected) => {
+    expect(eventText(roomEvent({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
+      expected,
+    );
+  },
+);
 
 test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
   [
@@ -105,7 +108,7 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
     { what: 'whois', args: { nick: 'bob' }, rows: [whoisRow('bob')] },
     ['whois bob', '  nick: bob', '  key: key', '  admin: no', '  state: here', '  rooms'],
   ],
-])('formats the query result %j', (answer, lines) => {
+])('--plain prints the query result %j as lines that start with "--"', (answer, lines) => {
   expect(shown({ type: 'answer', ...answer } as AnswerEvent)).toBe(lines.map((line) => `-- ${line}\n`).join(''));
 });
 

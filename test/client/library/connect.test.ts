@@ -34,9 +34,12 @@ test('connect() with a missing key file fails with `bad-key`', async () => {
   await expect(connect({ key: `${key}.old`, identity, nick: 'bot' })).rejects.toMatchObject({ code: 'bad-key' });
 });
 
-test.each(['', 'secret', `synod_${'a'.repeat(24)}`])('"%s" fails with `bad-token`', async (token) => {
-  await expect(connect({ token })).rejects.toMatchObject({ code: 'bad-token' });
-});
+test.each(['', 'secret', `synod_${'a'.repeat(24)}`])(
+  'connect() with the malformed token "%s" fails with `bad-token`',
+  async (token) => {
+    await expect(connect({ token })).rejects.toMatchObject({ code: 'bad-token' });
+  },
+);
 
 test('connect() times out with `unreachable` if no balancer answers', async () => {
   const connecting = connect({ key, identity, nick: 'bot', timeoutMs: 100 });

@@ -43,7 +43,7 @@ describe('an incoming message costs one room lookup and one room update', () => 
     ['after a gap', message({ room: 'Dev', index: 9 }), ['query']],
     ['in a direct conversation', message({ room: '@Bob', index: 2 }), []],
     ['for a join event', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
-  ])('%s', (_, message, wanted) => {
+  ])('in this case: %s', (_, message, wanted) => {
     const before = online();
     const key = message.room.toLowerCase();
     jest.mocked(fold).mockClear();

@@ -91,7 +91,7 @@ test('a thread opens at the first unread reply, is read as far as it was seen, a
   );
 });
 
-test('a jump to a late reply, or writing one, leaves the replies above it unread, until the user scrolls to the end', () => {
+test('jumping or posting to the end of a thread leaves skipped replies unread, but scrolling there does not', () => {
   const reads = (scene: Scene) =>
     scene.close().posts.flatMap(({ command }) => (command.type === 'read-thread' ? command.index : []));
   expect(reads(new Scene(450).open(502))).toEqual([]);

@@ -225,7 +225,7 @@ test("the chat's URL is tried only while no balancer can be reached", () => {
   expect([waiting.sockets.length, blocked.sockets[1]?.sent]).toEqual([1, ['info-request', 'hello']]);
 });
 
-test('the only gateway is dialled a second time when it is silent, and the old connection stays until the new one answers', () => {
+test('if its only gateway is silent, the client opens a second connection, and keeps the first until that answers', () => {
   const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
   const { dealer, first, reachOther } = assigned(undefined, where);
   dealer.probe?.();
@@ -246,7 +246,7 @@ test('a silent gateway is reported as down, and as up when it answers after all'
   expect(told).toEqual(['down', 'up']);
 });
 
-test('behind a load balancer, a gateway without a server is dialled again and again, until one has a server', () => {
+test('the client keeps reconnecting to a load-balanced URL until it reaches a gateway that has a server', () => {
   const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
   const { sockets, first, told, reachOther } = assigned(undefined, where);
   first.is('waiting');

@@ -26,7 +26,7 @@ test('a gateway whose balancers have another key is reported, and tried again la
   expect(told).toEqual(['other key', 'up']);
 });
 
-test('an attempt without a greeting and a malformed line each lead to a new socket, until the dealer is closed', () => {
+test('the gateway connection is reopened after a missing greeting or a malformed line, but not after close()', () => {
   const { dealer, listeners, receive } = dialled();
   jest.advanceTimersByTime(11_000);
   receive('{');

@@ -163,11 +163,14 @@ describe('posting', () => {
   test.each([
     [false, 'no; /join it'],
     [true, 'no'],
-  ])('with hidesHints %s, a refusal with a hint reads "%s"', (isHidden, message) => {
-    const script = new Script({ hidesHints: () => isHidden }).online().post('a');
-    script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no', hint: '/join it' });
-    expect(eventsIn(script.look(), 'error')).toMatchObject([{ message }]);
-  });
+  ])(
+    'an error includes the server\'s hint unless hints are hidden (hidden: %s, message: "%s")',
+    (isHidden, message) => {
+      const script = new Script({ hidesHints: () => isHidden }).online().post('a');
+      script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no', hint: '/join it' });
+      expect(eventsIn(script.look(), 'error')).toMatchObject([{ message }]);
+    },
+  );
 
   describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {
     const error = { type: 'error', id: 0, seq: 0, code, message: 'no' } as const;

@@ -37,13 +37,16 @@ describe('queries', () => {
     ['room-directory', 499, undefined],
     ['room-directory', 500, true],
     ['rooms', 500, undefined],
-  ] as const)('a %s result with %i rows sets `more` to %s', (what, length, more) => {
-    const script = new Script().online().sendQuery({ type: 'query', what, args: {} });
-    const rows = Array(length).fill({ name: 'a', topic: '', members: 1, private: false, archived: false });
-    expect(
-      eventsIn(script.says({ type: 'answer', id: 1, what, rows }).look(), 'answer').map((one) => one.more),
-    ).toEqual([more]);
-  });
+  ] as const)(
+    'only a full directory page is flagged as having more rows (query %s, %i rows, more: %s)',
+    (what, length, more) => {
+      const script = new Script().online().sendQuery({ type: 'query', what, args: {} });
+      const rows = Array(length).fill({ name: 'a', topic: '', members: 1, private: false, archived: false });
+      expect(
+        eventsIn(script.says({ type: 'answer', id: 1, what, rows }).look(), 'answer').map((one) => one.more),
+      ).toEqual([more]);
+    },
+  );
 
   test('a query does not wait for posts', () => {
     const script = new Script().online().post('a line');

@@ -82,7 +82,7 @@ test('all markers are sent before the session ends', () => {
   expect(readIn(script.acks(1, 3, 1).look())).toEqual(['close']);
 });
 
-test('markers wait while nothing can be posted', () => {
+test('a read marker waits without an error while the send queue is full, and is sent afterwards', () => {
   const script = online({ limits: { queue: 1, resendMs: 60_000 } }).post('a');
   script.session.markRead('lobby', 1);
   expect(eventsIn(script.pass(READ_MARKER_MS).look(), 'error')).toEqual([]);
@@ -118,7 +118,7 @@ test('a marker that was not sent is sent once in the next session', () => {
   expect(told.filter((what) => what === 'lobby 3')).toHaveLength(1);
 });
 
-test('markers of an earlier process are sent, and emit nothing', () => {
+test('read markers saved by an earlier process are sent after a restart, without ack or error events', () => {
   const first = online({ outbox: { saved: undefined } });
   first.session.markRead('lobby', 3);
   const saved = first

@@ -12,7 +12,7 @@ describe('reading', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([2]);
   });
 
-  test('settings arrive before the welcome, and are fetched again after a lost delivery', () => {
+  test('user settings that arrive before the welcome are emitted, and are refetched after a lost delivery', () => {
     const news = (word: string) =>
       syncOf({ what: 'own-settings', args: {}, rows: [{ ...DEFAULT_SETTINGS, keywords: [word] }] });
     const script = new Script().assigned(1).says(news('a'));

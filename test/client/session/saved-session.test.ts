@@ -220,21 +220,24 @@ describe('a restarted client', () => {
     expect(groupsIn(next.welcome().look())).toMatchObject([{ texts: ['join'] }]);
   });
 
-  test.each([5, 6, 9])('starts a new session if another client has used this one, up to command %i', (lastSeq) => {
-    const script = reopened(left()).post('new');
-    script.assigned(1).look();
-    const shared = script.welcome({ lastSeq }).look();
-    expect(groupsIn(shared)).toEqual([]);
-    expect(eventsIn(shared, 'error').map(({ id, code }) => [id, code])).toEqual([
-      ['restored 1', 'unconfirmed'],
-      ['restored 3', 'unconfirmed'],
-      ['restored 4', 'unconfirmed'],
-      [undefined, 'session-shared'],
-    ]);
-    expect(requestsIn(shared, 'open')).toMatchObject([{ resume: false }]);
-    script.salts = 2;
-    expect(groupsIn(script.welcome().look())).toMatchObject([{ session: NEXT_SESSION, texts: ['new'] }]);
-  });
+  test.each([5, 6, 9])(
+    'starts a new session if another client has used the saved one (up to sequence number %i)',
+    (lastSeq) => {
+      const script = reopened(left()).post('new');
+      script.assigned(1).look();
+      const shared = script.welcome({ lastSeq }).look();
+      expect(groupsIn(shared)).toEqual([]);
+      expect(eventsIn(shared, 'error').map(({ id, code }) => [id, code])).toEqual([
+        ['restored 1', 'unconfirmed'],
+        ['restored 3', 'unconfirmed'],
+        ['restored 4', 'unconfirmed'],
+        [undefined, 'session-shared'],
+      ]);
+      expect(requestsIn(shared, 'open')).toMatchObject([{ resume: false }]);
+      script.salts = 2;
+      expect(groupsIn(script.welcome().look())).toMatchObject([{ session: NEXT_SESSION, texts: ['new'] }]);
+    },
+  );
 
   test('opens a new session if the saved one was never accepted by a server', () => {
     const saved = lastSaved(new Script({ outbox: NOTHING }).post('a'));

@@ -100,7 +100,7 @@ describe('in a new session, whose commands are numbered from 1 again', () => {
     return script;
   }
 
-  test('a search of several steps continues', () => {
+  test('a paged search that was interrupted still requests its next page', () => {
     const script = interrupted({ type: 'search', room: 'lobby', text: 'tea', before: 0, limit: 3 });
     script.says({ type: 'found', id: 1, runs: [], before: 70, indexed: 100 });
     expect(requestsIn(script.look(), 'search')).toMatchObject([{ before: 70 }]);

@@ -54,12 +54,15 @@ describe('finding a server', () => {
     ['no-majority', 1, 2, '1 of 3 servers connected, 2 needed; what you post waits'],
     ['no-majority', 3, 2, '3 of 3 servers connected, no leader yet; what you post waits'],
     ['no-server', 2, 4, 'no server can take clients yet (2 of 7 servers connected, 4 needed)'],
-  ] as const)('explains the wait: %s, %i servers up, %i needed', (reason, connected, needed, expected) => {
-    const script = new Script();
-    script.look();
-    const told = script.frame({ type: 'wait', reason, connected, needed }).look();
-    expect(eventsIn(told, 'status')).toMatchObject([{ reason: expected, connected }]);
-  });
+  ] as const)(
+    'a client explains its wait in words (reason: %s, %i servers up, %i needed)',
+    (reason, connected, needed, expected) => {
+      const script = new Script();
+      script.look();
+      const told = script.frame({ type: 'wait', reason, connected, needed }).look();
+      expect(eventsIn(told, 'status')).toMatchObject([{ reason: expected, connected }]);
+    },
+  );
 
   test('without an answer, a client names the address that it tries', () => {
     const script = new Script();
@@ -90,7 +93,7 @@ describe('finding a server', () => {
     expect(pings()).toEqual([{ type: 'ping', assignment: 1, token: 8 }]);
   });
 
-  test('a client that sends too fast and has no commands to hold back emits an error', () => {
+  test('a client that is throttled while it has no pending commands emits a `too-fast` error', () => {
     const script = new Script().online();
     script.look();
     const told = script.frame({ type: 'throttled', framesPerSec: 9 }).look();
@@ -209,7 +212,7 @@ describe('finding a server', () => {
   });
 });
 
-test('if the device belongs to somebody with another nick, its other key is tried once', () => {
+test('if its key belongs to another nick, the client retries the login with a second key, then gives up', () => {
   const script = new Script({ otherSigner: () => person(2) }).post('hi').assigned(1);
   expect(requestsIn(script.look(), 'open')).toMatchObject([{ key: person(1).key, named: true }]);
   const other = script.refused('other-person').look();
@@ -237,7 +240,7 @@ test('the no-majority status is cleared when another server accepts the session'
   expect(eventsIn(script.look(), 'status').at(-1)).toMatchObject({ state: 'online', server: 2 });
 });
 
-describe('resuming', () => {
+describe('when a client resumes its session,', () => {
   test('after a change of server, unacknowledged posts are resent in order, and reading continues', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), message(2, 1)).post('a', 'b').post('c');
@@ -254,7 +257,7 @@ describe('resuming', () => {
     expect(statesIn(script.page({ after: 2, through: 2, live: true }).look())).toEqual(['online 3']);
   });
 
-  test('a welcome that comes twice is answered once', () => {
+  test('a duplicate welcome from the server is ignored', () => {
     const script = new Script().assigned(1).welcome();
     script.look();
     expect(script.welcome().look()).toEqual([]);
@@ -341,7 +344,7 @@ describe('resuming', () => {
     expect(requestsIn(script.acks(1, 1, 6).look(), 'query')).toHaveLength(1);
   });
 
-  test('a query waits for the commands before it, also if some of them turn out to be in the log', () => {
+  test('a query waits until earlier commands are either found in the log or resent and acknowledged', () => {
     const script = new Script().online().post('a').command({ type: 'join', room: 'attic' }).flush();
     script.sendQuery({ type: 'query', what: 'names', args: { room: 'attic' } });
     script.refused('session-gone').welcome().look();
@@ -388,14 +391,17 @@ describe('resuming', () => {
     ['kick', 'alice', ['attic']],
     ['kick', 'bob', ['lobby', 'attic']],
     ['room-deleted', 'bob', ['attic']],
-  ] as const)('after a rollback, current rooms are rejoined (last event: %s, %s)', (kind, nick, rooms) => {
-    const script = new Script().online();
-    script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), message(3, 0, { kind, nick }));
-    script.refused('log-rolled-back');
-    script.look();
-    const [{ group } = { group: new Uint8Array() }] = requestsIn(script.welcome().look(), 'submit');
-    expect(decodeGroup(group)).toMatchObject({ commands: rooms.map((room) => ({ type: 'join', room })) });
-  });
+  ] as const)(
+    'a log rollback makes it rejoin only rooms that it was still in (last event: %s, of the user %s)',
+    (kind, nick, rooms) => {
+      const script = new Script().online();
+      script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), message(3, 0, { kind, nick }));
+      script.refused('log-rolled-back');
+      script.look();
+      const [{ group } = { group: new Uint8Array() }] = requestsIn(script.welcome().look(), 'submit');
+      expect(decodeGroup(group)).toMatchObject({ commands: rooms.map((room) => ({ type: 'join', room })) });
+    },
+  );
 
   test('the session ends with an error if the user was removed from the chat', () => {
     const script = new Script().online();
@@ -447,11 +453,14 @@ describe('resuming', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9, 10, 12]);
   });
 
-  test.each(['log-rolled-back', 'other-log'])('after %s, no outage summary is emitted', (code) => {
-    const script = new Script().online().assigned(2, 'lost').refused(code);
-    script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
-    expect(eventsIn(script.look(), 'outage')).toEqual([]);
-  });
+  test.each(['log-rolled-back', 'other-log'])(
+    'no outage summary is emitted if the server refuses it with the code %s',
+    (code) => {
+      const script = new Script().online().assigned(2, 'lost').refused(code);
+      script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
+      expect(eventsIn(script.look(), 'outage')).toEqual([]);
+    },
+  );
 
   test('no message is emitted twice if the session after a rollback ends too', () => {
     const script = new Script().online();

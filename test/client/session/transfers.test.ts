@@ -47,23 +47,26 @@ test('after a lost chunk, only those in flight are sent twice', async () => {
 test.each([
   [10, 8],
   [1000, 3],
-])('if chunks are acknowledged after %d ms, %d are in flight', async (delayMs, window) => {
-  let nowMs = 0;
-  const unanswered: (() => void)[] = [];
-  const transfers: Transfers = new Transfers({
-    post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
-    sendQuery: (query, then) => {
-      const chunks = query.type === 'chunk' ? query.index : 0;
-      unanswered.push(() => then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 }));
-    },
-    emit() {},
-    nowMs: () => nowMs,
-    randomBytes: (count) => new Uint8Array(count),
-  });
-  transfers.upload({ room: 'lobby', name: 'file', bytes: 99, read: async () => Uint8Array.of(1) }, 'own');
-  for (; nowMs < 5 * delayMs; nowMs += delayMs) {
-    for (const answer of unanswered.splice(0)) answer();
-    await new Promise(setImmediate);
-  }
-  expect(unanswered).toHaveLength(window);
-});
+])(
+  'an upload adapts to latency: with acknowledgements after %d ms, it keeps %d chunks in flight',
+  async (delayMs, window) => {
+    let nowMs = 0;
+    const unanswered: (() => void)[] = [];
+    const transfers: Transfers = new Transfers({
+      post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
+      sendQuery: (query, then) => {
+        const chunks = query.type === 'chunk' ? query.index : 0;
+        unanswered.push(() => then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 }));
+      },
+      emit() {},
+      nowMs: () => nowMs,
+      randomBytes: (count) => new Uint8Array(count),
+    });
+    transfers.upload({ room: 'lobby', name: 'file', bytes: 99, read: async () => Uint8Array.of(1) }, 'own');
+    for (; nowMs < 5 * delayMs; nowMs += delayMs) {
+      for (const answer of unanswered.splice(0)) answer();
+      await new Promise(setImmediate);
+    }
+    expect(unanswered).toHaveLength(window);
+  },
+);

@@ -61,9 +61,12 @@ describe('a message', () => {
 });
 
 describe('the input', () => {
-  test.each(['/usr/bin/env is missing', '/tmp is full', '// a comment', '/.git'])('posts %s as text', (text) => {
-    expect(Story.online().enter(text).effects()).toMatchObject([{ command: { type: 'say', text } }]);
-  });
+  test.each(['/usr/bin/env is missing', '/tmp is full', '// a comment', '/.git'])(
+    '%s is posted as a message, although it starts with a slash',
+    (text) => {
+      expect(Story.online().enter(text).effects()).toMatchObject([{ command: { type: 'say', text } }]);
+    },
+  );
 
   test('keeps a command that the client or the server refuses, and shows the error in red', () => {
     const story = Story.online().enter('/frobnicate a long thought');
@@ -97,7 +100,7 @@ describe('a group direct message', () => {
   });
 });
 
-describe('attention', () => {
+describe('in the terminal UI,', () => {
   test.each([
     ['hi', undefined, 0],
     ['hi', 'all', 1],
@@ -105,11 +108,14 @@ describe('attention', () => {
     ['`alice`, `@here`', undefined, 0],
     ['@here lunch', undefined, 1],
     ['hi @alice', 'muted', 0],
-  ] as const)("%j with the room's notification level %s gives %d notifications", (text, level, count) => {
-    const story = away().hear(...(level ? [levels(level)] : []), said(text));
-    expect(ofType(story, 'notify')).toHaveLength(count);
-    expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
-  });
+  ] as const)(
+    'the message %j in a room with the notification level %s causes %d notifications',
+    (text, level, count) => {
+      const story = away().hear(...(level ? [levels(level)] : []), said(text));
+      expect(ofType(story, 'notify')).toHaveLength(count);
+      expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
+    },
+  );
 
   test('@channel in a large room is sent only at the second Enter', () => {
     const joins = Array.from({ length: 10 }, (_, at) =>
@@ -121,7 +127,7 @@ describe('attention', () => {
     expect([ofType(story, 'post').length, ofType(story.press('return'), 'post').length]).toEqual([0, 1]);
   });
 
-  test('an edit that adds the user notifies once, and is counted until they look at the room', () => {
+  test('an edit that adds a mention of the user notifies once, and stays unread until they view the room', () => {
     const edit = roomEvent({ event: 'edit', target: 2, index: 2, position: 3, text: '@alice', notifies: 'mention' });
     const story = away().hear(
       said('hi'),
@@ -197,7 +203,10 @@ test('people in a room get distinct nick colours until the palette runs out', ()
   expect(new Set(nicks.map((nick) => colourNumber(nick, nicks, 12))).size).toBe(12);
 });
 
-test.each([true, false])('the "only moderators start messages" hint follows repliesOnly=%s', (repliesOnly) => {
-  const story = Story.online().hear(sidebar({ room: 'lobby', repliesOnly }));
-  expect(JSON.stringify(shown(story)).includes('Only moderators start messages here')).toBe(repliesOnly);
-});
+test.each([true, false])(
+  'the hint "Only moderators start messages" shows only if the user may just reply (repliesOnly: %s)',
+  (repliesOnly) => {
+    const story = Story.online().hear(sidebar({ room: 'lobby', repliesOnly }));
+    expect(JSON.stringify(shown(story)).includes('Only moderators start messages here')).toBe(repliesOnly);
+  },
+);

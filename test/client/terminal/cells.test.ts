@@ -30,7 +30,7 @@ test.each([
   ['\u{10ffff}', '\ufffd', 1],
   ['©™', '©™', 2],
   ['㊙🈂〰', '㊙🈂〰', 6],
-])('normalizes %s to %s, which is %i cells wide', (text, expected, cells) => {
+])('the text %s is displayed as %s, which is %i terminal cells wide', (text, expected, cells) => {
   // Only the first few combining marks are kept, and NFC may merge one into the letter.
   const shown = normalizeWidth(text);
   expect(cellsOf(shown)).toBe(cells);

@@ -67,7 +67,7 @@ test.each([
   ['Up', (story: Story) => story.press('up').enter('!'), 'teh secret!'],
   ['s/old/new/', (story: Story) => story.enter('s/teh/the $&/'), 'the $& secret'],
   ['/edit', (story: Story) => story.enter('/edit new :tada:'), 'new 🎉'],
-])("%s edits the user's last message, which is then marked as edited", (_, act, text) => {
+])("the input %s edits the user's last message, which is then marked as edited", (_, act, text) => {
   const story = act(withMessages());
   expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
   expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10      alice: better (edited)');

@@ -84,7 +84,7 @@ test.each([
   ['hi ', []],
   ['/since ', []],
   ['/set nick ', []],
-])('after %j every valid word is offered', (text, expected) => {
+])('Tab after the command %j offers every valid argument', (text, expected) => {
   expect(candidates(tab(text))).toEqual(expected);
 });
 
@@ -106,7 +106,7 @@ test('Esc restores the draft, any other key accepts the candidate', () => {
   expect(tab('b').press('return').effects().at(-1)).toMatchObject({ command: { text: 'bob: ' } });
 });
 
-describe('rooms that are not open', () => {
+describe('in Tab completion, rooms that are not open', () => {
   const ROOMS = { type: 'query', what: 'room-directory', args: { text: 'o' } } as const;
   const rows = ['lobby', 'dev', 'ops', 'ops-2', 'old'].map((name) => ({
     name,
@@ -137,7 +137,7 @@ describe('rooms that are not open', () => {
     expect(typed(story.type('/join o').press('tab'))).toBe('/join o|');
   });
 
-  test('do not replace what was chosen or typed meanwhile, and are not printed', () => {
+  test('do not change the input if their list arrives after the user has typed on or chosen a room', () => {
     const answer = {
       type: 'answer',
       what: 'room-directory',

@@ -184,7 +184,7 @@ describe('a direct conversation', () => {
   });
 
   test.each(['/join lobby', '/close'])(
-    'begins anew when the next anonymous user has the same nick, after %s',
+    "counts unread messages afresh when a new anonymous user reuses the partner's nick (left with %s)",
     (typed) => {
       const story = Story.online().hear(sidebar({ room: '@gus', read: 2 }), ...messages('@gus', 1, 2));
       story

@@ -55,7 +55,7 @@ describe('/retry', () => {
   test.each([
     ['/retry', '/retry: no message in this room has failed to send'],
     ['/retry 2', '/retry: no message in this room has failed to send'],
-  ])('says so when there is nothing to post: %s', (line, said) => {
+  ])('reports that no message has failed if there is none to resend (input: %s)', (line, said) => {
     expect(lastNotice(Story.online().enter(line))).toBe(said);
   });
 
@@ -134,7 +134,7 @@ describe('a window that resumes a saved session', () => {
     expect(story.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11']);
   });
 
-  test('shows a post once when its message comes before the session is known', () => {
+  test('drops the pending copy of a restored post when its acknowledgement follows its message', () => {
     const story = new Story().hear({
       type: 'restored',
       posts: [{ id: 'unresolved 1', command: say('a'), sent: true }],

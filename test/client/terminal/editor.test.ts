@@ -99,15 +99,15 @@ describe('editing keys', () => {
     ['größe 漢字|', 'M-b', 'größe |漢字'],
     ['a_1 snake_case|', 'M-b', 'a_1 |snake_case'],
     ['नमस्ते हिन्दी|', 'M-b', 'नमस्ते |हिन्दी'],
-  ])('in "%s", %s gives the expected text and cursor', (before, key, after) => {
+  ])('act on the text and cursor (|) as in readline: input "%s", key %s', (before, key, after) => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
 
-  test.each(['C-q', 'M-x', 'f5', 'insert', 'M-y'])('%s is not a key of the editor', (name) => {
+  test.each(['C-q', 'M-x', 'f5', 'insert', 'M-y'])('do not include the key %s', (name) => {
     expect(edit(EMPTY_EDITOR, EMPTY_KILL_RING, keyOf(name), WIDTH)).toBeUndefined();
   });
 
-  test.each(['\u001b[31m', '\u0007', '\u009b', '\u007f', ''])('%j types nothing', (sequence) => {
+  test.each(['\u001b[31m', '\u0007', '\u009b', '\u007f', ''])('insert no text for the key %j', (sequence) => {
     expect(edit(EMPTY_EDITOR, EMPTY_KILL_RING, { sequence }, WIDTH)).toBeUndefined();
   });
 });
@@ -115,7 +115,7 @@ describe('editing keys', () => {
 test.each([
   ['Ctrl-_', { sequence: '\u001f' }, '|'],
   ['Alt-<', { sequence: '\u001b<', meta: true }, '|ab'],
-])('%s works although the key decoder has no name for it', (_, key, expected) => {
+])('the editor recognizes the shortcut %s by its raw sequence, without a key name', (_, key, expected) => {
   expect(shown(edit(pressed(EMPTY_EDITOR, 'a', 'b'), EMPTY_KILL_RING, key, WIDTH)?.editor ?? EMPTY_EDITOR)).toBe(
     expected,
   );
@@ -243,21 +243,21 @@ test('a paste is one undo step, at the cursor', () => {
   expect(shown(paste(line('a|b'), '1\n2'))).toBe('a1\n2|b');
 });
 
-describe('the cursor is never inside of a grapheme, also when one forms around it', () => {
+describe('the cursor never ends up inside a grapheme', () => {
   test.each([
     ['a letter before an accent', '|\u0301x', 'e', 'e\u0301|x'],
     ['the first half of a flag', '|🇪x', '🇩', '🇩🇪|x'],
     ['a joiner', '👨|👧x', '\u200d', '👨\u200d👧|x'],
     ['deleting the character between two parts', '🇩x|🇪', 'backspace', '🇩🇪|'],
-  ])('%s', (_, before, key, after) => {
+  ])('that is formed by this edit: %s', (_, before, key, after) => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
 });
 
-describe('the history', () => {
+describe('the input history', () => {
   const past = ['first', 'second'].reduce((editor, text) => enterLine(replaceDraft(editor, text)), EMPTY_EDITOR);
 
-  test('shows one line after another, then the draft again', () => {
+  test('shows earlier lines with Up, and returns to the draft with Down', () => {
     const typing = pressed(past, 'd', 'r');
     expect(shown(pressed(typing, 'up'))).toBe('second|');
     expect(shown(pressed(typing, 'up', 'up'))).toBe('first|');

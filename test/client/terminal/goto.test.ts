@@ -94,7 +94,7 @@ describe('Alt-A', () => {
   });
 });
 
-test('many notices hide neither a gap nor the messages of a room', () => {
+test('after 300 notices, a room still detects missing messages and is not reported as empty', () => {
   const story = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) story.happen({ type: 'notice', text: `word ${at}`, time: TIME });
   story.hear(...messages(9, 9));
@@ -431,7 +431,7 @@ describe('/goto', () => {
     ]);
   });
 
-  test('asks the server for the oldest message that is left', () => {
+  test("looks up and shows the oldest remaining message if the target's whole page was deleted", () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
@@ -492,13 +492,13 @@ describe('/goto', () => {
     expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/between other people/);
   });
 
-  test('closes a first room that cannot be joined', () => {
+  test("closes the window's initial room and shows the error if joining it is refused", () => {
     const story = new Story();
     story.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: FIRST_JOIN });
     expect([story.rooms.map(({ name }) => name), told(story)]).toEqual([[''], 'error: it is private']);
   });
 
-  test('/since does the same as Alt-N', () => {
+  test('has the shortcut /since, which jumps to the first unread message', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 90))

@@ -30,6 +30,6 @@ test.each([
   '\u001b',
   '\u001b[',
   'é 漢',
-])('%j is passed on unchanged', (sent) => {
+])('the escape sequence filter passes the key input %j on unchanged', (sent) => {
   expect(keysIn(`a${sent}`)).toBe(`a${sent}`);
 });

@@ -43,7 +43,7 @@ describe('/open', () => {
     ['/open', 'https://topic.org'],
     ['/open 2', 'https://two.org'],
     ['/open 3', 'https://one.org'],
-  ])('%s opens %s', (line, address) => {
+  ])('counts links from the newest: the input %s opens the URL %s', (line, address) => {
     expect(story().enter(line).effects()).toContainEqual({ type: 'open-link', address });
   });
 

@@ -22,7 +22,7 @@ test.each([
   [3, 17 + 18, false],
   [0, 0, false],
   [11, 30, false],
-])('a click in row %i, column %i opens the link: %s', (row, column, opens) => {
+])("a click opens a link only if it hits the link's text (row %i, column %i, opens: %s)", (row, column, opens) => {
   const effects = point(linked(), 'click', row, column).effects();
   expect(effects).toEqual(opens ? [{ type: 'open-link', address: LINK }] : []);
 });

@@ -58,7 +58,7 @@ test.each([
 });
 
 describe('a thread', () => {
-  test('is live, beside its room in a wide window and in its place otherwise', () => {
+  test('shows new replies live, beside its room in a wide window and instead of it in a narrow one', () => {
     const story = inThread(120).hear(reply(4), message({ index: 5, text: 'lunch' }));
     expect(text(story, 'thread')).toMatch(/which day.*reply 3.*reply 4$/s);
     expect(text(story)).toMatch(/└ .*lunch$/s);
@@ -132,7 +132,7 @@ describe('a thread', () => {
     ]);
   });
 
-  test('shows the notices that its hidden room would get', () => {
+  test("that covers its room shows that room's notices", () => {
     expect(text(inThread().happen({ type: 'notice', text: 'no such file', time: TIME }))).toContain('no such file');
   });
 
@@ -167,7 +167,7 @@ describe('the quick switcher', () => {
   });
 });
 
-test('the inbox has one row for a thread, moves on to the next new item, and never sends the draft', () => {
+test('the inbox lists a thread once, and Enter advances to the next unread item without sending the draft', () => {
   const mentions = [3, 4].map((index) => message({ index, text: `@alice ${index}` }));
   const replies = [5, 6].map((index) => reply(index, { notifies: 'reply' }));
   const messages = [...mentions, ...replies].map((one) => ({ ...one, unread: true as const }));

@@ -152,15 +152,18 @@ test.each<[Partial<SavedSession>, boolean]>([
     },
     false,
   ],
-])('a second abandoned outbox is kept only if it has pending work: %j, kept: %s', (fields, isMissed) => {
-  abandoned(encodeFile(OUTBOX_FILE, KEPT), GONE, 1);
-  const other = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, sent: 2, done: [], earlier: [], ...fields }), GONE, 2);
-  const { found, warnings } = open(NAME);
-  expect(found).toBeDefined();
-  expect(warnings).toEqual(isMissed ? [OUTBOX_FILE.warnings.more] : []);
-  expect(files()).toHaveLength(isMissed ? 2 : 1);
-  if (!isMissed) expect([found, files().includes(path.basename(other))]).toEqual([KEPT, false]);
-});
+])(
+  'a second abandoned outbox file is kept only if it has pending commands (content: %j, kept: %s)',
+  (fields, isMissed) => {
+    abandoned(encodeFile(OUTBOX_FILE, KEPT), GONE, 1);
+    const other = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, sent: 2, done: [], earlier: [], ...fields }), GONE, 2);
+    const { found, warnings } = open(NAME);
+    expect(found).toBeDefined();
+    expect(warnings).toEqual(isMissed ? [OUTBOX_FILE.warnings.more] : []);
+    expect(files()).toHaveLength(isMissed ? 2 : 1);
+    if (!isMissed) expect([found, files().includes(path.basename(other))]).toEqual([KEPT, false]);
+  },
+);
 
 test('a file that was being written when its process was killed is deleted', () => {
   const alone = abandoned('half', GONE, 1);

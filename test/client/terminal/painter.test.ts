@@ -148,7 +148,7 @@ describe('links', () => {
     [{ TERM: 'screen-256color' }, false],
     [{ TERM: 'screen-256color', TMUX: '/tmp/tmux' }, true],
     [{ TERM: 'eterm-color' }, false],
-  ])('a terminal with %j gets hyperlinks: %s', (environment, expected) => {
+  ])('are clickable only in terminals that support it (environment: %j, clickable: %s)', (environment, expected) => {
     expect(takesLinks(environment)).toBe(expected);
   });
 });

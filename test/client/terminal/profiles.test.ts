@@ -55,7 +55,7 @@ test('names are fetched once, only for those on screen, and follow changes', () 
   expect(server.requests[0]?.length).toBeLessThan(25);
 });
 
-test('beyond the limit of subscribed people, those who were drawn longest ago are dropped', () => {
+test('at the limit of profile subscriptions, the least recently displayed people are unsubscribed', () => {
   const { story, server, settle } = inLargeRoom();
   for (const first of [1000, 2000]) {
     for (let at = 0; at < MAX_PEOPLE - 1; at += 1) story.chat.profiles?.of('', first + at);

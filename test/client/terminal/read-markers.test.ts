@@ -135,7 +135,7 @@ describe('a room with 300 unread messages', () => {
     }
   });
 
-  test('stays unread after a jump to a late message and an answer to it, but not after /latest', () => {
+  test('stays unread when the user jumps near its end and posts, and is marked read by /latest', () => {
     const story = opened();
     const { unread } = story.chat.current;
     story
@@ -146,18 +146,21 @@ describe('a room with 300 unread messages', () => {
     expect(story.enter('/latest').chat.current).toMatchObject({ unread: 0, readThrough: 401 });
   });
 
-  test.each(['here', 'elsewhere'])('keeps a "mark unread" made %s until the user returns to it', (where) => {
-    const story = opened()
-      .enter('/latest')
-      .hear(sidebar({ read: 400 }));
-    if (where === 'here')
-      expect(posted(story.enter('/unread #398'))).toEqual([
-        { type: 'read', room: 'lobby', index: 400 },
-        { type: 'mark-unread', room: 'lobby', index: 398 },
-      ]);
-    story.hear(sidebar({ read: 397, messages: 400 }), message({ index: 401 }));
-    expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
-  });
+  test.each(['here', 'elsewhere'])(
+    'stays marked as unread until the user returns to it (where it was marked: %s)',
+    (where) => {
+      const story = opened()
+        .enter('/latest')
+        .hear(sidebar({ read: 400 }));
+      if (where === 'here')
+        expect(posted(story.enter('/unread #398'))).toEqual([
+          { type: 'read', room: 'lobby', index: 400 },
+          { type: 'mark-unread', room: 'lobby', index: 398 },
+        ]);
+      story.hear(sidebar({ read: 397, messages: 400 }), message({ index: 401 }));
+      expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
+    },
+  );
 
   test('also loads its latest messages if it is first opened through a link', () => {
     const story = new Story().enter('/query bob');
@@ -178,7 +181,7 @@ describe('a room with 300 unread messages', () => {
     ]);
   });
 
-  test('opens at the first one if they are replayed after a reconnect', () => {
+  test('shows the first unread message if they all arrive during a reconnect', () => {
     const status = { type: 'status', server: 1, reason: '' } as const;
     const story = Story.online().hear(...all.slice(1, 100), { ...status, state: 'rerouted' });
     story.hear(...all.slice(100), { ...status, state: 'online' });

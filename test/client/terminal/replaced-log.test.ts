@@ -27,7 +27,7 @@ function renewed(code = 'other-log'): Story {
 }
 
 test.each(['other-log', 'log-rolled-back'])(
-  'after %s, counts from the old log are dropped, and new messages are unread',
+  'after the error %s, unread counts from the old log are dropped, and new messages count as unread',
   (code) => {
     const story = renewed(code).hear(message({ index: 3, position: 7, text: 'alice: look' }));
     expect(status(story)).toContain('| up to date');

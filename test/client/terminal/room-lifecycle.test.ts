@@ -41,12 +41,15 @@ test('/delete-room deletes messages only when it is entered again, after the war
 test.each([
   ['/people remove bob', { command: { type: 'remove-person' } }],
   ['/people recover bob', { invitation: { type: 'recover' } }],
-])('%s first lists the webhooks and bots that would stop, and runs when it is entered again', (typed, effect) => {
-  const story = wide();
-  expect(story.enter(typed).effects()).toMatchObject([{ query: { what: 'owned-bots', args: { owner: 'bob' } } }]);
-  expect(shown(story)).toContain('enter it again to confirm');
-  expect(story.enter(typed).effects()).toMatchObject([effect]);
-});
+])(
+  'the command %s first lists the webhooks and bots that it would stop, and runs when entered again',
+  (typed, effect) => {
+    const story = wide();
+    expect(story.enter(typed).effects()).toMatchObject([{ query: { what: 'owned-bots', args: { owner: 'bob' } } }]);
+    expect(shown(story)).toContain('enter it again to confirm');
+    expect(story.enter(typed).effects()).toMatchObject([effect]);
+  },
+);
 
 test('a deleted room closes with a notice, and its draft is kept', () => {
   const story = wide().hear(message({ room: 'dev' }));
@@ -68,7 +71,7 @@ test('a new password is on a line of its own', () => {
 });
 
 test.each(['/bot add x', '/webhook add x', '/people invite x guest'])(
-  '%s needs confirmation only in a private room',
+  'the command %s needs confirmation only in a private room',
   (typed) => {
     const [story, invitation] = [wide(), [{ invitation: { room: 'lobby' } }]];
     expect(story.enter(typed).effects()).toMatchObject(invitation);

@@ -70,7 +70,7 @@ async function looksOf(shown: Shown, text: string): Promise<ReadonlySet<string>>
   return new Set(cells.slice(at, at + text.length).map((cell) => cell.slice(-5).join(' ')));
 }
 
-describe('alarms are white on red', () => {
+describe('the white-on-red alarm style', () => {
   const LOUD = new Set(['7 1 134217728 0 0']);
 
   test.each([
@@ -78,11 +78,11 @@ describe('alarms are white on red', () => {
     ['the warning about missing messages', 'messages that were not delivered', 'MESSAGES MISSING'],
     ['the summary of an outage that lost a message', 'a server lost, and a message lost with it', 'server 2 failed'],
     ['the warning that a second Ctrl-C quits', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],
-  ])('%s', async (_, story, text) => {
+  ])('is used for %s', async (_, story, text) => {
     expect(await looksOf(new Shown(storyOf(story, { columns: 100, rows: 24 })), text)).toEqual(LOUD);
   });
 
-  test('a failover is an alarm with a duplicate message, but not with a mere resend', async () => {
+  test('is used for a failover that duplicated a message, but not for one that only resent it', async () => {
     const story = Story.online({ columns: 100, rows: 24 }).hear(outage({ resent: 1 }));
     expect(await looksOf(new Shown(story), 'server 2 failed')).not.toEqual(LOUD);
     const doubled = Story.online({ columns: 100, rows: 24 }).hear(outage({ doubled: 1 }), message({ index: 2 }));

@@ -128,7 +128,7 @@ describe('a notice while the pane is scrolled up', () => {
   test.each([
     ['an own post that was refused', 'hello: not posted: too long'],
     ['a server that was lost', 'reconnected after'],
-  ])('shows %s, too', (what, expected) => {
+  ])('is shown without moving the messages if it reports %s', (what, expected) => {
     const story = scrolledUp().enter('hello').press('pageup');
     const before = rows(story);
     const outage = {

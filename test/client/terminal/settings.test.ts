@@ -52,7 +52,7 @@ describe('/set', () => {
     ['/set timestamps seconds', { type: 'set-preference', key: 'timestamps', text: 'seconds' }],
     ['/set colour', { type: 'set-preference', key: 'colour', text: '' }],
     ['/theme light', { type: 'set-preference', key: 'theme', text: 'light' }],
-  ])('%s changes the configuration file', (line, effect) => {
+  ])('requests a change of the preferences file for the input %s', (line, effect) => {
     expect(Story.online().enter(line).effects()).toEqual([effect]);
   });
 
@@ -87,7 +87,7 @@ test('with joins=off, join and leave events are hidden', () => {
 });
 
 test.each([{ pausedUntil: TIME + 1 }, { quietHours: { from: '09:10', to: '09:11' }, timeZone: localTimeZone() }])(
-  '%j silences the bell until it ends, but mentions are still counted',
+  'the notification pause %j silences the bell until it ends, but mentions are still counted',
   (pause) => {
     const story = Story.online().hear(settingsNews(pause), message({ room: '@bob', index: 1, position: 5 }));
     expect(notifications(story)).toEqual([]);
@@ -109,7 +109,7 @@ test.each([
   ['/pause 91d', undefined],
   ['/pause soon', undefined],
   ['/quiet-hours 22:00-7:00', { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: localTimeZone() }],
-])('%s posts %j', (line, command) => {
+])('typing %s sends the settings command %j', (line, command) => {
   expect(
     Story.online()
       .enter(line)
@@ -142,7 +142,7 @@ test('with each kind of timestamp, wrapped rows stay aligned with their text', (
   ]);
 });
 
-test('positions before messages are aligned, and notices have none', () => {
+test('with timestamps=position, messages show right-aligned log positions, and local notices show none', () => {
   const story = Story.online({ columns: 60, rows: 12 }).prefer({ timestamps: 'position' });
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
   story.enter('/theme');

@@ -72,7 +72,7 @@ describe('the terminal is restored after', () => {
     ['SIGHUP', 129],
     ['SIGINT', 130],
     ['SIGQUIT', 131],
-  ] as const)('%s', async (signal, status) => {
+  ] as const)('the signal %s', async (signal, status) => {
     const [shell, pid] = await started();
     process.kill(pid, signal);
     expect(await restored(shell)).toBe(status);

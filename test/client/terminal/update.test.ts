@@ -82,7 +82,7 @@ describe('a /retain that deletes messages', () => {
     expect(requested(story.enter('/retain 1d'))).toEqual([['lobby', false]]);
   });
 
-  test('deletes nothing if another limit, line or room came between', () => {
+  test('is not confirmed by a repeat with another limit, in another room, or after other input', () => {
     const again = '/retain 1d';
     expect(requested(Story.online().enter(again).enter(again))).toEqual(Array(2).fill(['lobby', false]));
     const told = () => {
@@ -128,7 +128,7 @@ describe('a pending post', () => {
     expect(room(story).echoes).toMatchObject([{ id: '1', position: 0 }]);
   });
 
-  test('leaves earlier posts waiting when its message comes first', () => {
+  test('stays pending when a later post is delivered first', () => {
     const story = Story.online().enter('hi').enter('there');
     story.hear(message({ session: OWN, text: 'there', seq: 7, index: 2 }));
     expect(room(story).echoes).toMatchObject([{ id: '1', text: 'hi' }]);
@@ -141,7 +141,7 @@ describe('a pending post', () => {
     expect(room(story).echoes).toHaveLength(1);
   });
 
-  test('becomes a message with the reason when it is refused', () => {
+  test('is shown as failed, with the reason, when it is refused', () => {
     const story = Story.online().enter('hi').enter('there');
     story.hear({ type: 'error', code: 'text-too-long', message: 'too long', id: '1' });
     expect(room(story).echoes).toMatchObject([{ id: '2' }]);
@@ -199,13 +199,19 @@ describe('a message from another user', () => {
     expect(room(Story.online().hear(message({ index: 2 })))).toMatchObject({ unread: 0 });
   });
 
-  test.each(['alice: hi', 'hi @Alice!', '@alice', 'is it @alice?'])('mentions the person: %s', (text) => {
-    expect(elsewhere({ text }).mentions).toBe(1);
-  });
+  test.each(['alice: hi', 'hi @Alice!', '@alice', 'is it @alice?'])(
+    'counts as a mention of alice if its text is "%s"',
+    (text) => {
+      expect(elsewhere({ text }).mentions).toBe(1);
+    },
+  );
 
-  test.each(['malice', 'alice_2', 'alices', 'al ice', ''])('does not mention the person: %s', (text) => {
-    expect(elsewhere({ text }).mentions).toBe(0);
-  });
+  test.each(['malice', 'alice_2', 'alices', 'al ice', ''])(
+    'does not count as a mention of alice if its text is "%s"',
+    (text) => {
+      expect(elsewhere({ text }).mentions).toBe(0);
+    },
+  );
 
   test('is not unread if it is from before the join, nor are own messages', () => {
     expect(elsewhere({ earlier: true, text: '@alice' })).toMatchObject({ unread: 0, mentions: 0 });
@@ -219,7 +225,7 @@ describe('a message from another user', () => {
   });
 });
 
-describe('people', () => {
+describe("a room's members", () => {
   test('are shown as offline or away until they are back, without a message', () => {
     const story = Story.online().hear(roomEvent({ nick: 'bob', index: 2 }));
     const { entries } = room(story);
@@ -269,14 +275,14 @@ describe('people', () => {
     expect(story.effects()).toMatchObject([{}, { query: { type: 'history' } }]);
   });
 
-  test('are not asked for after a kick, which the servers would refuse', () => {
+  test('are not requested on reconnect if the user was kicked from the room', () => {
     const story = Story.online().hear(roomEvent({ nick: 'alice', session: OWN, event: 'kick', by: 'op', position: 2 }));
     const status = { type: 'status', server: 2, reason: '' } as const;
     story.hear({ ...status, state: 'waiting' }, { ...status, state: 'online' });
     expect(JSON.stringify([story.effects(), story.subscribed])).not.toContain('lobby');
   });
 
-  test('a different nick from the server is announced', () => {
+  test('are told if the server gives them a different nick at login', () => {
     const story = new Story().hear({
       type: 'welcome',
       session: OWN,
@@ -290,14 +296,14 @@ describe('people', () => {
     expect(notices(story)).toEqual(['your username here is alice-2']);
   });
 
-  test('the own nick changes when the log says so', () => {
+  test('see their own /nick take effect only once the server confirms it', () => {
     const story = Story.online().enter('/nick alicia');
     expect(story.chat.nick).toBe('alice');
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'nick', text: 'alicia', index: 2 }));
     expect(story.chat.nick).toBe('alicia');
   });
 
-  test('/names lists people, also of a room that is not open, without opening it', () => {
+  test('are listed by /names, even for a room that is not open, without opening it', () => {
     const rows = [personRow('zoe', { away: 'away' })];
     const story = Story.online()
       .enter('/names')
@@ -432,7 +438,7 @@ describe('earlier messages', () => {
     expect(story.effects()).toEqual([requested]);
   });
 
-  test('of a joined room come before notices, each once, and move nothing on the screen', () => {
+  test('are inserted above notices, without duplicates and without moving a scrolled view', () => {
     const said = (index: number) => message({ index, position: index, text: `said ${index}`, earlier: true });
     const types = (story: Story) =>
       [...room(story).entries].map((entry) => (entry.type === 'message' ? entry.text : entry.type));
@@ -494,7 +500,7 @@ describe('earlier messages', () => {
     expect(story.press('pageup').effects()).toEqual([requested]);
   });
 
-  test('of a new conversation do not exist, which is no error', () => {
+  test('are requested only once for a new conversation, and their absence shows no error', () => {
     const story = Story.online().enter('/msg @zed').press('pageup');
     expect(story.effects()).toMatchObject([
       { query: { type: 'history', room: '@zed' }, id: '', purpose: expect.objectContaining({ type: 'earlier' }) },

@@ -249,7 +249,7 @@ describe('the banner', () => {
     expect(shownOf(at(TIME + 5000)).banner[0]).toContain(`${RED} Cannot connect: looking for the cluster`);
   });
 
-  test('says that the cluster is starting; later trouble is an alarm', () => {
+  test('shows "starting the cluster" at startup, and turns red only for a later connection problem', () => {
     const how = { nick: 'alice', room: 'lobby', greeting: [], startsCluster: true };
     const story = Story.online();
     story.state = openWindow(how, { columns: 80, rows: 24 }, TIME).model;
@@ -296,7 +296,7 @@ describe('the banner', () => {
     expect(detailsOf(story)).toBe(`no server available for ${expected}: x`);
   });
 
-  test('shows trouble with the connection before trouble with the history', () => {
+  test('gives a connection problem priority over a warning about missing messages', () => {
     const story = Story.online().hear({
       type: 'discontinuity',
       room: 'lob\u202e\nby',
@@ -543,7 +543,7 @@ describe('no text can produce a row that looks like a message of somebody else',
     ...Array.from({ length: width }, (_, more) => `${'x'.repeat(width + more)} ${forgery}`),
   ];
 
-  test.each(['off', 'time', 'seconds', 'position'] as const)('timestamps %s', (timestamps) => {
+  test.each(['off', 'time', 'seconds', 'position'] as const)('with the setting timestamps=%s', (timestamps) => {
     for (const columns of [20, 34, 50]) {
       const story = Story.online({ columns, rows: 24 });
       const { preferences } = story.chat;

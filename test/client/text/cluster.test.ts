@@ -42,7 +42,7 @@ describe('/status', () => {
 });
 
 describe('the cluster status', () => {
-  test('comes once, as an event with the id of the query', () => {
+  test("is emitted once, with the query's ID, even if the response arrives twice", () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
     const ballot = { counter: 3, server: 2 };

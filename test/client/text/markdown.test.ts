@@ -54,7 +54,9 @@ test.each([
   '# no heading\n---\n<b>no HTML</b> &amp;',
   '[run](javascript:void) and [file](file:///etc)',
   '  indented `\n\tat frame (a.js:1) \\\n    next',
-])('%j stays as it was typed', (text) => expect(drawn(blocksOf(text))).toBe(text));
+])('the text %j is not mistaken for Markdown, and is shown unchanged', (text) =>
+  expect(drawn(blocksOf(text))).toBe(text),
+);
 
 test('no word is lost, however Markdown syntax is mixed and nested', () => {
   const marks = ['*', '**', '_', '`', '> ', '>', '- ', '1. ', '\n', '\n\n', ' ', '\t', '[', ']', '\\', 'word'];
@@ -71,7 +73,7 @@ test('no word is lost, however Markdown syntax is mixed and nested', () => {
   );
 });
 
-test.each(['>', '> ', '*', '- '])('64 KB of %j stay as they are', (mark) => {
+test.each(['>', '> ', '*', '- '])('64 KB of the repeated Markdown marker %j are shown as plain text', (mark) => {
   const text = `${mark.repeat(65_000 / mark.length)}end`;
   expect(drawn(blocksOf(text))).toBe(text);
 });

@@ -117,7 +117,7 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
 }
 
 describe('a webhook', () => {
-  test('posts a large push from GitHub once for each delivery ID, and accepts other events only with its secret', () =>
+  test('posts a large GitHub push once per delivery ID, and acknowledges a GitHub ping only at a valid URL', () =>
     withPrograms(async ({ url, webhook, texts }) => {
       const commits = [{ id: 'abc', message: `Fix\n${'x'.repeat(MIB)}` }];
       const push = JSON.stringify({ ref: 'refs/heads/main', sender: { login: 'ann' }, commits });
@@ -153,7 +153,7 @@ describe('a webhook', () => {
       await until('it is refused', async () => (await webhook('second')).status === 404);
     }));
 
-  test('is posted after its sender has hung up, and the same body again is another message', () =>
+  test('still posts a request whose sender has disconnected, and does not deduplicate a later identical one', () =>
     withPrograms(async ({ gateway, webhook, webhookPath, texts, raw, waiting }) => {
       gateway.setCut(true);
       const { socket } = raw(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nDOWN`);
@@ -192,7 +192,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
-  test('refuses a flood of compressed forms before it unpacks them, although none would be posted', () =>
+  test('rate-limits a flood of invalid compressed forms with 429', () =>
     withPrograms(async ({ webhook }) => {
       const headers = { 'content-encoding': 'gzip', 'content-type': 'multipart/form-data; boundary=b' };
       const answers = await Promise.all(Array.from({ length: 30 }, () => webhook('not gzip', { headers })));
@@ -280,7 +280,7 @@ describe('a webhook', () => {
   test.each([
     [0, ['alert\n[files were left out: no space]']],
     [1, ['alert', 'b']],
-  ])('posts once per idempotency key if the upload fails only in attempt %i', (failing, posted) =>
+  ])('posts nothing twice on an idempotent retry if a file upload fails in attempt number %i', (failing, posted) =>
     withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
       await webhook('before');
       const upload = jest.spyOn(gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '').session, 'upload');
@@ -306,7 +306,7 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: the upload took too long]']);
     }));
 
-  test('whose file waits for a majority has one timeout for the file and the text', () =>
+  test('with a file and a text gets 503 after one shared timeout if the cluster is unreachable', () =>
     withPrograms(async ({ gateway, webhook }) => {
       await webhook('before');
       gateway.cutSilently();
@@ -321,7 +321,7 @@ describe('a webhook', () => {
     }));
 });
 
-describe('a shutdown', () => {
+describe('a gateway shutdown', () => {
   test('finishes accepted requests, and refuses later ones', () =>
     withPrograms(async ({ gateway, webhookPath, texts, raw, waiting }) => {
       const head = `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n`;
@@ -355,7 +355,7 @@ describe('a shutdown', () => {
       ]);
     }));
 
-  test("loses nothing for npm's eventsource, even before its first message", () =>
+  test('makes an EventSource client reconnect and miss no message, even if it had received none yet', () =>
     withPrograms(async ({ gateway, url, token, room, does }) => {
       const [texts, statuses] = [[] as string[], [] as number[]];
       const source = new EventSource(`${url}/api/events`, {
@@ -380,7 +380,7 @@ describe('a shutdown', () => {
     }));
 });
 
-describe('the API', () => {
+describe('in the HTTP API,', () => {
   test('an idempotency key deduplicates a post across a gateway restart, and rejects a different body', () =>
     withPrograms(async ({ gateway, call, room, texts }) => {
       const post = (text: string) => call('post', { room, text }, { 'idempotency-key': 'one' });
@@ -485,7 +485,7 @@ describe('the API', () => {
       expect(await call('renew', claim)).toMatchObject({ holds: true });
     }));
 
-  test('a query takes typed fields, a list as a repeated field, and `name` for its first field', () =>
+  test('URL parameters are type-checked, repeated ones form a list, and `name` stands for the first one', () =>
     withPrograms(async ({ call, room }) => {
       const { nick, person } = await call('me');
       for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
@@ -584,7 +584,7 @@ describe('the API', () => {
       expect(await statusFor(token)).toBe(404);
     }));
 
-  test("a photo is cacheable, and the chat's name is served as text", () =>
+  test("a profile photo needs a login and is cacheable, and the chat's name is HTML-escaped in the page", () =>
     withPrograms(async ({ url, request, does }) => {
       const post = (use: string, body: string) => request(use, { method: 'POST', body });
       const picture = 'RIFF1234WEBP';

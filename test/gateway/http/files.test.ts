@@ -11,9 +11,12 @@ test.each([
   ['bytes=-0', 'outside'],
   ['bytes=9-1', undefined],
   ['bytes=0-1,5-6', undefined],
-])('resolves the Range header %s for a file of 100 bytes', (header, range) => {
-  expect(rangeOf(header, 100)).toEqual(range);
-});
+])(
+  'for a 100-byte file, the Range header %s is clamped to the file, ignored, or found unsatisfiable',
+  (header, range) => {
+    expect(rangeOf(header, 100)).toEqual(range);
+  },
+);
 
 test.each([
   ['attachment; filename=a.png', 'a.png'],

@@ -111,7 +111,7 @@ test('a request with a matching ETag gets 304', async () => {
 });
 
 test.each(['GET /missing.js', 'GET /main.js.br', 'GET /../bin.js', 'GET /..%2fmain.js', 'GET /page/main.js', 'POST /'])(
-  '%s gets 404',
+  'the request %s matches no route and gets 404',
   async (request) => {
     expect(await sendRequest(request)).toMatchObject({ status: 404, headers: GUARDED });
   },
@@ -143,7 +143,7 @@ test('among clients that do not read their responses, unauthenticated ones are c
   for (const socket of sockets) socket.destroy();
 });
 
-test('the web app may open WebSockets to the other hosts, and nothing else there', async () => {
+test("the Content-Security-Policy allows only WebSocket connections to the cluster's other hosts", async () => {
   const { headers } = await sendRequest('GET /');
   expect(headers['content-security-policy']).toMatch(/'self'; connect-src 'self' wss:\/\/b\.example\.org$/);
 });

@@ -80,7 +80,7 @@ test.each<[string, (world: World) => unknown]>([
       ),
   ],
   ['expires', (world) => world.sweep(601_000)],
-])('a code that %s is forgotten', async (_, end) => {
+])("a terminal's pending sign-in is discarded if its code %s", async (_, end) => {
   const { world, rowsFor, poll, enter } = scene();
   enter(BOB, (await poll()).code);
   await poll();

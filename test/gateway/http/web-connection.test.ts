@@ -111,7 +111,7 @@ test('an unauthenticated browser gets 200 login attempts, and is disconnected af
   expect(connection.isGone).toBe(true);
 });
 
-test('codes and passkeys are limited even for a known device, which can still log in', () => {
+test("a known device's code and passkey guesses are rate-limited, but its login by key is still forwarded", () => {
   const { throttle, send, requests } = assigned();
   throttle.onOutcome(keyText(OPEN.key), '', true);
   const passkey = { time: 0, clientData: Buffer.of(), signature: Buffer.of(), authenticatorData: Buffer.of(), id: '' };

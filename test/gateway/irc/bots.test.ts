@@ -19,7 +19,7 @@ async function returning(gateway: TestGateway, wanted: string) {
 }
 
 describe('an IRC client that reconnects', () => {
-  test('gets an answer to its first JOIN', () =>
+  test('gets JOIN and the member list for its first JOIN of a room that it is in, and nothing for a second', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const bob = await returning(gateway, 'server-time');

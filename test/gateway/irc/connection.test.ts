@@ -47,7 +47,7 @@ test('the last lines of a client that has closed are posted', () =>
 test.each([
   ['answers the last PING gets only later messages', true, ['later']],
   ['does not answer it gets the unconfirmed messages again', false, ['before', 'later']],
-])('at a shutdown accepted posts are finished, and a client that %s', (_, answers, texts) =>
+])('a shutdown finishes accepted posts, and after the restart an IRC client that %s', (_, answers, texts) =>
   withGateway(async (gateway, enter, room) => {
     const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
     const [ann, bob] = [gateway.client(), gateway.client()];
@@ -70,7 +70,7 @@ test.each([
   }),
 );
 
-test('an own post during a shutdown does not mark the messages before it as received', () =>
+test('a message that an IRC client missed during a shutdown is replayed, even if the client posted after it', () =>
   withGateway(async (gateway, enter, room) => {
     const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
     const [ann, bob] = [gateway.client(), gateway.client()];
@@ -101,7 +101,7 @@ test('after a crash a client with an account gets all that it had not confirmed'
 test.each([
   ['were still buffered at a disconnect are replayed', false, ['stuck', 'later']],
   ['were read before a disconnect are not replayed', true, ['later']],
-])('messages that %s when the client reconnects', (_, isWritten, texts) =>
+])('when an IRC client reconnects, only undelivered messages are replayed: those that %s', (_, isWritten, texts) =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob, again] = [gateway.client(), gateway.client(isWritten), gateway.client()];
     bob.send(...enter('bob'));

@@ -10,6 +10,9 @@ test.each([
   ['@bob', ofLobby, 'tags'],
   ['lobby', `${ofLobby}-9`, 'tags'],
   ['lobby', 'abc-5', 'tags'],
-])('a reaction needs a valid message ID of its room: in %s, %s becomes the command %s', (room, id, type) => {
-  expect(commandOf(room, { '+reply': id, '+draft/react': 'yes' }).type).toBe(type);
-});
+])(
+  'IRC tags become a reaction only with a valid message ID of their room (room %s, ID %s, command: %s)',
+  (room, id, type) => {
+    expect(commandOf(room, { '+reply': id, '+draft/react': 'yes' }).type).toBe(type);
+  },
+);

@@ -99,7 +99,7 @@ describe('a push notification', () => {
     [413, 'refused'],
     [429, 'failed'],
     [503, 'failed'],
-  ])('that gets %d is %s, and no redirect is followed', async (status, result) => {
+  ])('that gets the HTTP status %d is reported as "%s", and no redirect is followed', async (status, result) => {
     respond = (answer) => answer.writeHead(status, { location: '/elsewhere' }).end();
     expect([await send(), posted.length]).toEqual([result, 1]);
   });
@@ -125,7 +125,7 @@ describe('a push notification', () => {
   });
 
   test.each([`https://${HOST}`, 'https://127.0.0.1', 'https://[::1]'])(
-    'makes no connection to loopback as %s',
+    'is not sent to the URL %s, which leads to a loopback address',
     async (start) => {
       expect([await send({ isPublic: INTERNET.isPublic }, start), service.counts.connections]).toEqual(['gone', 0]);
     },

@@ -95,9 +95,9 @@ class Team extends World {
   }
 }
 
-describe.each(Object.entries(KINDS))('with %s', (_, kind) => {
+describe.each(Object.entries(KINDS))('with this kind of identity provider: %s,', (_, kind) => {
   test.each([1, 2, 5])(
-    'no provider fault locks out any of %i people, and a disabled person is locked out within an hour',
+    'provider faults lock nobody out of a team of %i, but a disabled person is locked out within an hour',
     async (size) => {
       const [team, random] = [new Team(size, kind), seededRandom(size)];
       for (const fault of [...FAULTS, ...FAULTS]) {

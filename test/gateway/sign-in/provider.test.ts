@@ -66,11 +66,11 @@ test.each<[Reply, string]>([
   [refusal(400, 'invalid_grant', 'User disabled'), 'denied'],
   [refusal(400, 'invalid_grant', 'Offline user session not found'), 'invalid'],
   [[200, 'Down for maintenance'], 'lost'],
-])('a token refresh with the response %j counts as %s', async (token, result) => {
+])('a token refresh that gets the provider response %j is classified as "%s"', async (token, result) => {
   expect(await check({ token })).toMatchObject({ result });
 });
 
-test('a refusal with an unknown code starts the grace period, so that nobody stays unchecked', async () => {
+test('a token refresh refused with an unknown error code counts as expired, but a 429 as a failed check', async () => {
   expect(await check({ token: refusal(400, 'invalid_request', '') })).toMatchObject({ result: 'expired' });
   expect(await check({ token: refusal(403, 'blocked', '') })).toMatchObject({ result: 'expired' });
   expect(await check({ token: refusal(429, 'too_many_requests', '') })).toMatchObject({ result: 'failed' });
@@ -83,12 +83,15 @@ test.each<[string, Reply, string]>([
   ['chat', [502, 'Bad Gateway'], 'confirmed'],
   ['chat', [303, '', '/user/settings/change_password'], 'confirmed'],
   ['other', [303, '', '/user/settings/change_password'], 'denied'],
-])('a person in the group %s with the userinfo response %j is %s', async (group, userinfo, result) => {
-  const claims = { iss: config.issuer, aud: 'synod', sub: '3', iat: 1, exp: 2 ** 40, groups: [group] };
-  const parts = [{ alg: 'RS256' }, claims, {}].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'));
-  const tokens = { token_type: 'bearer', access_token: 'a', refresh_token: 'new', id_token: parts.join('.') };
-  expect(await check({ token: [200, tokens], userinfo })).toMatchObject({ result, grant: { refreshToken: 'new' } });
-});
+])(
+  'checking a person with the token group "%s" and the userinfo response %j gives the result "%s"',
+  async (group, userinfo, result) => {
+    const claims = { iss: config.issuer, aud: 'synod', sub: '3', iat: 1, exp: 2 ** 40, groups: [group] };
+    const parts = [{ alg: 'RS256' }, claims, {}].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'));
+    const tokens = { token_type: 'bearer', access_token: 'a', refresh_token: 'new', id_token: parts.join('.') };
+    expect(await check({ token: [200, tokens], userinfo })).toMatchObject({ result, grant: { refreshToken: 'new' } });
+  },
+);
 
 async function complaints(given: typeof replies): Promise<string> {
   replies = { token: BAD_TOKEN, ...given };

@@ -11,7 +11,7 @@ test.each([
   ['see https://a.org/?x=1&y=2.', 'see <https://a.org/?x=1&amp;y=2>.'],
   ['[the docs](https://a.org/b) bob@a.org', '<https://a.org/b|the docs> <mailto:bob@a.org|bob@a.org>'],
   ['👋👍🏽 🤔 ❤️ 1️⃣ 🇩🇪 #1 ©', ':wave::+1::skin-tone-4: :thinking_face: :heart: :one: :de: #1 ©'],
-])('%s reaches a bot as %s', (text, expected) => {
+])('the message %s is converted for Slack bots to the mrkdwn text %s', (text, expected) => {
   expect(mrkdwnOf({ text, ...findMentions(text, (nick) => (nick === 'ann' ? 7 : undefined)) })).toBe(expected);
 });
 

@@ -113,7 +113,7 @@ const textsOf = ({ messages }: Json) => messages.map(({ text }: Json) => text).j
 
 afterEach(() => jest.restoreAllMocks());
 
-test('the reference lists exactly the methods that are served', () => {
+test('docs/reference/slack.md lists exactly the Slack API methods that the gateway serves', () => {
   const page = readFileSync(path.join(__dirname, '../../../docs/reference/slack.md'), 'utf8');
   const listed = page
     .match(/^\| `\w+\.[^|]*/gm)

@@ -102,7 +102,7 @@ const POSTED: readonly (readonly [string, Request, string?])[] = [
 ];
 
 test.each(POSTED.map(([text, request, link = url]) => ({ text, request, link })))(
-  '$text is posted, from JSON or a form',
+  "a code host's webhook event, sent as JSON or as a form, is posted as the message $text",
   ({ text, request, link }) => {
     expect(read(request)).toBe(`[acme/shop] ${text}\n${link}`);
     const form = Buffer.from(String(new URLSearchParams({ payload: JSON.stringify(request.body) })));
@@ -153,7 +153,7 @@ test.each(
       gitlab('note', {}, {}, 'Confidential Note Hook'),
     ],
   }),
-)('%s are not posted', (_, requests) => {
+)("a code host's webhook posts nothing for this group of events: %s", (_, requests) => {
   expect(requests.flatMap((request) => read(request) ?? [])).toEqual([]);
 });
 

@@ -117,7 +117,7 @@ test.each([
   'level=error message=full',
   '1.50',
   '  PID CMD\n\n    1 init',
-])('%j stays as it was typed', (text) => {
+])('the plain-text webhook body %j is posted unchanged, even if labelled as JSON or a form', (text) => {
   for (const type of [FORM, JSON_TYPE]) expect(read(text, type)).toEqual({ text });
 });
 
@@ -187,7 +187,7 @@ test.each([
   expect(read(body, type)).toEqual({ problem: expect.stringContaining(code) });
 });
 
-test('a form with files needs no text, and does not show its list of them', () => {
+test('a webhook form with files may have no text, and its attachment metadata is not posted', () => {
   expect(readForm({}, true, 64)).toBe('');
   expect(readForm({ payload_json: '{"content":"a","attachments":[{"id":0,"filename":"b"}]}' }, true, 64)).toBe('a');
   expect(() => readForm({}, false, 64)).toThrow(expect.objectContaining({ code: 'bad-request' }));

@@ -123,7 +123,7 @@ test.each<[string, object, string]>([
   });
 });
 
-test('a file comes with its title, its beginning and its comment', () => {
+test('a file in a Slack message is converted to text with its title, link, preview and comment', () => {
   const file = { name: 'a.txt', title: 'Plan', permalink: URL, preview: 'b', initial_comment: { comment: 'c' } };
   expect(read({ file }).text).toBe(`[file: Plan, a.txt] ${URL}\n> b\nc`);
   expect(read({ text: `<${URL}|Plan>: c`, file }).text).toBe(`Plan (${URL}): c\n> b`);
@@ -138,7 +138,7 @@ test.each<[string, object]>([
   ['a button that only some people saw', { blocks: [{ type: 'button', text: 'x', visible_to_user_ids: ['U1'] }] }],
   ['a block without words', { blocks: [{ type: 'call', call_id: 'x' }] }],
   ['a block that is nested too deeply', { blocks: JSON.parse(`${'['.repeat(100)}"x"${']'.repeat(100)}`) }],
-])('%s is left out, and reported', (what, more) => {
+])('converting a Slack message drops unsupported content and reports it: %s', (what, more) => {
   expect(read({ text: URL, ...more })).toEqual({ text: URL, leftOut: [what] });
 });
 
