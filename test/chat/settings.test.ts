@@ -53,14 +53,15 @@ test('settings are sent only to their owner, and again when an ignored nick or a
   server.enter(2, 2, 'bob');
   const after = (who: number, seq: number, ...commands: Command[]) => {
     server.submit(who, who, seq, commands);
-    server.pass(20);
-    return server.toldTo(1, 'answer').at(-1)?.rows[0];
+    // Changes by other people wait for the next sweep.
+    server.pass(who === 1 ? 20 : 500);
+    return server.toldTo(1, 'sync').at(-1)?.updates[0]?.added.rows[0];
   };
   after(1, 2, { type: 'join', room: 'dev' }, favourite('dev'), ignore('bob'));
   expect(after(2, 2, { type: 'nick', nick: 'rob' })).toMatchObject({ ignored: [{ nick: 'rob' }] });
   expect(after(1, 5, { type: 'rename-room', room: 'dev', name: 'ops' })).toMatchObject({ favourites: ['ops'] });
   expect(after(1, 6, { type: 'leave', room: 'ops', text: '' })).toMatchObject({ favourites: [] });
-  expect(server.toldTo(2, 'answer')).toEqual([]);
+  expect(server.toldTo(2, 'sync')).toEqual([]);
 });
 
 // In the night to 28 March 2027, Paris goes from UTC+1 to UTC+2.
