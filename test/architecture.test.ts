@@ -103,7 +103,7 @@ describe('the import rules reject', () => {
     [
       'client/session/session.ts',
       `import { apply } from '../../chat/apply';`,
-      'client may import only names, commands, ids, messages/text, messages/events, messages/event-kinds, queries, subscriptions, limits, state/digest, log/log-id, log/epochs, messages/erasure, messages/scrub, messages/replies, rooms/sidebar-row, refusals, log/cluster, notifications/notification-levels, messages/attachments, notifications/mentions, messages/search-query, messages/search-words, features/settings, notifications/quiet-hours, people/display-names, people/usernames, features/profiles of chat',
+      'client may import only names, commands, ids, messages/text, messages/events, messages/event-kinds, queries, subscriptions, limits, state/digest, log/log-id, log/epochs, messages/erasure, messages/scrub, messages/replies, rooms/address, rooms/sidebar-row, refusals, log/cluster, notifications/notification-levels, messages/attachments, notifications/mentions, messages/search-query, messages/search-words, features/settings, notifications/quiet-hours, people/display-names, people/usernames, features/profiles of chat',
     ],
     [
       'client/session/session.ts',

@@ -54,16 +54,6 @@ export function nicksIn(conversation: string): readonly string[] {
   return conversation.slice(1).split(',', MAX_IN_CONVERSATION + 1);
 }
 
-/** A name for the conversation with this number. Unlike `@bob`, it means the same people after a change of nicks. */
-export function numberedName(conversation: number): string {
-  return `@#${conversation}`;
-}
-
-/** The conversation number in a name made by `numberedName`; undefined for any other name. */
-export function numberIn(name: string): number | undefined {
-  return /^@#\d{1,16}$/.test(name) ? Number(name.slice(2)) : undefined;
-}
-
 /** Whether a name is that of a conversation of three or more. */
 export function isGroup(room: string): boolean {
   return isConversation(room) && room.includes(',');

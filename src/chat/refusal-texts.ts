@@ -3,6 +3,7 @@
  * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
  */
 import { counted, formatBytes } from '../lib/format';
+import { labelOf } from './rooms/address';
 
 /** A text with advice to type a command. The web app leaves the hint out. */
 const hinted = (message: string, hint: string) => [message, hint];
@@ -99,7 +100,7 @@ export const REFUSAL_TEXTS = {
       hinted('a room that new people start in cannot be private or archived', '/autojoin sets that'),
     'no-room-for-bot': (room: string) => hinted(`there is no room ${room}`, 'a member has to /join it first'),
     'not-a-conversation': () => hinted('only a direct message can be closed', '/leave a room instead'),
-    'unknown-room': (room: string) => hinted(`there is no room ${room}`, '/rooms lists them'),
+    'unknown-room': (room: string) => hinted(`there is no room ${labelOf(room)}`, '/rooms lists them'),
   },
   'bad-text': {
     'at-sign-in-name': () => 'a name cannot contain @',
@@ -127,7 +128,7 @@ export const REFUSAL_TEXTS = {
       return `${nick} has written ${counted(messages, 'message')}; this would remove ${nick}, and erase all of them for everybody${stopped}`;
     },
     'confirm-retention': (room: string, kept: number, now: number, through: number, later: number) => {
-      const ofAll = `of the ${kept} messages of #${room} for everybody`;
+      const ofAll = `of the ${kept} messages of #${labelOf(room)} for everybody`;
       if (now === 0) return `this would later delete up to ${later} ${ofAll}`;
       const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';
       return `this would delete ${now} ${ofAll}, up to message ${through}${more}`;
@@ -270,12 +271,14 @@ export const REFUSAL_TEXTS = {
     'no-upload': () => 'the upload was cancelled, or made no progress for an hour; send the file again',
   },
   'no-such-message': {
-    'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
+    'message-deleted': (index: number, room: string) => `message ${index} of ${labelOf(room)} was deleted`,
     'message-number-needed': () => 'give the number of the message, which is 1 or higher',
-    'message-unreadable': (index: number, room: string) => `message ${index} of ${room} cannot be read now; try again`,
+    'message-unreadable': (index: number, room: string) =>
+      `message ${index} of ${labelOf(room)} cannot be read now; try again`,
     'no-such-message': (room: string, messages: number, index: number) =>
-      `${room} has ${messages} messages so far; there is no message ${index}`,
+      `${labelOf(room)} has ${messages} messages so far; there is no message ${index}`,
   },
+  'nick-reassigned': { 'nick-reassigned': (nick: string) => `the username ${nick} now belongs to somebody else` },
   'no-such-nick': {
     'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
     'no-such-nick': (nick: string) => `nobody has the username ${nick}`,

@@ -13,7 +13,7 @@ import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
-import { errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
+import { addressIn, errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, opening } from '../client/model/update';
@@ -91,7 +91,9 @@ export class Chat {
   readonly redraw = () => this.options.onChange();
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
-  readonly attachments: Attachments = new Attachments(this, (file, id) => this.client.transfers.upload(file, id));
+  readonly attachments: Attachments = new Attachments(this, (file, id) =>
+    this.client.transfers.upload({ ...file, room: addressIn(this.model, file.room) }, id),
+  );
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
@@ -455,7 +457,7 @@ export class Chat {
   }
 
   execute(effect: Effect, cause?: ClientEvent): void {
-    passToSession(this.client, effect);
+    passToSession(this.client, effect, this.model);
     switch (effect.type) {
       case 'set-preference':
         return void this.prefer(effect.key, effect.text);

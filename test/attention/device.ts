@@ -68,6 +68,6 @@ export class Device {
 
   private perform({ model, effects }: WindowUpdated): void {
     this.state = model;
-    for (const effect of effects) passToSession(this.client, effect as Effect);
+    for (const effect of effects) passToSession(this.client, effect as Effect, model.chat);
   }
 }

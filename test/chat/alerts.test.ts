@@ -33,7 +33,8 @@ test('each admin gets an alert as an unread direct message, once, and a member g
   const { events, audiences } = world.apply(ALARM, ALARM);
   expect(events).toMatchObject(new Array(2).fill({ kind: 'message', nick: '_synod', text: 'nearly full' }));
   expect(audiences.flat()).not.toContain(keyFor(CAROL));
-  for (const admin of [ALICE, BOB]) expect(unreadOf(world, admin)).toEqual([{ name: '@_synod', messages: 1, read: 0 }]);
+  for (const admin of [ALICE, BOB])
+    expect(unreadOf(world, admin)).toEqual([{ id: expect.any(Number), name: '@_synod', messages: 1, read: 0 }]);
   expect(world.state.resolveRoom(keyFor(CAROL), '@_synod')).toBeUndefined();
   expect(restored(world.state).table(Alerts).rows()).toEqual(world.state.table(Alerts).rows());
 });

@@ -3,10 +3,9 @@
 import { missedRanges } from '../../src/chat/access/visibility';
 import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../src/chat/commands';
 import { MAX_ANSWERS } from '../../src/chat/limits';
-import { numberedName } from '../../src/chat/names';
 import { MAX_CONSUMERS } from '../../src/chat/people/people';
 import { COMMAND_BYTES } from '../../src/chat/quotas/work-budget';
-import { conversationKey, conversationNumber } from '../../src/chat/rooms/rooms';
+import { conversationKey } from '../../src/chat/rooms/rooms';
 import { MAX_KEYS_OF_PERSON, UsedKeys } from '../../src/chat/sessions/exactly-once';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { BlockWriter, runsOf } from '../../src/store/history/block';
@@ -130,9 +129,9 @@ describe('an event consumer', () => {
   test('replies to a conversation by a number that survives nick changes and that outsiders cannot use', () => {
     const world = consuming();
     const key = conversationKey(keyFor(ALICE), keyFor(BOB));
-    const room = numberedName(conversationNumber(key));
+    world.does(ALICE, { type: 'direct', nick: 'bob', text: 'hi', kind: 'message' }, { type: 'nick', nick: 'ann' });
+    const room = `@#${world.state.roomsByKey.get(key)?.id}`;
     const answer = { type: 'direct', nick: room.slice(1), text: 'secret', kind: 'message' } as const;
-    world.does(ALICE, { ...answer, nick: 'bob' }, { type: 'nick', nick: 'ann' });
     world.open(id(0xc), 'alice');
     Object.assign(world, { state: restored(world.state) });
     const react = { type: 'react', room, index: 1, emoji: 'x', on: true } as const;

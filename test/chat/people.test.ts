@@ -354,7 +354,7 @@ describe("an event's author ID", () => {
     older.open(CAROL, 'carol');
     older.join(CAROL, 'lobby');
     expect([authorsIn(world), authorsIn(older)]).toEqual([
-      [1, 2, 3, 3, 4, 4],
+      [1, 2, 5, 5, 6, 6],
       [1, 2, 1000],
     ]);
   });

@@ -1,5 +1,6 @@
 /** Creating, renaming, archiving and deleting rooms, and the rooms that new people join automatically. */
 
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { answerQuery, queryOf } from '../../src/chat/queries';
@@ -233,5 +234,41 @@ describe('the rooms that new people start in', () => {
       (_, at) => verdicts(world.does(ALICE, join(`r${at}`), option(`r${at}`, 'auto-join')))[1],
     );
     expect(more).toEqual([...Array(MAX_AUTO_JOINED - 1).fill('ok'), 'list-full']);
+  });
+});
+
+describe('a room ID', () => {
+  const idOf = ({ state }: World, name: string) =>
+    state.roomsByKey.get(state.resolveRoom(keyFor(ALICE), name) ?? '')?.id;
+
+  test('does not lead to a new room with the same name, and the refusal shows only the name', () => {
+    const world = World.withTwo();
+    world.does(ALICE, join('dev'));
+    const post = say(`dev#${idOf(world, 'dev')}`, 'hi');
+    const done = world.does(ALICE, post, erase('dev'), join('dev', true), post);
+    expect(verdicts(done)).toEqual(['ok', 'ok', 'ok', 'not-in-room']);
+    expect(done.outcomes.at(-1)?.refusal?.message).toMatch(/^you are not in dev(;|$)/);
+  });
+
+  test('finds nothing for somebody outside the room or conversation, even if the room is public', () => {
+    const world = World.withTwo();
+    world.does(ALICE, join('dev'), { type: 'direct', nick: 'alice', text: 'note', kind: 'message' });
+    const addresses = ['dev', '@alice'].flatMap((name) => ['x', '@x'].map((label) => `${label}#${idOf(world, name)}`));
+    const finds = (who: string) => addresses.map((one) => world.state.resolveRoom(keyFor(who), one) !== undefined);
+    expect(finds(ALICE)).toEqual([true, false, false, true]);
+    expect(finds(BOB)).toEqual([false, false, false, false]);
+  });
+
+  test('keeps a direct message from reaching the next anonymous user with the same nick', () => {
+    const world = World.withTwo();
+    const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'secret', kind: 'message' });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
+    world.open(CAROL, 'gus', { anonymous: true });
+    world.does(ALICE, direct('gus'));
+    const queued = direct(`gus#${idOf(world, '@gus')}`);
+    world.does(CAROL, { type: 'depart', text: '' });
+    expect(verdicts(world.does(ALICE, queued))).toEqual(['no-such-nick']);
+    world.open(id(0xd), 'gus', { anonymous: true });
+    expect(verdicts(world.does(ALICE, queued, direct('gus')))).toEqual(['nick-reassigned', 'ok']);
   });
 });

@@ -1,6 +1,8 @@
 /** Rows of answers, for tests. */
 
+import { fold } from '../../src/chat/names';
 import type { QueryCall, QueryResult, RowOf } from '../../src/chat/queries';
+import { Digest } from '../../src/chat/state/digest';
 import { digestOf } from '../../src/chat/subscriptions';
 
 export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): RowOf<'names'> {
@@ -38,4 +40,9 @@ export function syncOf(result: QueryCall & QueryResult) {
   const digest = digestOf(result.rows.map((row) => JSON.stringify(row)));
   const update = { call, digest, refusal: '', base: 0, kept: [], added: result };
   return { type: 'sync', id: 0, updates: [update], more: false } as const;
+}
+
+/** The ID that scripted servers give the room with this name. A test that renames a room passes the ID of its first name. */
+export function idOfRoom(name: string): number {
+  return name === '' ? 0 : Number.parseInt(new Digest().text(fold(name)).hex().slice(-8), 16);
 }

@@ -44,6 +44,6 @@ export class Window {
     const changed = change({ ...this.model, time: this.process.clock.wallMs() });
     const { model, effects } = andThen(changed, (next) => afterChange(this.model, next, () => undefined, cause));
     this.model = model;
-    for (const effect of effects) passToSession(this.client, effect);
+    for (const effect of effects) passToSession(this.client, effect, model);
   }
 }

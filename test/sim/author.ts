@@ -3,10 +3,12 @@
  * model. In the end their screens and a fresh page are equal, a search finds the messages that are left, their files are whole, and no disk has a
  * byte of what was deleted or replaced.
  */
+
 import type { Command } from '../../src/chat/commands';
 import { passToSession, type Updated } from '../../src/client/model/effects';
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
+import { isJoined } from '../../src/client/model/room';
 import { opening } from '../../src/client/model/update';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent, FoundEvent, MessageEvent } from '../../src/client/session/events';
@@ -75,7 +77,7 @@ class Seat {
 
   private take({ model, effects }: Updated): void {
     this.model = model;
-    for (const effect of effects) passToSession(this.client, effect);
+    for (const effect of effects) passToSession(this.client, effect, model);
   }
 
   private onEvent(event: ClientEvent): void {
@@ -209,7 +211,7 @@ export class Author {
 
   private get isReady(): boolean {
     return [this.author, this.reader].every(
-      ({ client, model }) => client.state.unconfirmed === 0 && model.current.people.length > 0,
+      ({ client, model }) => client.state.unconfirmed === 0 && isJoined(model.current),
     );
   }
 

@@ -34,7 +34,7 @@ test.each(Object.keys(NO_MARK))(
     const { head, lists } = new ChatMachine().image();
     const withMarks = (marks: Marks) => ({
       head,
-      lists: { ...lists, rooms: [{ ...newRoom('lobby', 'lobby', head), marks }] },
+      lists: { ...lists, rooms: [{ ...newRoom('lobby', 'lobby', { ...head, newNumber: () => 1 }), marks }] },
     });
     const changed = [{ ...NO_MARK, [field]: 1 }];
     for (const marks of [changed, packMarks(changed)]) {

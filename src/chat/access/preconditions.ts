@@ -10,14 +10,15 @@ import { isBot, type Person } from '../people/people';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf, usedByBudget } from '../quotas/budgets';
 import type { Action, Budget } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
+import { labelOf } from '../rooms/address';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { JoinLinks } from './join-link-table';
 import { mayRead } from './visibility';
 
 /** The room with this name, if the person is in it. For a webhook, any name resolves to its only room. */
-export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
-  const key = (role === 'webhook' ? rooms.keys().next().value : state.roomNamed(name)?.key) ?? '';
+export function roomOf(state: ChatState, { key: person, rooms, role }: Person, name: string): EditableRoom | undefined {
+  const key = (role === 'webhook' ? rooms.keys().next().value : state.resolveRoom(person, name)) ?? '';
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
@@ -61,7 +62,8 @@ export function noSuchRoom(name: string): string {
   return `there is no room ${excerpt(name)}`;
 }
 
-export function notInRoom(name: string): Refusal {
+export function notInRoom(address: string): Refusal {
+  const name = labelOf(address);
   return isConversation(name) ? refuse('not-in-conversation', name.slice(1)) : refuse('not-in-room', name);
 }
 

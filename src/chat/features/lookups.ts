@@ -6,15 +6,16 @@ import { areTogether, mayList, mayRead } from '../access/visibility';
 import { feature, listed, type QueryContext, query } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_IN_CONVERSATION } from '../limits';
-import { isConversation, numberedName } from '../names';
-import { isBot, type Person, wasMember } from '../people/people';
-import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn } from '../rooms/rooms';
+import { isConversation } from '../names';
+import { isBot, type Person } from '../people/people';
+import { addressOf } from '../rooms/address';
+import { conversationKey, listenersOf, newRoom, partnersIn } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 const WHICH_ROOM = {
   room: optional(text),
-  /** Finds the room that was called `room` at this position. The query then fails only on a server that has not reached it. */
+  /** With `room`: the query fails only on a server that has not reached this position. */
   position: optional(count),
   id: optional(count),
   people: optional(listOf(count, MAX_IN_CONVERSATION)),
@@ -43,11 +44,10 @@ const ownRooms = query('own-rooms', {
     return keys
       .filter((key) => mayRead(state, person, key))
       .map((key) => {
-        const [id, stored] = [conversationNumber(key), state.roomsByKey.get(key)];
-        const room = stored ?? newRoom(key, key, state);
+        const room = state.roomsByKey.get(key) ?? newRoom(key, key, { position: 0, newNumber: () => 0 });
         return {
-          id,
-          name: stored && isConversation(key) ? numberedName(id) : state.nameFor(person, key),
+          id: room.id,
+          name: room.id && isConversation(key) ? addressOf({ room: '@', roomId: room.id }) : state.nameFor(person, key),
           people: isConversation(key) ? partnersIn(key, person).map((one) => state.people.get(one)?.number ?? 0) : [],
           topic: room.topic,
           members: listenersOf(room).length,
@@ -66,9 +66,10 @@ function roomKeysOf(context: QueryContext, sender: Person, which: ValuesOf<typeo
   const { room, position, id, people } = which;
   const { state } = context;
   if (people) return conversationWith(context, people);
-  if (id !== undefined) return everJoined(sender, (key) => conversationNumber(key) === id);
+  if (id !== undefined) return everJoined(sender, (key) => state.roomsByKey.get(key)?.id === id);
   if (room === undefined) return [...sender.rooms.keys(), ...state.conversations(sender.key)];
-  return position === undefined ? roomByName(state, sender, room) : roomAtPosition(state, sender, room, position);
+  if (position === undefined) return roomByName(state, sender, room);
+  return position > state.position ? undefined : (roomByName(state, sender, room) ?? []);
 }
 
 function conversationWith(context: QueryContext, numbers: readonly number[]) {
@@ -78,21 +79,12 @@ function conversationWith(context: QueryContext, numbers: readonly number[]) {
   return isKnown && others.length > 0 && others.length === numbers.length ? [key] : undefined;
 }
 
-function roomAtPosition(state: ChatState, sender: Person, name: string, position: number) {
-  if (position > state.position) return undefined;
-  if (isConversation(name)) return roomByName(state, sender, name) ?? [];
-  return [...sender.rooms.keys()].filter(
-    (key) => state.nameOf(key, position) === name && wasMember(sender, key, position),
-  );
-}
-
 function roomByName(state: ChatState, sender: Person, name: string) {
-  // `resolveRoom` knows a conversation only after its first message.
-  const resolved = isConversation(name)
-    ? state.conversationWith(sender.key, name.slice(1))
-    : state.resolveRoom(sender.key, name);
+  const resolved = state.resolveRoom(sender.key, name);
   if (!isConversation(name)) return everJoined(sender, (key) => key === resolved);
-  return resolved === undefined ? undefined : [resolved];
+  // `resolveRoom` knows a conversation only after its first message.
+  const key = state.conversationWith(sender.key, name.slice(1));
+  return key === undefined ? undefined : [key];
 }
 
 function everJoined({ rooms, past }: Person, isMeant: (key: string) => boolean) {

@@ -9,10 +9,11 @@ import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTE
 import { Attachment } from '../messages/attachments';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../messages/replies';
 import { refuseText, textsTo } from '../messages/text';
-import { isConversation, nicksIn, numberIn } from '../names';
+import { isConversation, nicksIn } from '../names';
 import { MENTION_DETAILS } from '../notifications/notified';
 import { isBot, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
+import { parseAddress } from '../rooms/address';
 import { conversationOf, type EditableRoom, type Room } from '../rooms/rooms';
 import type { EditableSession } from '../sessions/sessions';
 import type { ChatState } from '../state/state';
@@ -129,14 +130,15 @@ function replyIn(room: Room | undefined, sent: ReplyFields) {
  */
 export function conversationFor(state: ChatState, { key, role, rooms }: Person, named: string): string | Refusal {
   const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isWebhook(one);
-  const nicks = nicksIn(`@${named}`);
+  const { room: label, roomId } = parseAddress(`@${named}`);
+  const nicks = nicksIn(label);
   const found = state.conversationWith(key, named);
   const people = found === undefined ? [] : conversationOf(found);
   if (people.includes(ALERT_SENDER)) return refuse('recipient-sends-alerts', state.nickOf(ALERT_SENDER));
   // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
   const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
   if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))
-    return refuse('unknown-to-guest', named);
+    return refuse('unknown-to-guest', label.slice(1) || named);
   if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION)
     return refuse('group-too-large', MAX_IN_CONVERSATION);
   const isOngoing = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
@@ -147,7 +149,9 @@ export function conversationFor(state: ChatState, { key, role, rooms }: Person, 
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));
   if (temporary) return refuse('group-needs-members', temporary.nick);
   if (found !== undefined && (isOngoing || people.every(isReading))) return found;
-  if (numberIn(`@${named}`) !== undefined) return refuse('no-such-conversation', named);
+  if (label === '@' && roomId) return refuse('no-such-conversation', named);
+  if (roomId && nicks.every((one) => isReading(state.nicks.holderOf(one) ?? '')))
+    return refuse('nick-reassigned', nicks.join());
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.personNamed(nick);
   if (!other) return refuse('no-such-nick', nick);

@@ -1,6 +1,6 @@
 /** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
-import { invitedTo, requireAdmin } from '../access/preconditions';
+import { invitedTo, requireAdmin, roomOf } from '../access/preconditions';
 import type { Request } from '../application';
 import { command, feature, messageKind, type Result } from '../feature';
 import { refuseNote, withReason } from '../messages/text';
@@ -35,7 +35,7 @@ const kickAnywhere = adminCommand(
   'kick',
   { room: text, who: text, text: reason },
   (request, { room: name, who, text }): AdminResult => {
-    const room = anyRoom(request.state, name);
+    const room = roomOf(request.state, request.person, name) ?? anyRoom(request.state, name);
     return room ? removeFrom(request, room, who, text) : refuse('unknown-room', name);
   },
 );

@@ -139,6 +139,7 @@ export const readMarkers = feature({
 
 /** A room with one person's read state. */
 export interface OwnRoom {
+  readonly id: number;
   readonly name: string;
   readonly messages: number;
   /** The index of the last message that the person has read; 0 for none. */
@@ -148,8 +149,8 @@ export interface OwnRoom {
 /** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages. */
 export function listOwnRooms(state: ChatState, key: PersonKey, max: number): readonly OwnRoom[] {
   const stateOf = (room: string) => {
-    const messages = state.roomsByKey.get(room)?.messages ?? 0;
-    return { name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };
+    const { id = 0, messages = 0 } = state.roomsByKey.get(room) ?? {};
+    return { id, name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };
   };
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
   const unread = state

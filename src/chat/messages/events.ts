@@ -43,8 +43,8 @@ export interface ChatEvent {
   readonly target?: number | undefined;
   /** The fields specific to the event's kind, as JSON (event-kinds.ts). Opaque to the wire protocol and the history. */
   readonly details?: string | undefined;
-  /** The conversation's number, which is the same for all participants and survives nick changes. Set only in events sent to clients. */
-  readonly conversation?: number | undefined;
+  /** The permanent ID of the room or conversation. Set only in events sent to clients. */
+  readonly roomId?: number | undefined;
   /** The author's current nick, if it differs from `nick`. Set only in messages that a client reads from the history. */
   readonly nickNow?: string | undefined;
 }
@@ -201,7 +201,7 @@ export function changeMessages(
 
 /** Copies field by field, which is much faster than spreading. */
 function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
-  const { kind, position, round, time, room, index, session, nick, author, seq, target, details, conversation } = run;
+  const { kind, position, round, time, room, index, session, nick, author, seq, target, details, roomId } = run;
   return {
     kind,
     position: position + offset,
@@ -216,7 +216,7 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
     text,
     target,
     details,
-    conversation,
+    roomId,
     nickNow: run.nickNow,
   };
 }

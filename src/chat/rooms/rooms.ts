@@ -5,7 +5,7 @@ import { PersonKey } from '../ids';
 import { type ChatLimits, MAX_IN_CONVERSATION } from '../limits';
 import { AUDIT_ROOM, fold, isConversation } from '../names';
 import type { Person } from '../people/people';
-import { Digest } from '../state/digest';
+import type { LogState } from '../state/log-state';
 import { type Editable, table } from '../state/table';
 import { Mark, Marks, NO_MARK, unpackMarks } from './retention';
 
@@ -34,7 +34,7 @@ const FormerName = record({
 export const MAX_FORMER_NAMES = 8;
 
 const RoomFields = record({
-  /** The room's permanent ID, under which the history stores its messages. Derived from its first name, or a conversation's people. */
+  /** The permanent key under which the history stores its messages. Derived from its first name, or a conversation's people. */
   key: text,
   /** The display name, with the capitalization that the user typed. */
   name: text,
@@ -66,6 +66,8 @@ const RoomFields = record({
   invited: listOf(PersonKey),
   /** The room's former names, oldest first. */
   formerNames: listOf(FormerName, 1 + MAX_FORMER_NAMES),
+  /** What clients know the room by. Unlike the key, it reveals no name, and is never used again (ADR 66). */
+  id: count,
 });
 
 export interface Room extends Of<typeof RoomFields> {
@@ -76,19 +78,20 @@ export interface Room extends Of<typeof RoomFields> {
 const NO_MEMBERS: readonly PersonKey[] = [];
 
 /** A room that may be changed. `ChatState.editRoom` returns it. */
-export type EditableRoom = Editable<Room, 'key' | 'name' | 'formerNames' | 'options' | 'isDeleted' | 'founder'>;
+export type EditableRoom = Editable<Room, 'id' | 'key' | 'name' | 'formerNames' | 'options' | 'isDeleted' | 'founder'>;
 
 /** Rooms and conversations. Their `members` are not stored, but rebuilt from the people's room lists. */
 export const Rooms = table('rooms', {
   row: rebuilt(RoomFields, copyRoom),
   key: ({ key }) => key,
   indexes: {
+    id: ({ id }) => id,
     name: namesOf,
     kind: ({ key }) => (isConversation(key) ? undefined : 'named'),
     option: ({ options, isDeleted }) => (isDeleted ? undefined : options),
     participant: (room) => (isConversation(room.key) ? listenersOf(room) : undefined),
   },
-  unique: ['name'],
+  unique: ['id', 'name'],
   copy: copyRoom,
   owner: ({ founder }) => founder,
   bounds: (limits) => ({ rows: limits.rooms }),
@@ -106,8 +109,14 @@ export function maxRoomKeyUnits({ nameChars }: ChatLimits): number {
 const ABANDONED_MS = 10 * 60 * 1000;
 
 /** @param founder becomes the room's moderator, unless it is a conversation */
-export function newRoom(key: string, name: string, log: { readonly position: number }, founder?: Person): Room {
+export function newRoom(
+  key: string,
+  name: string,
+  log: Pick<LogState, 'position' | 'newNumber'>,
+  founder?: Person,
+): Room {
   return {
+    id: log.newNumber(),
     key,
     name,
     founder: founder ? shareOf(founder, key) : '',
@@ -137,8 +146,9 @@ export function shareOf({ key, role }: Person, room: string): string {
 /** Copies field by field, which is much faster than spreading. */
 export function copyRoom(room: Of<typeof RoomFields> & Partial<Room>): Room {
   const { key, name, topic, messages, lastPosition, lastTime, members = NO_MEMBERS, retentionMs, floor } = room;
-  const { marks, moderators, quiet, options, invited, founder, since } = room;
+  const { marks, moderators, quiet, options, invited, founder, since, id } = room;
   return {
+    id,
     key,
     name,
     founder,
@@ -185,11 +195,6 @@ export function namesOf({ key, name, formerNames, isDeleted }: Room): readonly s
 export function conversationKey(...people: readonly PersonKey[]): string {
   const all = [...new Set(people)].sort();
   return `@${all.join('').repeat(all.length === 1 ? 2 : 1)}`;
-}
-
-/** A conversation's numeric ID, the same for all participants: 52 bits of a hash of its key. */
-export function conversationNumber(key: string): number {
-  return Number.parseInt(new Digest().text(key).hex().slice(-13), 16);
 }
 
 /** The participants of a conversation. In a conversation with oneself, the person appears twice. */

@@ -5,8 +5,7 @@ import { Level } from '../notifications/notification-levels';
 
 export const SidebarRow = record({
   room: text,
-  /** The ID of a direct conversation; 0 for a room. */
-  conversation: count,
+  roomId: count,
   topic: text,
   private: flag,
   /** Whether this is an announcements room in which the person may only react and reply in threads. */

@@ -5,12 +5,12 @@
 
 import { invariant } from '../../lib/assert';
 import type { PersonKey } from '../ids';
-import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from '../names';
+import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from '../names';
 import { type Membership, ONGOING } from '../people/people';
+import { parseAddress } from '../rooms/address';
 import { type Mark, unpackMarks } from '../rooms/retention';
 import {
   conversationKey,
-  conversationNumber,
   conversationOf,
   copyRoom,
   type EditableRoom,
@@ -27,8 +27,6 @@ import type { TriggerArguments, Triggers } from './triggers';
 
 export class ChatState extends PeopleState {
   private readonly roomTable = this.table(Rooms);
-  /** A cache of each person's conversations by number. Numbers are hashes, and a collision maps to undefined. */
-  private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
   /** A cache of `partnersOf`. */
   private readonly partnerTable = new Map<PersonKey, Map<PersonKey, string>>();
   /** A cache for `roomsActiveAfter`: the keys of at least all rooms that have an event after `position`. */
@@ -58,17 +56,8 @@ export class ChatState extends PeopleState {
 
   addRoom(room: Room): void {
     this.roomTable.put(copyRoom(room));
-    for (const person of listenersOf(room)) {
-      this.cacheConversationNumber(person, room.key);
+    for (const person of listenersOf(room))
       for (const one of listenersOf(room)) this.partnerTable.get(person)?.set(one, placeholderOf(one));
-    }
-  }
-
-  private cacheConversationNumber(person: PersonKey, key: string): void {
-    const numbered = this.numberedTable.get(person);
-    if (!numbered) return;
-    const number = conversationNumber(key);
-    numbered.set(number, numbered.has(number) ? undefined : key);
   }
 
   /** Removes a room from the state. It must have no members. */
@@ -78,10 +67,7 @@ export class ChatState extends PeopleState {
     this.roomTable.delete(key);
     this.active?.keys.delete(key);
     this.trigger('roomRemoved', key);
-    for (const person of listenersOf(room)) {
-      this.numberedTable.delete(person);
-      this.partnerTable.delete(person);
-    }
+    for (const person of listenersOf(room)) this.partnerTable.delete(person);
   }
 
   /** Deletes all events of a room up to `floor`, and queues them for erasure from disk. */
@@ -171,19 +157,9 @@ export class ChatState extends PeopleState {
     return room ? Math.max(room.floor.position, room.since) : 0;
   }
 
-  /**
-   * The key of the person's conversation with these nicks (`bob,carol`), whether or not it exists yet; undefined if a nick is
-   * unknown. `named` may also be `#` plus the number of one of the person's conversations (`numberedName`).
-   */
+  /** The key of the person's conversation with these nicks (`bob,carol`), even if it is new; undefined if a nick or ID is unknown. */
   conversationWith(person: PersonKey, named: string): string | undefined {
-    const number = numberIn(`@${named}`);
-    if (number !== undefined) {
-      if (!this.numberedTable.has(person) && this.roomTable.count('participant', person) > 0) {
-        this.numberedTable.set(person, new Map());
-        for (const key of this.conversations(person)) this.cacheConversationNumber(person, key);
-      }
-      return this.numberedTable.get(person)?.get(number);
-    }
+    if (parseAddress(`@${named}`).roomId) return this.resolveRoom(person, `@${named}`);
     const nicks = nicksIn(`@${named}`);
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
     if (others.length === nicks.length) return conversationKey(person, ...others);
@@ -222,8 +198,15 @@ export class ChatState extends PeopleState {
     return [...this.roomTable.keys('option', 'auto-join')].sort();
   }
 
-  /** Resolves `lobby`, `#lobby` or `@bob`, as typed by this person, to a room key; undefined if there is no such room. */
+  /** Resolves `lobby`, `#lobby`, `@bob` or an address, as sent by this person, to a room key; undefined if there is no such room. */
   resolveRoom(person: PersonKey, name: string): string | undefined {
+    const { roomId } = parseAddress(name);
+    if (roomId) {
+      // IDs can be guessed, so they find only the person's own rooms.
+      const key = this.roomTable.first('id', roomId)?.key ?? '';
+      const own = isConversation(name) ? this.roomTable.keys('participant', person) : this.people.get(person)?.rooms;
+      return own?.has(key) ? key : undefined;
+    }
     if (name !== AUDIT_ROOM && !isConversation(name)) {
       const key = this.roomNamed(name)?.key;
       // For a guest no other room exists, so that not even the cost of a lookup reveals one.

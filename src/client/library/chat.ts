@@ -5,6 +5,7 @@ import type { Happened } from '../../chat/feature';
 import type { Attachment } from '../../chat/messages/attachments';
 import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
 import type { ArgsParameter, QueryKind, RowOf } from '../../chat/queries';
+import type { RoomRef } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
 import type { SynodError } from './error';
@@ -17,8 +18,7 @@ type WithType<One> = One extends { readonly kind: infer Kind } ? { readonly type
 /** A command for `Chat.send`, such as `{ type: 'react', room: 'ops', index: 7, emoji: '👍' }`. */
 export type ChatCommand = AsJson<PublicCommand>;
 
-interface Logged extends Happened {
-  readonly room: string;
+interface Logged extends Happened, RoomRef {
   /** The ID of a direct conversation. The room name `@#<ID>` addresses the same people even if their nicks change. */
   readonly conversation?: number;
   /** The event's position in the log, which orders everything that happens in the cluster. */

@@ -3,8 +3,9 @@
  * on that position and posts the program's answers to the handled events, atomically. This alone ensures that no answer is lost
  * or duplicated, despite concurrent instances, crashes and retries. The rest of this file only avoids wasted work.
  */
+
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
-import { numberedName } from '../../chat/names';
+import { addressOf } from '../../chat/rooms/address';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
 import { refusalOf } from '../session/posts';
@@ -171,9 +172,8 @@ class AnswerBuffer {
     private readonly textBytes: number,
   ) {
     const target = event.type === 'message' ? event.index : event.target;
-    // Address a direct conversation by its ID, because the nick may belong to somebody else when the answer is committed.
-    const stableName = (room: string) =>
-      room === event.room && event.conversation ? numberedName(event.conversation) : room;
+    // The room's name may belong to another room or person when the answer is committed.
+    const stableName = (room: string) => (room === event.room ? addressOf(event) : room);
     this.methods = {
       reply: (text, options) =>
         this.add(messageCommandOf(stableName(event.room), text, { ...options, ...(target && { target }) })),

@@ -14,14 +14,14 @@ import type { RoomModel } from './room';
 import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 
 export interface Attention {
-  /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
+  /** Notification levels that differ from the default, by case-folded room name. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
   readonly outsiders: { readonly room: string; readonly nicks: readonly string[] } | undefined;
   /** The contents of the inbox; undefined unless it is open. */
   readonly inbox: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
   /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
-  readonly typists: readonly { readonly room: string; readonly nick: string; readonly time: number }[];
+  readonly typists: readonly { readonly room: number | undefined; readonly nick: string; readonly time: number }[];
   /** The room and time of the user's latest typing notification. */
   readonly typed: { readonly room: string; readonly time: number } | undefined;
 }
@@ -50,7 +50,7 @@ const LEVEL_TEXTS: Readonly<Record<Level, string>> = {
 export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): ChatModel {
   const levels = new Map(rows.map(({ room, level }) => [fold(room), level]));
   const next = changeRooms({ ...model, levels }, (room) => {
-    const level = levels.get(room.key) ?? usualLevel(room.key);
+    const level = levels.get(fold(room.name)) ?? usualLevel(room.name);
     return level === room.level ? room : { ...room, level };
   });
   const { level } = next.current;
@@ -139,7 +139,7 @@ export function onTyping(
   model: ChatModel,
   { room: name, nick, on }: Pick<TypingEvent, 'room' | 'nick' | 'on'>,
 ): ChatModel {
-  const room = fold(name);
+  const room = findRoom(model, name)?.key;
   const others = model.typists.filter((one) => one.nick !== nick || one.room !== room);
   const isShown = on && !isIgnored(model.settings.ignored, { nick });
   return { ...model, typists: isShown ? [...others, { room, nick, time: model.time }].slice(-MAX_TYPISTS) : others };

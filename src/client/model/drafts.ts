@@ -64,15 +64,15 @@ export function mergeDrafts(drafts: Drafts): Drafts {
 }
 
 /** The name under which the draft of a thread is saved. No room has such a name. */
-export function threadDraftName({ key, root }: RoomModel): string {
-  return `thread ${root} ${key}`;
+export function threadDraftName({ id, name, root }: RoomModel): string {
+  return `thread ${root} ${id || fold(name)}`;
 }
 
 /** Closes a room, and keeps its draft and that of its open thread. */
 export function leaveRoom(model: ChatModel, name: string): ChatModel {
   const room = findRoom(model, name);
   if (!room) return model;
-  const thread = model.thread?.roomId === room.draftId ? model.thread : undefined;
+  const thread = model.thread?.key === room.key ? model.thread : undefined;
   const closed = closeRoom(thread ? { ...model, thread: { ...thread, draft: '' } } : model, name);
   return keepOrphanedDraft(closed, room.name, [room.draft, thread?.draft].filter(Boolean).join('\n'));
 }

@@ -8,8 +8,10 @@ import type { QueryCall } from '../../chat/queries';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
+import { mapRoom } from '../session/posts';
 import type { Query } from '../session/queries';
 import type { ChatModel } from './model';
+import { addressIn } from './rooms';
 
 export type Effect = SessionEffect | ViewEffect;
 
@@ -51,11 +53,11 @@ type ViewEffect =
   /** A jump has put the message with this index at the bottom of the screen. The UI may scroll it to a better place. */
   | { readonly type: 'reveal'; readonly room: string; readonly index: number };
 
-/** Why the model has sent a query. `roomId` is the `draftId` of a room or of the open thread. */
+/** Why the model has sent a query. `key` is that of a room, and `draftId` that of a room or of the open thread. */
 export type Purpose =
-  | { readonly type: 'earlier' | 'gap'; readonly roomId: number }
-  | { readonly type: 'message'; readonly roomId: number; readonly index: number }
-  | { readonly type: 'thread'; readonly roomId: number; readonly part: ThreadPart }
+  | { readonly type: 'earlier' | 'gap'; readonly key: number }
+  | { readonly type: 'message'; readonly draftId: number; readonly index: number }
+  | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
 
@@ -108,19 +110,23 @@ export type SessionOfView = Pick<
   'post' | 'cancel' | 'markRead' | 'typing' | 'sendQuery' | 'subscribe' | 'invite' | 'close'
 >;
 
-/** Performs an effect on the session. Effects meant for the view are ignored. */
-export function passToSession(session: SessionOfView, effect: Effect): void {
+/** Performs an effect on the session, with the ID of its room. Effects meant for the view are ignored. */
+export function passToSession(session: SessionOfView, effect: Effect, model: ChatModel): void {
+  const address = (room: string) => addressIn(model, room);
   switch (effect.type) {
     case 'post':
-      return session.post(effect.command, effect.id);
+      return session.post(mapRoom(effect.command, address), effect.id);
     case 'cancel':
       return session.cancel(effect.id);
     case 'read':
-      return session.markRead(effect.room, effect.index);
+      return session.markRead(address(effect.room), effect.index);
     case 'typing':
-      return session.typing(effect.room, effect.on);
-    case 'query':
-      return session.sendQuery(effect.query, { id: effect.id, line: 0, purpose: effect.purpose });
+      return session.typing(address(effect.room), effect.on);
+    case 'query': {
+      const { query, id, purpose } = effect;
+      const isPage = purpose && (query.type === 'history' || query.type === 'thread');
+      return session.sendQuery(isPage ? { ...query, room: address(query.room) } : query, { id, line: 0, purpose });
+    }
     case 'subscribe':
       return session.subscribe('model', effect.calls);
     case 'invite':

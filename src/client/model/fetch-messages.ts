@@ -16,7 +16,17 @@ import {
 } from './messages';
 import type { ChatModel } from './model';
 import { afterHistory, earlierMessages, type RoomModel, type Scrolled } from './room';
-import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomWithId, viewerOf } from './rooms';
+import {
+  changeCurrent,
+  changeRoom,
+  errorNotice,
+  findRoom,
+  NO_ROOM,
+  nameRoom,
+  replaceRoom,
+  roomOf,
+  viewerOf,
+} from './rooms';
 
 /** How many messages one query for older history fetches. */
 const HISTORY_MESSAGES = 100;
@@ -88,7 +98,7 @@ function fetchEarlier(model: ChatModel, limit = HISTORY_MESSAGES): Updated {
   // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
   const query = { type: 'history', room: room.name, before, limit } as const;
-  return { model: next, effects: [queryFor({ type: 'earlier', roomId: room.draftId }, query)] };
+  return { model: next, effects: [queryFor({ type: 'earlier', key: room.key }, query)] };
 }
 
 /** Fetches the nearest run of missing messages above the bottom of the view. @returns undefined if none are missing */
@@ -122,17 +132,13 @@ function queryGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<
   const before = (part === 'first' ? Math.min(firstEnd, messagesBefore(entry)) : messagesBefore(entry)) + 1;
   return {
     model: { ...room, gapRequested: before },
-    effects: [queryFor({ type: 'gap', roomId: room.draftId }, { type: 'history', room: room.name, before, limit })],
+    effects: [queryFor({ type: 'gap', key: room.key }, { type: 'history', room: room.name, before, limit })],
   };
 }
 
 /** Handles the response to a query for older or missing messages. After an error, the query can be sent again. */
-export function onFetched(
-  model: ChatModel,
-  { type, roomId }: PurposeOf<'earlier' | 'gap'>,
-  event: ClientEvent,
-): Updated {
-  const room = roomWithId(model, roomId);
+export function onFetched(model: ChatModel, { type, key }: PurposeOf<'earlier' | 'gap'>, event: ClientEvent): Updated {
+  const room = findRoom(model, key);
   if (room && event.type === 'history') {
     const page = { ...event, room: room.name };
     return type === 'gap' ? continueGap(addPage(model, page), page) : noEffects(addPage(model, page, true));
@@ -147,8 +153,10 @@ export function onFetched(
 }
 
 /** Adds a page of history to its room, if that is still open. */
-export function addPage(model: ChatModel, page: HistoryEvent, isEarlier = false): ChatModel {
-  const room = findRoom(model, page.room);
+export function addPage(before: ChatModel, page: HistoryEvent, isEarlier = false): ChatModel {
+  const place = page.messages[0] ?? page;
+  const model = findRoom(before, page.room)?.id ? before : nameRoom(before, place);
+  const room = roomOf(model, place);
   return room ? replaceRoom(model, room, afterHistory(room, page, viewerOf(model, room), isEarlier)) : model;
 }
 

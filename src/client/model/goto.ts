@@ -38,7 +38,7 @@ export interface Destination {
   /** Set if a room opens at its first unread message. That message is not selected. */
   readonly isOpening?: true;
   /** The key of the room that was shown when the user started the jump. */
-  readonly from: string;
+  readonly from: number;
   /** The log position that the user typed; undefined for other kinds of destination. */
   readonly position: number | undefined;
   /** Whether the room's name is from a link, and may have belonged to another room when that was made. */
@@ -137,7 +137,7 @@ function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocatio
 function startJump(model: ChatModel, position?: number): ChatModel {
   // The destination takes precedence over the first unread message.
   const next =
-    model.current.key === NO_ROOM ? model : changeCurrent(model, (room) => ({ ...room, opensAtUnread: false }));
+    model.current.name === NO_ROOM ? model : changeCurrent(model, (room) => ({ ...room, opensAtUnread: false }));
   return { ...next, destination: { from: model.current.key, position, index: undefined, remark: '' } };
 }
 
@@ -234,7 +234,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const entry = entries.at(at);
   const highlighted = entry?.type === 'message' ? entry.index : undefined;
   const scrolled = { below: entries.length - 1 - at, hidden: 0, notices: [] };
-  const effects = [{ type: 'reveal', room: key, index: highlighted ?? 0 } as const];
+  const effects = [{ type: 'reveal', room: name, index: highlighted ?? 0 } as const];
   if (model.destination?.isOpening) return { model: replaceRoom(model, room, { ...room, scrolled }), effects };
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled, opensAtUnread: false });
   // Stay in the current room if the user switched to it during the jump. Otherwise their typing could go to the wrong room.

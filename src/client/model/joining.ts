@@ -1,6 +1,7 @@
 /** Which rooms the person is in, and which one is shown at the start and after a join. Pure. */
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
+import type { RoomRef } from '../../chat/rooms/address';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
 import { leaveRoom, moveDraftToRoom } from './drafts';
 import { joinFirstRoom, noEffects, type Updated } from './effects';
@@ -15,6 +16,7 @@ import {
   inDisplayOrder,
   inOrder,
   NO_ROOM,
+  nameRoom,
   notIn,
   notice,
   roomsOf,
@@ -25,27 +27,27 @@ import { closeThread } from './thread';
 export interface Joining {
   /** The room that is shown at the start, before it is joined. */
   readonly firstRoom: string;
-  /** The keys of the latest rooms that the user has left. */
-  readonly leftRooms: readonly string[];
+  /** The IDs of the latest rooms that the user has left. */
+  readonly leftRooms: readonly number[];
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
   readonly defaultRoom: string | undefined;
   /** Rooms shown from the web app's offline copy, until the servers report which rooms the user is in. */
   readonly assumedRooms: readonly string[];
   /** The key of the room that was shown when the person last asked to join one. */
-  readonly joinedFrom: string | undefined;
-  /** The keys of the rooms that are joined at the start without being shown. */
+  readonly joinedFrom: number | undefined;
+  /** The case-folded names of the rooms that are joined at the start without being shown. */
   readonly otherRooms: readonly string[];
 }
 
 const MAX_LEFT_ROOMS = 256;
 
-export function onLeft(model: ChatModel, room: string): ChatModel {
-  return leaveRoom({ ...model, leftRooms: [...model.leftRooms, fold(room)].slice(-MAX_LEFT_ROOMS) }, room);
+export function onLeft(model: ChatModel, { room, roomId = 0 }: RoomRef): ChatModel {
+  return leaveRoom({ ...model, leftRooms: [...model.leftRooms, roomId].slice(-MAX_LEFT_ROOMS) }, room);
 }
 
 /** Reloads a room that the user returns to. The session repeats no message, and the changes in between were not delivered. */
-export function onReturned(model: ChatModel, { room: name, position }: RoomEvent): Updated {
-  const next = changeRoom(model.thread?.key === fold(name) ? closeThread(model) : model, name, (room) => ({
+export function onReturned(model: ChatModel, { room: name, roomId, position }: RoomEvent): Updated {
+  const next = changeRoom(model.thread?.id === roomId ? closeThread(model) : model, name, (room) => ({
     ...mapEntries(room, (entry) => (isLoggedEntry(entry) && entry.position < position ? undefined : entry)),
     quoted: new Map(),
     earlier: 'unrequested',
@@ -67,33 +69,37 @@ export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
  */
 export function showJoined(model: ChatModel, { room, session }: RoomEvent): ChatModel | undefined {
   const { current, joinedFrom } = model;
-  const key = fold(room);
-  const isThere = current.key === NO_ROOM || current.key === key;
-  const isRequested = session === model.session && !model.otherRooms.includes(key);
+  const key = findRoom(model, room)?.key;
+  const isThere = current.name === NO_ROOM || current.key === key;
+  const isRequested = session === model.session && !model.otherRooms.includes(fold(room));
   const isWanted = isRequested && joinedFrom === current.key && current.draft === '';
-  return isThere || isWanted ? moveDraftToRoom(showRoom({ ...model, joinedFrom: key }, key), room) : undefined;
+  return isThere || isWanted ? moveDraftToRoom(showRoom({ ...model, joinedFrom: key }, room), room) : undefined;
 }
 
-export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
+export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
+  const { nick, person, session, position, rooms, roomIds } = welcome;
+  const listed = rooms.map((room, at) => ({ room, roomId: roomIds?.[at] }));
   // Tell the user if the server's nick for them differs from the local one. The web app starts with no local nick ('').
   const announced = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
   const next = {
-    ...announced,
+    ...listed.reduce(nameRoom, announced),
     nick,
     person,
     session,
     position: Math.max(model.position, position),
   };
   // Conversations are opened by their rows of the sidebar.
-  const opened = rooms.filter((name) => !isConversation(name) || findRoom(next, name)).reduce(openJoinedRoom, next);
+  const opened = listed
+    .filter(({ room }) => !isConversation(room) || findRoom(next, room))
+    .reduce(openJoinedRoom, next);
   return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(opened, rooms), rooms) : opened);
 }
 
 /** Opens a room that the user is in. */
-function openJoinedRoom(model: ChatModel, name: string): ChatModel {
+function openJoinedRoom(model: ChatModel, { room: name, roomId }: RoomRef): ChatModel {
   return changeRoom(model, name, (room) => ({
     ...room,
-    name,
+    id: roomId ?? room.id,
     ...(room.readThrough === undefined && { readThrough: 0, awaitsMarker: true }),
   }));
 }

@@ -4,11 +4,10 @@
  */
 
 import { rootOf } from '../../chat/messages/replies';
-import { fold } from '../../chat/names';
-import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
+import type { RoomRef } from '../../chat/rooms/address';
+import type { MessageEvent, SidebarEvent } from '../session/events';
 import { afterLater } from '../session/rooms';
 import { answerLines } from '../text/events';
-import { isInSameRoom } from '../text/recent-messages';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import {
   appendNotice,
@@ -25,12 +24,12 @@ import {
   viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
-import { conversationOf, type RoomModel } from './room';
-import { changeCurrent, changeOpenThread, changeRooms, findRoom, isUpToDate, replaceRoom, roomsOf } from './rooms';
+import type { RoomModel } from './room';
+import { changeCurrent, changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf } from './rooms';
 
 export interface Change {
   /** The room and the index of the affected messages; undefined for any. */
-  readonly place?: Pick<RoomEvent, 'room' | 'conversation'>;
+  readonly place?: RoomRef;
   readonly index?: number | undefined;
   /** @returns the same object if the message is not affected; undefined if it no longer exists */
   apply(message: MessageEvent): MessageEvent | undefined;
@@ -91,11 +90,6 @@ function only(change: Change, isKept: (changed: MessageEvent, before: MessageEve
   return { ...change, apply };
 }
 
-/** A direct conversation is named after a nick, which may have changed while offline. So it is also looked up by its ID. */
-function roomOf(model: ChatModel, { room, conversation }: NonNullable<Change['place']>): RoomModel | undefined {
-  return findRoom(model, room) ?? roomsOf(model).find((one) => conversation && conversationOf(one) === conversation);
-}
-
 function changeTimeline(before: RoomModel, { index, apply, outdates }: Change): RoomModel {
   const room =
     index === undefined
@@ -114,7 +108,8 @@ export function changeList(
   messages: readonly MessageEvent[],
   { place, index, apply }: Change,
 ): readonly MessageEvent[] {
-  const isAffected = (one: MessageEvent) => one.index === (index ?? one.index) && (!place || isInSameRoom(one, place));
+  const isAffected = (one: MessageEvent) =>
+    one.index === (index ?? one.index) && (!place || one.roomId === place.roomId);
   const changed = messages.map((one) => (isAffected(one) ? apply(one) : one));
   return changed.every((one, at) => one === messages[at]) ? messages : changed.filter((one) => one !== undefined);
 }
@@ -128,18 +123,17 @@ function withMessages<Holder extends Pick<Listing, 'messages'>>(holder: Holder, 
 
 /** Whether retention has deleted a message, or an event before it, according to these rows of the sidebar. */
 export function isExpired(entry: LoggedEntry, { rows }: Pick<SidebarEvent, 'rows'>): boolean {
-  return rows.some(({ room, floor }) => messagesBefore(entry) < floor && fold(room) === fold(entry.room));
+  return rows.some(({ roomId, floor }) => messagesBefore(entry) < floor && roomId === entry.roomId);
 }
 
 /** The rows of the rooms in which retention has deleted more messages than the model knows. */
 export function newlyExpiredRows(model: ChatModel, { rows }: SidebarEvent): SidebarEvent['rows'] {
-  return rows.filter(({ room, floor }) => floor > (findRoom(model, room)?.counted?.floor ?? 0));
+  return rows.filter((row) => row.floor > (roomOf(model, row)?.counted?.floor ?? 0));
 }
 
 /** Removes the messages and events that retention has deleted. */
 export function dropExpired(before: ChatModel, event: SidebarEvent): ChatModel {
-  return newlyExpiredRows(before, event).reduce((model, { room: name, conversation, floor }) => {
-    const place = { room: name, ...(conversation && { conversation }) };
+  return newlyExpiredRows(before, event).reduce((model, { floor, ...place }) => {
     const room = roomOf(model, place);
     const trimmed = room ? replaceRoom(model, room, aboveFloor(room, floor)) : model;
     return changeMessages(trimmed, { place, apply: (message) => (message.index > floor ? message : undefined) });
@@ -204,7 +198,7 @@ export function fetchSingleMessages(model: ChatModel): Updated {
   const outdated = new Set([...room.outdated].filter((index) => !indexes.includes(index)));
   const effects = indexes.map((index) =>
     queryFor(
-      { type: 'message', roomId: room.draftId, index },
+      { type: 'message', draftId: room.draftId, index },
       { type: 'history', room: room.name, before: index + 1, limit: 1 },
     ),
   );
@@ -228,13 +222,13 @@ function wantedInView(room: RoomModel): readonly number[] {
 /** Caches a fetched message for quotations, and updates its badges. @param page empty if the query failed */
 export function onSingleMessage(
   before: ChatModel,
-  { roomId, index }: PurposeOf<'message'>,
+  { draftId, index }: PurposeOf<'message'>,
   page: readonly LoggedEntry[],
 ): ChatModel {
   const fetched = page.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
   const { reactions = [], pinnedBy, thread, replies } = fetched ?? {};
   const store = (room: RoomModel) => {
-    if (room.draftId !== roomId || room.quoted.get(index) !== 'requested') return room;
+    if (room.draftId !== draftId || room.quoted.get(index) !== 'requested') return room;
     const next = fetched
       ? replaceMessage(room, index, (one) => ({ ...one, reactions, pinnedBy, thread, replies }))
       : room;

@@ -29,11 +29,13 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly person: number;
   readonly session: string;
   /** The open rooms by key, in display order. Only `rooms.ts` changes this map. */
-  readonly rooms: ReadonlyMap<string, RoomModel>;
+  readonly rooms: ReadonlyMap<number, RoomModel>;
+  /** An index of `rooms`: their keys by ID and by case-folded name. */
+  readonly roomKeys: ReadonlyMap<number | string, number>;
   /** The room that is shown. */
   readonly current: RoomModel;
   /** The key of the room that was shown before. */
-  readonly previous: string;
+  readonly previous: number;
   /** The settings that all devices of the person share. */
   readonly settings: OwnSettings;
   /** The threads that the person follows. */

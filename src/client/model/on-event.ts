@@ -3,6 +3,7 @@
 import { needsConfirmation } from '../../chat/commands';
 import { DEFAULT_SETTINGS } from '../../chat/features/settings';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
+import { parseAddress } from '../../chat/rooms/address';
 import { counted } from '../../lib/format';
 import {
   type AnswerEvent,
@@ -37,7 +38,10 @@ import {
   closeRoom,
   errorNotice,
   findRoom,
+  nameRoom,
   notice,
+  openRoomOf,
+  releaseName,
   replaceRoom,
   roomsOf,
 } from './rooms';
@@ -53,9 +57,9 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   if ('purpose' in event) return onResponse(model, event.purpose as Purpose, event);
   switch (event.type) {
     case 'message':
-      return andThen(onMessage(model, event), (next) => onReply(next, event));
+      return andThen(onMessage(nameRoom(model, event), event), (next) => onReply(next, event));
     case 'room-event':
-      return onRoomEvent(model, event);
+      return onRoomEvent(nameRoom(model, event), event);
     case 'sent':
     case 'ack':
     case 'cancelled': {
@@ -78,7 +82,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'answer':
       return noEffects(onAnswer(model, event));
     case 'sidebar':
-      return noEffects(onSidebar(dropExpired(model, event), event));
+      return noEffects(onSidebar(dropExpired(event.rows.reduce(nameRoom, model), event), event));
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
@@ -125,7 +129,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
-    return changeRoom(changed, roomOfPost(command), (room) => addEcho(room, id, model.nick, command, state));
+    const place = parseAddress(roomOfPost(command));
+    return changeRoom(openRoomOf(changed, place), place.room, (room) => addEcho(room, id, model.nick, command, state));
   }, model);
   const what = counted(posts.length, 'unsent message');
   return notice(next, `sending ${what} from last time`);
@@ -168,7 +173,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     const without = closeFailedConversation(model, id);
     if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
-  const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
+  const failed = onPostError(model, event, code === UNCONFIRMED ? message : `not posted: ${message}`);
   return failed ?? errorNotice(restoreRefusedInput(model, id), message, 'error');
 }
 
@@ -192,11 +197,12 @@ function restoreRefusedInput(model: ChatModel, id: string): ChatModel {
 }
 
 /** Keeps a refused post on screen as a failed entry. @returns undefined if the error is not about a post */
-function onPostError(model: ChatModel, id: string, reason: string): ChatModel | undefined {
+function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string): ChatModel | undefined {
   for (const room of model.rooms.values()) {
     const echo = room.echoes.find((each) => each.id === id);
     if (!echo) continue;
-    const next = replaceRoom(model, room, failEcho(room, echo, reason, model.time));
+    const failed = failEcho(room, echo, reason, model.time);
+    const next = code === 'nick-reassigned' ? releaseName(model, failed) : replaceRoom(model, room, failed);
     // If the post is in another room, also show an error in the current one, or the user would miss the failure.
     return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
   }

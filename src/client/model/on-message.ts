@@ -2,7 +2,7 @@
 
 import { changesTarget } from '../../chat/messages/event-kinds';
 import { rootOf } from '../../chat/messages/replies';
-import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import { isConversation, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
@@ -18,23 +18,22 @@ import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
 import { onEntered, onLeft, onReturned, showJoined } from './joining';
 import { changeMessages, changeOf } from './message-changes';
-import { appendNotice, lastLoggedEntry, messageAt } from './messages';
+import { messageAt } from './messages';
 import type { ChatModel } from './model';
-import { afterMessage, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
+import { afterMessage, afterRoomEvent, type RoomModel, type RoomViewer } from './room';
 import {
   changeCurrent,
   changeRooms,
   closeRoom,
-  findRoom,
   hint,
   inDisplayOrder,
+  nameRoom,
   notice,
-  renameRoom,
   replaceRoom,
+  roomOf,
   roomsOf,
   roomToOpen,
   viewerOf,
-  withCurrentName,
 } from './rooms';
 import { isIdle, MAX_CONVERSATIONS, querySidebar, recountOnServer } from './sidebar';
 import { recountUnread } from './unread';
@@ -43,15 +42,15 @@ import { recountUnread } from './unread';
 const MAX_NOTIFICATION_CHARS = 120;
 
 export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
-  const before = withCurrentName(event.target ? changeMessages(earlier, changeOf(event)) : earlier, event);
-  const model = { ...resetReusedConversation(before, event), position: Math.max(before.position, event.position) };
-  const room = findRoom(model, event.room);
+  const before = event.target ? changeMessages(earlier, changeOf(event)) : earlier;
+  const model = { ...before, position: Math.max(before.position, event.position) };
+  const room = roomOf(model, event);
   if (room) return addMessage(model, room, event);
   const isDirect = isConversation(event.room);
   // Somebody who is ignored cannot start a conversation.
   if (isDirect && isIgnored(model.settings.ignored, event)) return noEffects(model);
   const open = isDirect ? closeIdleConversation(model) : model;
-  return addMessage(open, roomToOpen(open, event.room), event);
+  return addMessage(open, roomToOpen(open, event.room, event.roomId), event);
 }
 
 function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
@@ -65,7 +64,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
     room,
     isDirect ? { ...longer, latest: Math.max(room.latest, event.position) } : longer,
   );
-  const isInPlace = !isDirect || [...stored.rooms.keys()].find(isConversation) === room.key;
+  const isInPlace = !isDirect || [...stored.rooms].find(([, { name }]) => isConversation(name))?.[0] === room.key;
   const changed = isInPlace ? stored : inDisplayOrder(stored);
   const isOwnInvitation = event.invitation !== undefined && event.session === before.session;
   const model = isOwnInvitation
@@ -74,17 +73,6 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   const notification = notificationOf(model, event, viewer, room.level);
   if (notification) return { model: { ...model, notifiedAt: model.time }, effects: [...effects, notification] };
   return { model, effects };
-}
-
-/** Resets a direct conversation if a new person has taken the partner's nick. The sign is that message numbers restart at 1. */
-function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
-  if (index !== 1 || earlier || !isConversation(name)) return model;
-  const room = findRoom(model, name);
-  const last = room && lastLoggedEntry(room);
-  const latest = last?.index ? last.position : room?.latest;
-  if (!room || !latest || latest >= position) return model;
-  const text = `the username ${name.slice(1)} now belongs to somebody else`;
-  return replaceRoom(model, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
 }
 
 /**
@@ -112,7 +100,7 @@ function seesArrive(
   event: MessageEvent,
   { seesEnd }: RoomViewer,
 ): boolean {
-  const isInThread = thread && thread.root === rootOf(event) && thread.key === fold(event.room);
+  const isInThread = thread && thread.root === rootOf(event) && thread.id === event.roomId;
   return (isInThread && focused && !isThreadCovered && !thread.scrolled) || (seesEnd && !event.threadOnly);
 }
 
@@ -137,7 +125,7 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
 
 /** Notifies the user of an edit that adds them to a loaded message. @param before the model before the edit */
 function notifyOfEdit(before: ChatModel, model: ChatModel, event: RoomEvent): Updated {
-  const room = event.event === 'edit' && event.notifies ? findRoom(before, event.room) : undefined;
+  const room = event.event === 'edit' && event.notifies ? roomOf(before, event) : undefined;
   const message = room && messageAt(room, event.target);
   if (!message || message.notifies) return noEffects(model);
   const { earlier, ...edited } = afterLater(message, event);
@@ -158,35 +146,34 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const recounted = changesText(event) ? changeRooms(applied, recount) : applied;
     const { model: changed, effects: notifications } = notifyOfEdit(before, recounted, event);
     const isOwnDeletion = event.event === 'delete' && event.session === before.session;
-    const effects = [...notifications, ...recountOnServer(findRoom(before, event.room), event)];
+    const effects = [...notifications, ...recountOnServer(roomOf(before, event), event)];
     return { model: isOwnDeletion ? notice(changed, 'Message deleted') : changed, effects };
   }
   if (event.again) {
     // A room that is named at the start is opened under that name, before it is known to be a former one.
-    const named = event.former ? renameRoom(before, event.former, event.room) : before;
+    const named = event.former ? nameRoom(nameRoom(before, { ...event, room: event.former }), event) : before;
     return noEffects(showJoined(named, event) ?? named);
   }
   const isOwnAction = event.nick === before.nick;
-  if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event.room));
+  if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
-  const open = isDirect ? withCurrentName(followNick(before, event), event) : before;
   // An event such as a nick change must not open a direct conversation.
-  const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
+  const room = roomOf(before, event) ?? (isDirect ? undefined : roomToOpen(before, event.room, event.roomId));
   const model = {
-    ...(room ? replaceRoom(open, room, afterRoomEvent(room, event, viewerOf(open, room))) : open),
-    nick: isOwnAction && event.event === 'nick' ? event.text : open.nick,
-    position: Math.max(open.position, event.position),
+    ...(room ? replaceRoom(before, room, afterRoomEvent(room, event, viewerOf(before, room))) : before),
+    nick: isOwnAction && event.event === 'nick' ? event.text : before.nick,
+    position: Math.max(before.position, event.position),
   };
   if (event.event === 'renamed') {
     const moved = changeMessages(model, { place: event, apply: (message) => ({ ...message, room: event.text }) });
-    return noEffects(renameRoom(moved, event.room, event.text));
+    return noEffects(nameRoom(moved, { ...event, room: event.text }));
   }
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = [querySidebar(event.room)];
   if (room?.wasEntered) return { model, effects };
   const entered = { model: onEntered(inDisplayOrder(model), event), effects };
-  const isBack = room?.isKicked || model.leftRooms.includes(fold(event.room));
+  const isBack = room?.isKicked || model.leftRooms.includes(event.roomId ?? 0);
   const loaded = isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;
   return andThen(loaded, (next) => resumeAfterJoin(next, event.room));
 }
@@ -199,11 +186,4 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
       ? changeCurrent(left, (next) => ({ ...next, opensAtUnread: false }))
       : left;
   return notice(shown, `${nick} deleted ${roomLabel(room)}`);
-}
-
-/** Renames a direct conversation after a nick change, because it is named after the other participants. */
-function followNick(model: ChatModel, { nick, text, room }: RoomEvent): ChatModel {
-  if (nick === model.nick || text === model.nick) return model;
-  const before = isGroup(room) ? nicksIn(room).map((one) => (one === text ? nick : one)) : [nick];
-  return renameRoom(model, conversationName(before), room);
 }

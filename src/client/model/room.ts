@@ -1,14 +1,14 @@
 /** The state of one room or direct conversation (timeline, members, read position, draft), and how events update it. Pure. */
 
 import type { MemberRow } from '../../chat/features/membership';
-import { fold, isConversation, nicksIn } from '../../chat/names';
+import { isConversation, nicksIn } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';
 import type { Viewer } from '../text/relevance';
-import { type Echo, hasMessage, withoutEchoOf } from './echoes';
+import { type Echo, withoutEchoOf } from './echoes';
 import { List } from './list';
 import {
   addEarlierEntry,
@@ -18,7 +18,6 @@ import {
   type FailedEntry,
   firstLoggedEntry,
   insertEntries,
-  isLoggedEntry,
   isThreadOnly,
   lastLoggedEntry,
   MAX_ENTRIES_SCROLLED,
@@ -29,8 +28,10 @@ import {
 import { afterNewMessage, recountUnread } from './unread';
 
 export interface RoomModel {
-  /** The case-folded name, used to look the room up. */
-  readonly key: string;
+  /** Identifies the room in this client, which may open it by name before it knows the ID. A thread has the key of its room. */
+  readonly key: number;
+  /** The room's ID on the servers; 0 until they have sent it. */
+  readonly id: number;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
   /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
@@ -100,7 +101,7 @@ export interface RoomModel {
   readonly draft: string;
   /** The cursor's offset in the draft, in UTF-16 units. */
   readonly cursor: number;
-  /** Identifies the draft even after it moves or its room is renamed, so that a view can keep its own state for it. */
+  /** Identifies the draft even after it moves to another room, so that a view can keep its own state for it. */
   readonly draftId: number;
 }
 
@@ -137,6 +138,7 @@ const MAX_COLOURS = 20;
 
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
 const INITIAL_LOG_STATE = {
+  id: 0,
   isKicked: false,
   latest: 0,
   counted: undefined,
@@ -163,7 +165,7 @@ const INITIAL_LOG_STATE = {
 export function newRoom(name: string, draftId: number): RoomModel {
   return {
     ...INITIAL_LOG_STATE,
-    key: fold(name),
+    key: draftId,
     name,
     entries: List.of(),
     echoes: [],
@@ -181,9 +183,7 @@ export function newRoom(name: string, draftId: number): RoomModel {
 }
 
 export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
-  // Adopt the log's spelling of the room name, as the user may have typed it in a different case.
-  const named = before.name === event.room ? before : { ...before, name: event.room };
-  const room = event.target ? { ...named, hasReplies: true } : named;
+  const room = event.target ? { ...before, hasReplies: true } : before;
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
@@ -205,7 +205,6 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
       event.event === 'topic' ? mapEntries(room, (one) => (isReplaced(one) ? undefined : one)) : room,
       event,
     ),
-    name: event.room,
     wasEntered: room.wasEntered && !(isOwn && event.event === 'kick'),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
     topic: event.event === 'topic' ? event.text : room.topic,
@@ -217,11 +216,6 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   // The session has fetched the latest messages as part of the join.
   const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
   return recountUnread({ ...next, readThrough, earlier }, viewer);
-}
-
-/** The ID of a direct conversation, which stays the same when a participant changes their nick. */
-export function conversationOf(room: RoomModel): number | undefined {
-  return lastLoggedEntry(room)?.conversation ?? room.counted?.conversation;
 }
 
 /** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */
@@ -253,27 +247,6 @@ export function afterHistory(
 
 export function personOf({ name, online, away, moderator, bot }: MemberRow): Person {
   return { nick: name, away: online && away !== '', offline: !online, moderator, bot };
-}
-
-/** Merges two room models that turn out to be the same conversation. */
-export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
-  const both = insertEntries(room, [...other.entries].filter(isLoggedEntry));
-  const drafts = new Set([room.draft, other.draft].filter((text) => text !== ''));
-  const draft = [...drafts].join('\n');
-  return {
-    ...both,
-    echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.entries, position)),
-    readThrough: room.readThrough ?? other.readThrough,
-    awaitsMarker: (room.readThrough === undefined ? other : room).awaitsMarker,
-    counted: room.counted ?? other.counted,
-    latest: Math.max(room.latest, other.latest),
-    failed: [...room.failed, ...other.failed],
-    hasReplies: room.hasReplies || other.hasReplies,
-    unread: room.unread + other.unread,
-    mentions: room.mentions + other.mentions,
-    draft,
-    cursor: draft === room.draft ? room.cursor : draft.length,
-  };
 }
 
 /** The nicks that should get distinct colours, in the order in which colours are assigned. @param ownNick the user's nick */

@@ -1,9 +1,12 @@
 /** Operations on the set of open rooms: find, update, open, close and show. Pure. */
+
 import { fold, isConversation } from '../../chat/names';
+import { addressOf, type RoomRef } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
+import { hasMessage } from './echoes';
 import { appendNotice, type NoticeEntry } from './messages';
 import type { ChatModel } from './model';
-import { conversationOf, newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
+import { newRoom, type RoomModel, type RoomViewer, withoutOldDivider } from './room';
 
 /** The name of the placeholder room that is shown while the user is in no room. It holds only notices. */
 export const NO_ROOM = '';
@@ -13,22 +16,28 @@ export function roomsOf({ rooms }: ChatModel): readonly RoomModel[] {
   return [...rooms.values()];
 }
 
-/** Finds an open room by its name or key. */
-export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefined {
-  return rooms.get(fold(name));
+/** Finds an open room by its key or its name. */
+export function findRoom({ rooms, roomKeys }: ChatModel, which: number | string): RoomModel | undefined {
+  return rooms.get(typeof which === 'number' ? which : (roomKeys.get(fold(which)) ?? -1));
 }
 
-/** Finds an open room by its `draftId`, which stays the same when the room is renamed. */
-export function roomWithId(model: ChatModel, id: number): RoomModel | undefined {
-  return roomsOf(model).find(({ draftId }) => draftId === id);
+/** The open room that an event or a row is about. */
+export function roomOf(model: ChatModel, { room, roomId }: RoomRef): RoomModel | undefined {
+  return findRoom(model, roomId ? (model.roomKeys.get(roomId) ?? -1) : room);
+}
+
+/** How to tell the servers which room the user sees under this name. The ID works only for members. */
+export function addressIn(model: ChatModel, name: string): string {
+  const room = findRoom(model, name);
+  return room && !room.isKicked ? addressOf({ room: name, roomId: room.id }) : name;
 }
 
 /** Builds a room's initial state from its saved draft and notification level. Does not add it to the model. */
-export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string): RoomModel {
+export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string, id = 0): RoomModel {
+  if (name === current.name) return current;
   const room = newRoom(name, draftIds);
-  if (room.key === current.key) return current;
-  const draft = sanitizeWithTabs(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
-  return { ...room, draft, cursor: draft.length, level: levels.get(room.key) ?? room.level };
+  const draft = sanitizeWithTabs(drafts.find((each) => fold(each.name) === fold(name))?.text ?? '');
+  return { ...room, id, draft, cursor: draft.length, level: levels.get(fold(name)) ?? room.level };
 }
 
 /** Stores an updated room in the model, and opens it if necessary. All updates of a room go through this function. */
@@ -37,8 +46,12 @@ export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel
   const current = room.key === model.current.key ? room : model.current;
   const newlyRead = room.root || room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
   const next = { ...model, rooms, current, newlyRead };
-  if (rooms.size === model.rooms.size) return next;
-  return { ...next, drafts: model.drafts.filter(({ name }) => fold(name) !== room.key), draftIds: model.draftIds + 1 };
+  if (rooms.size === model.rooms.size && room.id === before.id && room.name === before.name) return next;
+  const roomKeys = new Map<number | string, number>();
+  for (const { key, id, name } of rooms.values()) roomKeys.set(id, key).set(fold(name), key);
+  if (rooms.size === model.rooms.size) return { ...next, roomKeys };
+  const drafts = model.drafts.filter(({ name }) => fold(name) !== fold(room.name));
+  return { ...next, roomKeys, drafts, draftIds: model.draftIds + 1 };
 }
 
 /** Changes a room, and opens it first if necessary. */
@@ -78,6 +91,10 @@ export function openRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => room);
 }
 
+export function openRoomOf(model: ChatModel, place: RoomRef): ChatModel {
+  return changeRoom(nameRoom(model, place), place.room, (room) => ({ ...room, id: place.roomId ?? room.id }));
+}
+
 /** Replaces the open rooms with these, in this display order. */
 export function inOrder(model: ChatModel, rooms: readonly RoomModel[]): ChatModel {
   return { ...model, rooms: new Map(rooms.map((room) => [room.key, room])) };
@@ -92,32 +109,30 @@ export function inDisplayOrder(model: ChatModel): ChatModel {
   );
 }
 
-/** Gives an open direct conversation its present name, which changes when a participant changes their nick. */
-export function withCurrentName(
-  model: ChatModel,
-  { room, conversation }: { readonly room: string; readonly conversation?: number },
-): ChatModel {
-  if (!conversation || findRoom(model, room)) return model;
-  const known = roomsOf(model).find((one) => conversationOf(one) === conversation);
-  return known ? renameRoom(model, known.name, room) : model;
+/** Records what the room with an ID is called now. Each event and row passes here first, and no other code renames a room. */
+export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef): ChatModel {
+  const known = roomOf(model, { room: name, roomId: id });
+  if (!id || known?.name === name) return model;
+  const namesake = findRoom(model, name);
+  if (namesake?.id && namesake !== known) return nameRoom(releaseName(model, namesake), { room: name, roomId: id });
+  const room = known ?? namesake;
+  if (!room) return model;
+  const named = { ...room, id, name };
+  return namesake && namesake !== room ? absorb(model, named, namesake) : replaceRoom(model, room, named);
 }
 
-/** Renames a room or conversation. If one with the new name is open, the two are merged at the earlier place in the list. */
-export function renameRoom(model: ChatModel, from: string, to: string): ChatModel {
-  const [room, other] = [findRoom(model, from), findRoom(model, to)];
-  if (!room) return model;
-  if (room === other) return replaceRoom(model, room, { ...room, name: to });
-  const all = roomsOf(model);
-  const [first = room, second] = all.filter((each) => each === room || each === other);
-  const renamed = { ...(second ? withConversation(first, second) : first), key: fold(to), name: to };
-  const rooms = all.filter((each) => each !== second).map((each) => (each === first ? renamed : each));
-  const current = model.current === room || model.current === other ? renamed : model.current;
-  // The name of a closed thread's draft ends with the key of its room.
-  const drafts = model.drafts.map(({ name, text }) => ({
-    name: name.endsWith(` ${room.key}`) ? name.slice(0, -room.key.length) + renamed.key : name,
-    text,
-  }));
-  return { ...inOrder(model, rooms), current, drafts, newlyRead: [...model.newlyRead, renamed] };
+/** Lists a room under its address, because another room has its name now, and its own new name is not known. */
+export function releaseName(model: ChatModel, room: RoomModel): ChatModel {
+  return replaceRoom(model, room, { ...room, name: addressOf({ room: room.name, roomId: room.id }) });
+}
+
+/** Closes `duplicate`, which the user has opened by another name of `room`, and keeps what they have written there. */
+function absorb(model: ChatModel, room: RoomModel, duplicate: RoomModel): ChatModel {
+  const draft = [...new Set([room.draft, duplicate.draft])].filter(Boolean).join('\n');
+  const echoes = [...room.echoes, ...duplicate.echoes].filter(({ position }) => !hasMessage(room.entries, position));
+  const merged = { ...room, draft, cursor: draft.length, echoes, failed: [...room.failed, ...duplicate.failed] };
+  const shown = model.current === duplicate ? { ...model, current: room } : model;
+  return replaceRoom(closeRoom(shown, duplicate.name), room, merged);
 }
 
 /** Closes a room. If it was shown, the one before it is shown instead. */
@@ -134,8 +149,8 @@ export function closeRoom(model: ChatModel, name: string): ChatModel {
 }
 
 /** Shows a room if it is open. */
-export function showRoom(model: ChatModel, name: string): ChatModel {
-  const room = findRoom(model, name);
+export function showRoom(model: ChatModel, which: number | string): ChatModel {
+  const room = findRoom(model, which);
   const { key } = model.current;
   if (!room || room.key === key) return model;
   if (!model.rooms.has(key)) return { ...model, current: room };

@@ -68,7 +68,7 @@ export interface Posting {
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
   /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
   readonly entered:
-    | { readonly typed: string; readonly room: string; readonly root: number | undefined; readonly id: string }
+    | { readonly typed: string; readonly room: number; readonly root: number | undefined; readonly id: string }
     | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
@@ -285,7 +285,7 @@ function post(model: ChatModel, requested: Command): Updated {
   if (!isPostCommand(command)) return { model: next, effects: [sendCommand(command, id)] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(model, name)));
-  const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};
+  const reply = fold(name) === fold(model.current.name) ? replyFieldsOf(model.current) : {};
   const message = { ...reply, ...command, text: withEmoji(command.text) };
   if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
   const effects: Effect[] = [sendCommand(message, id)];
@@ -295,7 +295,7 @@ function post(model: ChatModel, requested: Command): Updated {
     next = { ...next, defaultRoom: undefined };
   }
   const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, message, 'queued')));
-  if (fold(name) === model.current.key) return { model: echoed, effects };
+  if (fold(name) === fold(model.current.name)) return { model: echoed, effects };
   // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
   const partner = name.slice(1);
   const where = `your message goes to ${partner}${hint(model, `: /msg ${partner} opens the direct message`)}`;

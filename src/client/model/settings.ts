@@ -21,8 +21,8 @@ export function onSettings(model: ChatModel, event: AnswerEvent<'own-settings'>)
 
 const keysOf = memoizeLast((names: readonly string[]) => new Set(names.map(fold)));
 
-export function isFavourite({ settings }: ChatModel, { key }: Pick<RoomModel, 'key'>): boolean {
-  return keysOf(settings.favourites).has(key);
+export function isFavourite({ settings }: ChatModel, { name }: Pick<RoomModel, 'name'>): boolean {
+  return keysOf(settings.favourites).has(fold(name));
 }
 
 /** Where a room is listed: 0 among the favourites, 1 among the other rooms, 2 among the direct messages. */

@@ -1,13 +1,14 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
 
-import { fold, isConversation, nicksIn, numberedName } from '../../chat/names';
+import { isConversation, nicksIn } from '../../chat/names';
+import { addressOf } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { isIgnored, type Viewer } from '../text/relevance';
 import { type Effect, sendQuery } from './effects';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { closeRoom, findRoom, inDisplayOrder, openRoom, roomsOf, viewerOf, withCurrentName } from './rooms';
+import { closeRoom, inDisplayOrder, openRoomOf, roomOf, roomsOf, viewerOf } from './rooms';
 import { isFavourite } from './settings';
 import { lastIndexOf, markReadTo } from './unread';
 
@@ -22,7 +23,7 @@ export function querySidebar(room: string): Effect {
 /** Refetches a room's row if only the server can tell how an event changes its counts. @param room before the event */
 export function recountOnServer(room: RoomModel | undefined, event: MessageEvent | RoomEvent): readonly Effect[] {
   if (!room || !needsRecount(room, event)) return [];
-  return [querySidebar(event.conversation ? numberedName(event.conversation) : room.name)];
+  return [querySidebar(addressOf(event))];
 }
 
 function needsRecount({ name, readThrough, counted, mentions }: RoomModel, event: MessageEvent | RoomEvent): boolean {
@@ -49,7 +50,7 @@ export function onSidebar(before: ChatModel, { rows }: SidebarEvent): ChatModel 
   const rooms = new Map(model.rooms);
   const newlyRead = [...model.newlyRead];
   for (const row of rows) {
-    const room = rooms.get(fold(row.room));
+    const room = roomOf(model, row);
     if (!room) continue;
     rooms.set(room.key, withRow(room, row, room === model.current, viewerOf(model, room)));
     newlyRead.push(room);
@@ -57,16 +58,16 @@ export function onSidebar(before: ChatModel, { rows }: SidebarEvent): ChatModel 
   return inDisplayOrder({ ...model, rooms, newlyRead, current: rooms.get(model.current.key) ?? model.current });
 }
 
-/** Opens, renames and closes conversations as the rows say. If not all fit, those with unread messages come first. */
+/** Opens and closes conversations as the rows say. If not all fit, those with unread messages come first. */
 function withConversations(before: ChatModel, rows: readonly SidebarRow[]): ChatModel {
-  let model = rows.reduce(withCurrentName, before);
+  let model = before;
   let free = MAX_CONVERSATIONS - roomsOf(model).filter(({ name }) => isConversation(name)).length;
   for (const row of rows.toSorted((a, b) => Math.sign(b.unread) - Math.sign(a.unread))) {
-    const room = findRoom(model, row.room);
+    const room = roomOf(model, row);
     const isUnwanted = row.closed || nicksIn(row.room).every((nick) => isIgnored(model.settings.ignored, { nick }));
     const isListed = row.unread > 0 || !isUnwanted;
-    if (!room && ((isListed && free > 0) || isFavourite(model, { key: fold(row.room) }))) {
-      model = openRoom(model, row.room);
+    if (!room && ((isListed && free > 0) || isFavourite(model, { name: row.room }))) {
+      model = openRoomOf(model, row);
       free -= 1;
     } else if (room && !isListed && isIdle(model, room) && lastIndexOf(room) <= row.messages) {
       model = closeRoom(model, row.room);
@@ -76,8 +77,8 @@ function withConversations(before: ChatModel, rows: readonly SidebarRow[]): Chat
 }
 
 /** Whether a conversation can be closed without disturbing the user: it is neither shown nor a favourite, and has nothing unsent. */
-export function isIdle(model: ChatModel, { key, echoes, draft }: RoomModel): boolean {
-  return key !== model.current.key && !isFavourite(model, { key }) && echoes.length === 0 && draft === '';
+export function isIdle(model: ChatModel, { key, name, echoes, draft }: RoomModel): boolean {
+  return key !== model.current.key && !isFavourite(model, { name }) && echoes.length === 0 && draft === '';
 }
 
 function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: Viewer): RoomModel {

@@ -4,9 +4,8 @@
  */
 
 import { rootOf } from '../../chat/messages/replies';
-import { fold, isConversation } from '../../chat/names';
+import { isConversation } from '../../chat/names';
 import type { ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
-import { isInSameRoom } from '../text/recent-messages';
 import { threadDraftName } from './drafts';
 import { withoutEchoOf } from './echoes';
 import {
@@ -37,12 +36,10 @@ import {
 import type { ChatModel } from './model';
 import { AT_END, hasScrolledToEnd, type VisibleMessages } from './read-markers';
 import { newRoom, type RoomModel } from './room';
-import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, roomWithId, showRoom } from './rooms';
+import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, showRoom } from './rooms';
 
 export interface ThreadModel extends RoomModel {
   readonly root: number;
-  /** The `draftId` of the thread's room, which identifies the room even after it is renamed. */
-  readonly roomId: number;
   /** Whether there are replies after the loaded ones. `earlier` says the same about those between the root and the loaded ones. */
   readonly later: 'none' | 'maybe' | 'requested';
   readonly isFollowed: boolean;
@@ -78,7 +75,8 @@ function openAt(model: ChatModel, root: number, index: number): Updated {
   const thread: ThreadModel = {
     ...newRoom(room.name, model.draftIds),
     root,
-    roomId: room.draftId,
+    key: room.key,
+    id: room.id,
     entries: List.of(messagesOf(messagesIn(room.entries), root)),
     people: room.people,
     draft: saved?.text ?? '',
@@ -107,7 +105,7 @@ export function closeThread(before: ChatModel): ChatModel {
   if (!thread) return model;
   const draft = thread.draft === '' ? [] : [{ name: threadDraftName(thread), text: thread.draft }];
   const closed = { ...model, thread: undefined, drafts: [...draft, ...model.drafts] };
-  const room = roomWithId(model, thread.roomId);
+  const room = findRoom(model, thread.key);
   if (!room) return closed;
   const moved = { ...room, echoes: [...room.echoes, ...thread.echoes], failed: [...room.failed, ...thread.failed] };
   return replaceRoom(closed, room, thread.failed.reduce<RoomModel>(appendEntry, moved));
@@ -148,21 +146,19 @@ export function toggleFollow(model: ChatModel): Updated {
 }
 
 function followedAt({ followed, current }: ChatModel, root: number) {
-  return followed.find((row) => row.root === root && fold(row.room) === current.key);
+  return followed.find((row) => row.root === root && row.room === current.name);
 }
 
 /** A room's threads with unread replies, except the open one. */
-export function unreadThreadsIn({ followed, thread }: ChatModel, key: string): ChatModel['followed'] {
-  return followed.filter(
-    (row) => row.unread && fold(row.room) === key && (thread?.key !== key || thread.root !== row.root),
-  );
+export function unreadThreadsIn({ followed, thread }: ChatModel, { key, name }: RoomModel): ChatModel['followed'] {
+  return followed.filter((row) => row.unread && row.room === name && (thread?.key !== key || thread.root !== row.root));
 }
 
 // ---- Fetching -----------------------------------------------------------------------------------------------------
 
 function queryPage(thread: ThreadModel, part: ThreadPart, page: { before?: number; after?: number } = {}): Effect {
   return queryFor(
-    { type: 'thread', roomId: thread.draftId, part },
+    { type: 'thread', draftId: thread.draftId, part },
     { type: 'thread', room: thread.name, index: thread.root, ...page },
   );
 }
@@ -193,9 +189,13 @@ function messagesOf(messages: readonly MessageEvent[], root: number): readonly M
 }
 
 /** Handles the response to a query of the thread, unless that was closed meanwhile. */
-export function onThreadResponse(model: ChatModel, { roomId, part }: PurposeOf<'thread'>, event: ClientEvent): Updated {
+export function onThreadResponse(
+  model: ChatModel,
+  { draftId, part }: PurposeOf<'thread'>,
+  event: ClientEvent,
+): Updated {
   const { thread } = model;
-  if (thread?.draftId !== roomId) return noEffects(model);
+  if (thread?.draftId !== draftId) return noEffects(model);
   if (event.type === 'thread') return onPage(model, thread, event, part);
   return noEffects(event.type === 'error' ? onPageError(model, thread, event) : model);
 }
@@ -262,8 +262,7 @@ function withoutNewest(thread: ThreadModel): ThreadModel {
 /** Adds a live message to the open thread, if it is a reply there. */
 export function onReply(model: ChatModel, event: MessageEvent): Updated {
   const { thread } = model;
-  if (!thread || !event.target || !isInSameRoom(lastLoggedEntry(model.current) ?? { room: thread.name }, event))
-    return noEffects(model);
+  if (!thread || !event.target || event.roomId !== model.current.id) return noEffects(model);
   const echoes = withoutEchoOf(thread.echoes, event, event.session === model.session);
   const [reply] = messagesOf([event], thread.root);
   if (!reply) return noEffects(changeThread(model, { echoes }));
@@ -277,7 +276,7 @@ export function updateThread(before: ChatModel, model: ChatModel, visible: Visib
   if (!wantedThread && !model.thread && !before.thread) return noEffects(model);
   const next = wantedThread
     ? openThread({ ...model, wantedThread: undefined }, wantedThread.room, wantedThread.index)
-    : model.thread?.roomId === current.draftId
+    : model.thread?.key === current.key
       ? updateOpen(model, model.thread, lastSeen(before, model, visible))
       : noEffects(closeThread(model));
   const closed = before.thread?.draftId !== next.model.thread?.draftId && before.thread;
@@ -288,10 +287,11 @@ export function updateThread(before: ChatModel, model: ChatModel, visible: Visib
 }
 
 function updateOpen(model: ChatModel, thread: ThreadModel, seen: number): Updated {
-  const { key, name, people } = model.current;
+  const { id, name, people } = model.current;
   const isFollowed = followedAt(model, thread.root) !== undefined;
-  const isSame = thread.isFollowed === isFollowed && thread.name === name && thread.people === people;
-  const marked = markRead(isSame ? model : changeThread(model, { key, name, people, isFollowed }), seen);
+  const isSame =
+    thread.isFollowed === isFollowed && thread.id === id && thread.name === name && thread.people === people;
+  const marked = markRead(isSame ? model : changeThread(model, { id, name, people, isFollowed }), seen);
   const read = thread.outdated.size > 0 ? andThen(marked, (next) => inThread(next, fetchSingleMessages)) : marked;
   if (thread.hasFailed) return read;
   const later =

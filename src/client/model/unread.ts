@@ -2,6 +2,7 @@
  * A room's read position and unread counts, without its threads. The server counts up to some message (`room.counted`). This file
  * subtracts what the user has read since, and adds later messages. While the read position is unknown, nothing is unread. Pure.
  */
+import { isConversation } from '../../chat/names';
 import { canBeUnread } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent } from '../session/events';
 import { concerns, isIgnored, isOwn, type Viewer } from '../text/relevance';
@@ -115,7 +116,7 @@ function countUnread(room: RoomModel, readThrough: number, viewer: Viewer): Coun
   const expected = counted.unread - counted.replies - (counted.capped ? 0 : read.unread);
   // Loaded messages are more recent than the server's count: some may have been deleted since.
   const unread = Math.min(Math.max(expected, left.unread), left.unread + left.missing);
-  const expectedMentions = counted.conversation
+  const expectedMentions = isConversation(counted.room)
     ? unread
     : counted.mentions - counted.replyMentions - counted.otherMentions - read.mentions;
   const mentions = Math.max(expectedMentions, 0);

@@ -75,8 +75,9 @@ function emptyModel(options: Opening, time: number): ChatModel {
     person: 0,
     session: '',
     rooms: new Map(),
+    roomKeys: new Map(),
     current: newRoom(NO_ROOM, 0),
-    previous: fold(room),
+    previous: 0,
     firstRoom: room,
     leftRooms: [],
     defaultRoom: options.isDefaultRoom ? room : undefined,
@@ -134,6 +135,6 @@ export function afterChange(
 export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };
   if (!focused) return flushReadMarkers(next);
-  const isBack = !model.focused && model.current.key !== NO_ROOM;
+  const isBack = !model.focused && model.current.name !== NO_ROOM;
   return noEffects(isBack ? changeCurrent(next, withoutOldDivider) : next);
 }

@@ -9,6 +9,7 @@ import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kind
 import type { Range } from '../../chat/messages/search-words';
 import type { MentionDetails } from '../../chat/notifications/notified';
 import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
+import type { RoomRef } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
@@ -23,6 +24,8 @@ export interface WelcomeEvent {
   readonly position: number;
   /** The rooms that the user is in, and the newest 256 direct conversations with unread messages. `sidebar` lists all. */
   readonly rooms: readonly string[];
+  /** The IDs of `rooms`, in the same order. */
+  readonly roomIds?: readonly number[];
 }
 
 /** Identifies the source of a command or query. It is echoed in the event that reports the outcome. */
@@ -43,12 +46,10 @@ export function idOf({ id, purpose }: Origin = NO_ORIGIN): Partial<Pick<Origin, 
 }
 
 /** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */
-export interface MessageEvent extends MessageMarks, MentionDetails {
+export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails {
   readonly type: 'message';
   /** The message's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
-  /** The room's name. For a direct conversation, `@` and the nicks of the other people: `@bob,carol`. */
-  readonly room: string;
   /** The message's number within its room. Indexes have no gaps. */
   readonly index: number;
   readonly round: number;
@@ -81,7 +82,7 @@ export interface MessageEvent extends MessageMarks, MentionDetails {
   readonly invitation?: string;
   /** The IRCv3 message tags, exactly as the IRC client sent them. */
   readonly tags?: string;
-  /** The ID of a direct conversation. It is the same for all participants and stable across nick changes. */
+  /** In a direct conversation: the same as `roomId`, for the programs that read this field. */
   readonly conversation?: number;
   /** Posted before this client joined the room. */
   readonly earlier?: true;
@@ -169,10 +170,9 @@ type Named<One> = One extends { readonly kind: infer Kind } ? { readonly event: 
 /** A room event other than a message, with the details defined by its feature (chat/features), or a change of presence. */
 export type RoomEvent = RoomEventBase & (Named<DetailedOther> | { readonly event: Presence });
 
-interface RoomEventBase {
+interface RoomEventBase extends RoomRef {
   readonly type: 'room-event';
   readonly position: number;
-  readonly room: string;
   readonly nick: string;
   /** The numeric ID of the person who acted: for a kick, the moderator. Missing if unknown. */
   readonly author?: number | undefined;

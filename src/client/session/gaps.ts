@@ -2,8 +2,10 @@
  * Checks that messages arrive without gaps or duplicates. Deleted messages also leave gaps, so each gap is looked up in the
  * room's history, and only messages that still exist count as missing.
  */
+
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { isConversation } from '../../chat/names';
+import { addressOf } from '../../chat/rooms/address';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -14,8 +16,8 @@ import type { Queries } from './queries';
 type Gap = Pick<DiscontinuityEvent, 'room' | 'after' | 'before'>;
 
 export class GapDetector {
-  /** The index of the last message delivered, by room. */
-  private readonly lastIndexes = new Map<string, number>();
+  /** The index of the last message delivered, by room ID. */
+  private readonly lastIndexes = new Map<number, number>();
   /** IDs of the pending history queries that check gaps. */
   private readonly queryIds = new Set<number>();
   /** The highest sequence number seen on this session's own messages, which arrive in sequence order. */
@@ -43,11 +45,8 @@ export class GapDetector {
    * @param isOfSession whether this session caused the event
    */
   onEvent(event: WireEvent, isOwn: boolean, isOfSession: boolean): void {
-    // Direct conversations are skipped: they are named after the other person's nick, which may pass to somebody else.
+    // Direct conversations are skipped: strangers could start any number of them.
     if (!isConversation(event.room)) this.checkIndex(event, isOwn);
-    // Forget the old name, because another room may reuse it.
-    if (event.kind === 'renamed' || event.kind === 'room-deleted') this.lastIndexes.delete(event.room);
-    if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
     if (!isOfSession || !isPostedMessage(event)) return;
     if (event.seq > this.lastPostSeq) [this.lastPostSeq, this.lastPostRound] = [event.seq, event.round];
     else if (event.seq < this.lastPostSeq || event.round !== this.lastPostRound) this.duplicates += 1;
@@ -62,17 +61,17 @@ export class GapDetector {
   }
 
   private checkIndex(event: WireEvent, isOwn: boolean): void {
-    const { room, index } = event;
-    const last = this.lastIndexes.get(room);
+    const { room, roomId = 0, index } = event;
+    const last = this.lastIndexes.get(roomId);
     // Messages from before the user's join are never delivered, so a join is not a gap.
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
     if (!isFirst && !isPostedMessage(event)) return;
-    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index });
-    this.lastIndexes.set(room, isFirst ? index : Math.max(index, last));
+    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index }, addressOf(event));
+    this.lastIndexes.set(roomId, isFirst ? index : Math.max(index, last));
   }
 
-  private checkGap(gap: Gap): void {
-    const { room, after, before } = gap;
+  private checkGap(gap: Gap, room: string): void {
+    const { after, before } = gap;
     const messages = before - after - 1;
     const limit = Math.min(messages, MAX_PAGE_MESSAGES);
     const queryId = this.queries.queryHistory({ room, before, limit }, (events) => {

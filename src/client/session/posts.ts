@@ -13,6 +13,7 @@ import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { isLongerThan, utf8Length } from '../../chat/messages/text';
 import { isService, nicksIn } from '../../chat/names';
 import { isTimeZone } from '../../chat/notifications/quiet-hours';
+import { labelOf } from '../../chat/rooms/address';
 import { type ClientLimits, isSendableName, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
@@ -290,7 +291,7 @@ export class Posts {
 
   /**
    * Starts a new session when the outcome of sent commands can never be determined, because the log was replaced or another
-   * client uses the old session. Unsent commands are kept.
+   * client uses the old session. Unsent commands are kept, but without room IDs, which another log may not have.
    * @param sameCluster false if the commands restored from an earlier process were meant for another cluster; they are dropped
    * @param rooms the rooms to rejoin first
    * @returns how many posts have an unknown outcome
@@ -307,7 +308,7 @@ export class Posts {
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isIntended && open.command.type !== 'read') this.enqueue(open.command, open, open.postedMs);
+      if (isIntended && open.command.type !== 'read') this.enqueue(mapRoom(open.command, labelOf), open, open.postedMs);
       else this.out.emitError(NOT_POSTED, isPost(open) ? CLUSTER_REPLACED : formatDropped(open.command), open);
     }
     return unknown;
@@ -382,6 +383,12 @@ function joinsOf(rooms: readonly string[]): readonly Command[] {
   return rooms.map((room) => ({ type: 'join', room }));
 }
 
+/** Rewrites how a command refers to its room or conversation. A join always goes by name. */
+export function mapRoom(command: Command, change: (room: string) => string): Command {
+  if (command.type === 'direct') return { ...command, nick: change(`@${command.nick}`).slice(1) };
+  return 'room' in command && command.type !== 'join' ? { ...command, room: change(command.room) } : command;
+}
+
 export function isPostCommand(command: Command): command is PostCommand {
   return command.type === 'say' || command.type === 'direct';
 }
@@ -402,7 +409,7 @@ function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
 
 /** The error text for a dropped command of an earlier process. It quotes the command, which the user can no longer see. */
 function formatDropped(command: Command): string {
-  const text = Object.values(command).join(' ').trimEnd();
+  const text = Object.values(mapRoom(command, labelOf)).join(' ').trimEnd();
   const quoted = text.length > MAX_QUOTED_UNITS ? `${text.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : text;
   return `not sent, because ${CLUSTER_REPLACED}: ${quoted}`;
 }

@@ -1,4 +1,7 @@
 /** Sends read markers to the servers in batches: every few seconds, and only the newest marker of each room. */
+
+import { isConversation } from '../../chat/names';
+import { addressOf, parseAddress } from '../../chat/rooms/address';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../config/client-limits';
 
 export class ReadMarkers {
@@ -15,7 +18,8 @@ export class ReadMarkers {
     return this.unsent.size === 0;
   }
 
-  mark(room: string, index: number): void {
+  mark(address: string, index: number): void {
+    const room = keyOf(address);
     if (index <= (this.unsent.get(room) ?? this.sent.get(room) ?? 0)) return;
     // Updating a room's unsent marker keeps its place in the queue, because a Map preserves insertion order.
     this.unsent.set(room, index);
@@ -26,16 +30,10 @@ export class ReadMarkers {
    * Forgets what was sent for a room, because "Mark unread" can move the servers' marker back.
    * @param through an unsent marker up to this index is dropped too
    */
-  forget(room: string, through = Number.POSITIVE_INFINITY): void {
+  forget(address: string, through = Number.POSITIVE_INFINITY): void {
+    const room = keyOf(address);
     this.sent.delete(room);
     if ((this.unsent.get(room) ?? 0) <= through) this.unsent.delete(room);
-  }
-
-  /** Moves or drops the markers of a renamed or deleted room, as its name may be reused. @param next the new name, if any */
-  onNameFreed(room: string, next?: string): void {
-    const index = this.unsent.get(room);
-    this.forget(room);
-    if (next !== undefined && index !== undefined) this.mark(next, index);
   }
 
   /** Posts a batch of markers if one is due. @returns whether any marker was posted */
@@ -73,6 +71,12 @@ export class ReadMarkers {
     }
     return this.unsent.size < before;
   }
+}
+
+/** An address without the room's name, so that a rename does not change it. */
+function keyOf(address: string): string {
+  const { room, roomId } = parseAddress(address);
+  return roomId ? addressOf({ room: isConversation(room) ? '@' : '#', roomId }) : room;
 }
 
 function dropOldest(markers: Map<string, number>): void {

@@ -14,6 +14,7 @@ import {
 } from '../../chat/messages/event-kinds';
 import { rootOf } from '../../chat/messages/replies';
 import { fold, isConversation } from '../../chat/names';
+import { addressOf, parseAddress } from '../../chat/rooms/address';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -24,6 +25,7 @@ import type { Queries } from './queries';
 interface SyntheticJoin {
   readonly kind: 'entry';
   readonly room: string;
+  readonly roomId: number;
   /** The position up to which the log had been read when the room was opened. */
   readonly position: number;
   readonly index: number;
@@ -63,31 +65,31 @@ function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
 }
 
 export class Rooms {
-  /** The rooms that the person is in. */
-  private readonly joined = new Set<string>();
+  /** The names of the rooms that the person is in, by ID. All numeric keys below are room IDs too. */
+  private readonly joined = new Map<number, string>();
   /** The rooms that this client was told to join, with names normalized by `keyOf`. */
   private readonly requested = new Set<string>();
   /** The requested rooms that this client has joined so far. */
-  private readonly entered = new Set<string>();
+  private readonly entered = new Set<number>();
   /** The present names of the rooms that this client has asked to join by a former name, by `keyOf` that name. */
   private readonly presentNames = new Map<string, string>();
   /** How many messages each room is known to have. */
-  private readonly messages = new Map<string, number>();
+  private readonly messages = new Map<number, number>();
   /** The position up to which the log has been read. */
   private position = 0;
   /** Rooms whose join was acknowledged but not yet read from the log, each with an upper bound on the join's log position. */
   private readonly joining = new Map<string, number>();
   /** Rooms that this client opened while the user was already a member. The log has no join event, so `enter` must emit one. */
-  private entering: string[] = [];
+  private entering: number[] = [];
   /** The index of the last message shown in each room, including rooms that were left. */
-  private readonly shown = new Map<string, number>();
+  private readonly shown = new Map<number, number>();
   /** Rooms to rejoin after the cluster was restored or recreated. The messages posted since then are shown on rejoining. */
   private readonly rejoining = new Set<string>();
   private isReplaced = false;
   /**
    * Rooms that the user was still in after a cluster restore. Tracked so that rejoining them does not emit a second join event.
    */
-  private readonly rejoined = new Set<string>();
+  private readonly rejoined = new Set<number>();
   /** The log's time of the last event shown, milliseconds since the epoch. */
   time = 0;
   /** The time of the last event shown before the cluster was restored or recreated; 0 if that never happened. */
@@ -104,17 +106,21 @@ export class Rooms {
 
   /** The rooms that the person is in. */
   get names(): readonly string[] {
-    return [...this.joined];
+    return [...this.joined.values()];
   }
 
-  /** Whether this is the name of a room that the user is not in. A former name counts as such. */
+  /** Whether this is the name or address of a room that the user is not in. A former name counts as such. */
   isOutside(room: string): boolean {
-    return room !== '' && !isConversation(room) && !this.names.some((name) => keyOf(name) === keyOf(room));
+    return room !== '' && !isConversation(room) && !this.joined.has(parseAddress(room).roomId ?? this.idOf(room) ?? 0);
   }
 
-  /** Restores the user's rooms from a saved session. */
+  private idOf(room: string): number | undefined {
+    return [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
+  }
+
+  /** Restores the names of the user's rooms from a saved session. Negative numbers stand in for their IDs until the welcome. */
   restore(rooms: readonly string[]): void {
-    for (const room of rooms) this.joined.add(room);
+    for (const [at, room] of rooms.entries()) this.joined.set(-1 - at, room);
   }
 
   /** Tracks `join` and `leave` commands when they are posted. */
@@ -131,14 +137,14 @@ export class Rooms {
     this.position = Math.max(this.position, position);
     this.time = Math.max(this.time, time);
     this.joined.clear();
-    for (const { name, messages } of rooms) {
+    for (const { id, name, messages } of rooms) {
       if (isConversation(name)) continue;
-      this.joined.add(name);
-      this.messages.set(name, Math.max(messages, this.messages.get(name) ?? 0));
+      this.joined.set(id, name);
+      this.messages.set(id, Math.max(messages, this.messages.get(id) ?? 0));
     }
     if (!this.isReplaced) return;
     this.isReplaced = false;
-    this.entering = [...this.rejoining].filter((room) => this.joined.has(room));
+    this.entering = [...this.rejoining].flatMap((room) => this.idOf(room) ?? []);
     for (const room of this.entering) this.rejoined.add(room);
     this.enter();
   }
@@ -152,8 +158,7 @@ export class Rooms {
   /** Records that the joins of these rooms were committed, at or before this log position. */
   onJoined(rooms: readonly string[], position: number): void {
     for (const requested of rooms) {
-      const key = keyOf(this.presentNames.get(keyOf(requested)) ?? requested);
-      const room = [...this.joined].find((name) => keyOf(name) === key);
+      const room = this.idOf(this.presentNames.get(keyOf(requested)) ?? requested);
       if (room === undefined) this.joining.set(requested, position);
       else if (!this.rejoined.delete(room)) this.entering.push(room);
     }
@@ -161,44 +166,34 @@ export class Rooms {
 
   /** Emits join events for opened rooms that the user was already in. Call it after catching up, as it needs current indexes. */
   enter(): void {
-    for (const room of this.entering.splice(0)) {
-      if (!this.requested.has(keyOf(room)) && this.options.onlyJoined) continue;
-      this.entered.add(room);
-      const event = { kind: 'entry', room, position: this.position, index: this.messages.get(room) ?? 0 } as const;
+    for (const roomId of this.entering.splice(0)) {
+      const [room, index] = [this.joined.get(roomId), this.messages.get(roomId) ?? 0];
+      if (room === undefined || (!this.requested.has(keyOf(room)) && this.options.onlyJoined)) continue;
+      this.entered.add(roomId);
+      const event = { kind: 'entry', room, roomId, position: this.position, index } as const;
       this.showInOrder(event, this.historyToFetch(event));
     }
   }
 
   /** @param event the next event of the log @param isOwn whether the event is about this session's user */
   onEvent(event: WireEvent, isOwn: boolean): void {
-    const { kind, room, position, index } = event;
+    const { kind, room, roomId = 0, position, index } = event;
     this.position = position;
     if (isOwn) for (const [requested, through] of this.joining) if (through <= position) this.joining.delete(requested);
     if (isConversation(room)) return this.showInOrder(event, 0);
-    this.messages.set(room, index);
+    this.messages.set(roomId, index);
     const isJoin = isOwn && kind === 'join';
-    if (isJoin) this.joined.add(room);
-    if (isJoin && this.requested.has(keyOf(room))) this.entered.add(room);
-    if (this.entered.has(room) || !this.options.onlyJoined) {
+    if (isJoin) this.joined.set(roomId, room);
+    if (isJoin && this.requested.has(keyOf(room))) this.entered.add(roomId);
+    if (this.entered.has(roomId) || !this.options.onlyJoined) {
       this.showInOrder(event, isJoin ? this.historyToFetch(event) : 0);
     }
-    if (kind === 'renamed') this.onRenamed(room, event.text);
+    if (kind === 'renamed') this.joined.set(roomId, event.text);
+    if (kind === 'renamed' && this.requested.delete(keyOf(room))) this.requested.add(keyOf(event.text));
     if ((isOwn && (kind === 'leave' || kind === 'quit' || kind === 'kick')) || kind === 'room-deleted') {
-      this.joined.delete(room);
-      if (this.entered.delete(room)) this.rejoining.delete(room);
+      this.joined.delete(roomId);
+      if (this.entered.delete(roomId)) this.rejoining.delete(room);
     }
-    if (kind === 'room-deleted') this.messages.delete(room);
-  }
-
-  private onRenamed(before: string, name: string): void {
-    // The server may already have listed the room under its new name, so the old name need not be in `joined`.
-    this.joined.delete(before);
-    this.joined.add(name);
-    if (this.entered.delete(before)) this.entered.add(name);
-    if (this.requested.delete(keyOf(before))) this.requested.add(keyOf(name));
-    this.entering = this.entering.map((room) => (room === before ? name : room));
-    this.messages.set(name, this.messages.get(before) ?? 0);
-    this.messages.delete(before);
   }
 
   /** Emits an event, or buffers it behind earlier ones. @param wanted how many messages of history to fetch and emit first */
@@ -206,7 +201,7 @@ export class Rooms {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
     const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
     if (wanted > 0) {
-      const page = { room: event.room, before: event.index + 1, limit: wanted };
+      const page = { room: addressOf(event), before: event.index + 1, limit: wanted };
       delayed.queryId = this.queries.queryHistory(page, (messages, later) =>
         this.onHistory(Object.assign(delayed, { later }), messages),
       );
@@ -223,7 +218,8 @@ export class Rooms {
    * all rooms, because the servers forget anonymous users who stay away.
    */
   takeLost(isAnonymous = false): readonly string[] {
-    const rooms = [...this.joining.keys(), ...this.entering, ...(isAnonymous ? this.joined : [])];
+    const entering = this.entering.flatMap((id) => this.joined.get(id) ?? []);
+    const rooms = [...this.joining.keys(), ...entering, ...(isAnonymous ? this.names : [])];
     this.joining.clear();
     this.entering = [];
     return rooms;
@@ -231,7 +227,7 @@ export class Rooms {
 
   /** Resets the state after the log was replaced. Messages posted since then are shown on rejoining. @returns the rooms to rejoin */
   restart(): readonly string[] {
-    for (const room of [...this.joined, ...this.joining.keys()]) this.rejoining.add(room);
+    for (const room of [...this.names, ...this.joining.keys()]) this.rejoining.add(room);
     this.isReplaced = true;
     this.joined.clear();
     this.entered.clear();
@@ -258,8 +254,8 @@ export class Rooms {
     this.onHistory(first, []);
   }
 
-  private historyToFetch({ kind, room, index }: WireEvent | SyntheticJoin): number {
-    const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
+  private historyToFetch({ kind, room, roomId = 0, index }: WireEvent | SyntheticJoin): number {
+    const unseen = Math.max(0, index - (this.shown.get(roomId) ?? 0));
     const max = this.rejoining.has(room) ? MAX_PAGE_MESSAGES : this.options.history;
     // A room rejoined after a cluster restore gets a full page of history. Only a join read from the log ends that special case.
     if (kind === 'join') this.rejoining.delete(room);
@@ -268,19 +264,19 @@ export class Rooms {
 
   private showDelayed({ event, earlier, later = [] }: DelayedEvent): void {
     for (const message of earlier ?? []) {
-      const isNew = message.position <= event.position && message.index > (this.shown.get(event.room) ?? 0);
+      const isNew = message.position <= event.position && message.index > (this.shown.get(event.roomId ?? 0) ?? 0);
       const isWanted = message.time > this.seenTime || message.index > event.index - this.options.history;
       if (isNew && isWanted && isPostedMessage(message)) this.show(message, later);
     }
     this.show(event);
   }
 
-  private showSyntheticJoin({ room, position, index }: SyntheticJoin): void {
+  private showSyntheticJoin({ room, roomId, position, index }: SyntheticJoin): void {
     const { session, nick } = this.identity;
     const entered = { event: 'join', text: '', time: this.time, session, again: true } as const;
     const [former] = [...this.presentNames].find(([, name]) => name === room) ?? [];
     if (former) this.presentNames.delete(former);
-    this.out.emit({ type: 'room-event', position, room, nick, index, ...entered, ...(former && { former }) });
+    this.out.emit({ type: 'room-event', position, room, roomId, nick, index, ...entered, ...(former && { former }) });
   }
 
   /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
@@ -289,12 +285,9 @@ export class Rooms {
     const shown = this.options.isOnSharedConnection ? sharedEventOf(event) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Other events do not prove that the messages before them were shown: a replay omits those of a room that was lost.
-    const index = shown.type === 'message' || event.kind === 'join' ? event.index : (this.shown.get(event.room) ?? 0);
+    const isProof = shown.type === 'message' || event.kind === 'join';
     // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
-    if (!isConversation(event.room)) this.shown.set(event.room, index);
-    // Forget the old name, because another room may reuse it.
-    if (event.kind === 'renamed' || event.kind === 'room-deleted') this.shown.delete(event.room);
-    if (event.kind === 'renamed') this.shown.set(event.text, index);
+    if (isProof && !isConversation(event.room)) this.shown.set(event.roomId ?? 0, event.index);
     this.time = Math.max(this.time, event.time);
     this.out.emit(later && shown.type === 'message' ? { ...withLater(shown, later), earlier: true } : shown);
   }
@@ -307,12 +300,14 @@ function keyOf(room: string): string {
 
 /** Converts a log event to a client event. undefined for a non-message event from a newer protocol version. */
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
-  const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation, nickNow } = event;
+  const { kind, position, room, index, round, nick, text, time, session, seq, target, roomId, nickNow } = event;
+  const conversation = isConversation(room) && roomId;
   const author = event.author || undefined;
   const message: MessageEvent = {
     type: 'message',
     position,
     room,
+    roomId,
     index,
     round,
     nick,
@@ -336,7 +331,19 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
   if (kind === 'deleted') return { ...message, ...more, deleted: true };
   // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
   if (ALL_MESSAGE_KINDS.has(kind)) return Object.assign(message, more, marksOf(kind));
-  const roomEvent = { type: 'room-event', position, room, nick, author, event: kind, text, time, session, index };
+  const roomEvent = {
+    type: 'room-event',
+    position,
+    room,
+    roomId,
+    nick,
+    author,
+    event: kind,
+    text,
+    time,
+    session,
+    index,
+  };
   return details && (Object.assign(roomEvent, more) as RoomEvent);
 }
 

@@ -15,6 +15,7 @@ import { type Command, toGroupCommands } from '../../chat/commands';
 import { MAX_WATCHED } from '../../chat/limits';
 import { changesTarget } from '../../chat/messages/event-kinds';
 import type { QueryCall } from '../../chat/queries';
+import { addressOf } from '../../chat/rooms/address';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
@@ -159,7 +160,7 @@ export class ClientSession {
     this.sidebar = new Sidebar(queries, out, {
       nowMs: () => this.nowMs,
       onRows: (rows) => {
-        for (const { room, read } of rows) this.markers.forget(room, read);
+        for (const row of rows) this.markers.forget(addressOf(row), row.read);
         out.emit({ type: 'sidebar', rows });
       },
     });
@@ -514,7 +515,8 @@ export class ClientSession {
     this.connection.onMajority(true, '');
     this.stage = 'reading';
     this.openRetry.disarm();
-    this.out.emit({ type: 'welcome', session, server, nick, person, position, rooms: rooms.map(({ name }) => name) });
+    const listed = { rooms: rooms.map(({ name }) => name), roomIds: rooms.map(({ id }) => id) };
+    this.out.emit({ type: 'welcome', session, server, nick, person, position, ...listed });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
@@ -732,8 +734,6 @@ export class ClientSession {
       this.posts.onRoomLost((room) => this.rooms.isOutside(room));
     if (event.session === identity.session && MAY_MENTION.has(event.kind))
       this.mentions.onOwnMessage(event, this.nowMs);
-    if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);
-    if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }
 
   /** Handles presence updates: people who came online, went offline or marked themselves away. */

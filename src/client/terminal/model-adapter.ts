@@ -47,7 +47,7 @@ export function revealReply(before: ChatModel, state: WindowState): WindowState 
   if (thread?.readThrough === undefined || before.thread?.readThrough !== undefined) return state;
   const after = thread.highlighted ? thread.highlighted - 1 : thread.divider;
   const first = messagesIn(thread.entries).find(({ index }) => after !== undefined && index > after);
-  return first ? inFocus(state, (focused) => noEffects(reveal(focused, thread.key, first.index))).model : state;
+  return first ? inFocus(state, (focused) => noEffects(reveal(focused, thread.name, first.index))).model : state;
 }
 
 /** Closes the thread. If its first message is at the top of the room, scrolls so that a new summary does not push it out. */
@@ -55,7 +55,7 @@ export function leaveThread(before: WindowState): WindowState {
   const state = { ...before, chat: closeThread(before.chat) };
   const room = state.chat.current;
   const top = room.scrolled && firstVisible(room, room.scrolled, paneOf(state));
-  return top && top === before.chat.thread?.root ? reveal(state, room.key, top) : state;
+  return top && top === before.chat.thread?.root ? reveal(state, room.name, top) : state;
 }
 
 export function withNotice(state: WindowState, text: string): WindowUpdated {
@@ -79,8 +79,8 @@ function showFound(state: WindowState): WindowState {
 }
 
 /** Makes a message of a room the first visible one. */
-function reveal(state: WindowState, key: string, index: number): WindowState {
-  const chat = changeRoom(state.chat, key, (room) => {
+function reveal(state: WindowState, name: string, index: number): WindowState {
+  const chat = changeRoom(state.chat, name, (room) => {
     const { entries, scrolled: { notices = [] } = {} } = room;
     // Compute the scroll position without the notices that were just appended, which must stay below the visible rows.
     const earlier = { ...room, entries: entries.first(entries.length - notices.length) };

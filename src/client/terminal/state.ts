@@ -4,7 +4,7 @@ import { setDraft } from '../model/drafts';
 import { type Effect, noEffects, type Updated } from '../model/effects';
 import type { ChatModel } from '../model/model';
 import type { RoomModel } from '../model/room';
-import { roomsOf } from '../model/rooms';
+import { roomAsCurrent, roomsOf } from '../model/rooms';
 import { inThread } from '../model/thread';
 import type { ClusterEvent } from '../session/events';
 import { textOf } from './input/draft';
@@ -69,10 +69,7 @@ export function withEditor(state: WindowState, editor: Editor, room = focusOf(st
   if (editor === editorOf(state, room)) return state;
   const store = (model: ChatModel) => setDraft(model, textOf(editor), cursorIn(editor), room);
   const chat = room.root ? inThread(state.chat, (model) => noEffects(store(model))).model : store(state.chat);
-  const open = new Set(roomsOf(chat).map(({ draftId }) => draftId));
-  const editors = new Map([...state.editors].filter(([id]) => open.has(id) || id === chat.thread?.roomId)).set(
-    room.draftId,
-    editor,
-  );
+  const open = new Set(roomsOf(roomAsCurrent(chat)).map(({ draftId }) => draftId));
+  const editors = new Map([...state.editors].filter(([id]) => open.has(id))).set(room.draftId, editor);
   return { ...state, chat, editors };
 }

@@ -11,7 +11,7 @@ import { answeredBy, changeMessages, changeOf } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
-import { withNotice as addNotice, findRoom, notice } from '../model/rooms';
+import { withNotice as addNotice, notice, roomOf } from '../model/rooms';
 import { closeThread, inThread } from '../model/thread';
 import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
@@ -98,7 +98,7 @@ function withCoverage(state: WindowState): ChatModel {
 function handleWithThread(before: WindowState, event: WindowEvent): WindowUpdated {
   return andThen(handle({ ...before, chat: { ...before.chat, notices: [] } }, event), (state) => {
     const { notices = [], ...chat } = state.chat;
-    const isOpen = chat.thread?.roomId === chat.current.draftId;
+    const isOpen = chat.thread?.key === chat.current.key;
     const shown = inThread(isOpen ? chat : closeThread(chat), (focused) =>
       noEffects(notices.reduce(addNotice, focused)),
     );
@@ -192,7 +192,7 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
 /** Removes a deleted message from the copy view (F3). If the user wrote it, also clears the input history, which has its text. */
 function purgeDeleted(state: WindowState, event: RoomEvent): WindowState {
   const { chat, bareRoom } = state;
-  const room = findRoom(chat, event.room);
+  const room = roomOf(chat, event);
   const editors = new Map(state.editors);
   if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
   if (chat.thread && answeredBy(chat.thread, event)?.author === chat.person) editors.delete(chat.thread.draftId);

@@ -13,6 +13,7 @@ import { writeError } from '../../lib/log';
 import type { Drafts } from '../model/drafts';
 import { passToSession, type SessionOfView } from '../model/effects';
 import type { PreferenceResult } from '../model/preferences';
+import { addressIn } from '../model/rooms';
 import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
@@ -265,7 +266,7 @@ class ChatWindow {
           this.painter.forget();
           break;
         default:
-          passToSession(this.client, effect);
+          passToSession(this.client, effect, this.state.chat);
       }
     }
   }
@@ -275,9 +276,10 @@ class ChatWindow {
     path,
     ...destination
   }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
+    const room = 'room' in destination ? addressIn(this.state.chat, destination.room) : '';
     const file = await fileAt(pathOf(path));
     this.uploads += 1;
-    this.client.transfers.upload({ room: '', ...file, ...destination }, `${type} ${this.uploads}`);
+    this.client.transfers.upload({ ...file, ...destination, room }, `${type} ${this.uploads}`);
   }
 
   private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {

@@ -29,17 +29,17 @@ export class RecentMessages {
       this.messages.push(truncated(event));
     } else if (changesText(event)) {
       this.messages = this.messages.map((message) =>
-        isInSameRoom(message, event) ? truncated(afterLater(message, event)) : message,
+        message.roomId === event.roomId ? truncated(afterLater(message, event)) : message,
       );
     } else if (event.event === 'renamed' || event.event === 'room-deleted') {
       // Drop the room's messages, because another room may reuse the name.
-      this.messages = this.messages.filter((message) => !isInSameRoom(message, event));
+      this.messages = this.messages.filter((message) => message.roomId !== event.roomId);
     }
   }
 
   /** The cached message that a reply, edit or reaction refers to. */
   targetOf(event: MessageEvent | RoomEvent): MessageEvent | undefined {
-    return this.messages.findLast((message) => message.index === event.target && isInSameRoom(message, event));
+    return this.messages.findLast((message) => message.index === event.target && message.roomId === event.roomId);
   }
 
   /** The room's last message that was not deleted. @param author if given, only this person's messages count */
@@ -47,11 +47,4 @@ export class RecentMessages {
     const isWanted = (message: MessageEvent) => !message.deleted && (author === undefined || message.author === author);
     return this.messages.findLast((message) => isWanted(message) && fold(message.room) === fold(room));
   }
-}
-
-type InRoom = Pick<RoomEvent, 'room' | 'conversation'>;
-
-/** Compares direct conversations by ID rather than by name, because their name changes with the other person's nick. */
-export function isInSameRoom(one: InRoom, other: InRoom): boolean {
-  return one.conversation === undefined ? fold(one.room) === fold(other.room) : one.conversation === other.conversation;
 }

@@ -3,10 +3,12 @@
 import type { Command } from '../../chat/commands';
 import { MAX_WELCOME_CONVERSATIONS } from '../../chat/limits';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
+import { addressOf } from '../../chat/rooms/address';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
 import { isIgnored } from '../../client/text/relevance';
 import { deferred } from '../../lib/deferred';
+import { memoizeLast } from '../../lib/memoize';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
 import type { Connection } from './connection';
@@ -17,6 +19,9 @@ import { isSameForAllClients } from './shared-lines';
 import { tagsOf } from './tag-messages';
 
 const AVAILABLE_AGAIN = 'the chat is available again; no messages were lost';
+
+/** All members of a room get the same message object in turn. */
+const cachedAddressOf = memoizeLast(addressOf);
 
 export class Delivery {
   /** Commands, such as NICK or TAGMSG, that are waiting for their chat event. The event is sent as the command's reply. */
@@ -200,13 +205,12 @@ export class Delivery {
 
   private onSent(message: MessageEvent): void {
     const { recent, receipts, output, isLeaving } = this.connection;
-    const { room, index } = message;
     recent.add(message);
     // Do not mark the room as read while the connection is closing. Other users' messages are no longer delivered then, and they
     // must stay unread to be replayed when the client reconnects.
     if (this.setsOwnReadMarkers || isLeaving) return;
     const token = receipts.onSent();
-    output.afterWritten(() => receipts.onWritten(room, index));
+    output.afterWritten(() => receipts.onWritten(cachedAddressOf(message), message.index));
     if (token !== undefined) this.connection.ping(token);
   }
 
@@ -240,11 +244,6 @@ export class Delivery {
     if (kind === 'nick') presence.onNickChange(nick, { nick: text, author: event.author });
     if (kind === 'quit') presence.reportOffline(nick);
     if (kind === 'renamed') this.renameChannel(room, text, event.time);
-    if (kind === 'renamed' || kind === 'room-deleted') {
-      // Update the delivery receipts after the output is written, because buffered messages still add receipts for the old name.
-      const newName = kind === 'renamed' ? text : undefined;
-      connection.output.afterWritten(() => connection.receipts.onNameFreed(room, newName));
-    }
     if (kind === 'room-deleted' || (isAboutMe && (kind === 'leave' || kind === 'kick'))) {
       connection.rooms.delete(fold(room));
       connection.autoJoined.delete(fold(room));
@@ -274,10 +273,10 @@ export class Delivery {
   }
 
   /** Handles a join by this user, whether from this client or from another device. */
-  private onOwnJoin({ room, index, time, session }: RoomEvent): void {
+  private onOwnJoin({ room, roomId, index, time, session }: RoomEvent): void {
     const { connection } = this;
     // Mark the messages from before the join as read, so that they are not replayed as missed.
-    if (!this.setsOwnReadMarkers && index > 0) connection.session.markRead(room, index);
+    if (!this.setsOwnReadMarkers && index > 0) connection.session.markRead(addressOf({ room, roomId }), index);
     if (connection.rooms.has(fold(room))) return;
     const isAwaited = connection.joining.has(fold(room));
     connection.enterRoom(room, time, isAwaited || session === connection.session.id);

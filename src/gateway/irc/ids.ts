@@ -4,6 +4,7 @@
  */
 
 import { fold, isConversation } from '../../chat/names';
+import type { RoomRef } from '../../chat/rooms/address';
 import { Digest } from '../../chat/state/digest';
 import type { RoomEvent } from '../../client/session/events';
 
@@ -13,10 +14,9 @@ export interface HistoryLocation {
   readonly position: number;
 }
 
-type InRoom = { readonly room: string; readonly conversation?: number | undefined };
-
-export function idOfMessage({ room, conversation }: InRoom, index: number): string {
-  return `${conversation?.toString(36) ?? new Digest().text(fold(room)).hex()}-${index.toString(36)}`;
+export function idOfMessage({ room, roomId }: RoomRef, index: number): string {
+  const prefix = roomId && isConversation(room) ? roomId.toString(36) : new Digest().text(fold(room)).hex();
+  return `${prefix}-${index.toString(36)}`;
 }
 
 export function idOfEvent(event: RoomEvent): string {

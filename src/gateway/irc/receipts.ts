@@ -20,7 +20,7 @@ const MARK_MS = 60_000;
 /** The delay before writing read markers is at least this value times the number of clients, to limit writes to the log. */
 const MARK_PER_CLIENT_MS = 30;
 
-/** The index of the last message, by room. */
+/** The index of the last message, by the room's address. */
 type Indexes = Map<string, number>;
 
 export class Receipts {
@@ -55,15 +55,6 @@ export class Receipts {
 
   onWritten(room: string, index: number): void {
     raise(this.written, room, index);
-  }
-
-  /** Updates the delivery records of a renamed or deleted room. @param next the room's new name; undefined if it was deleted */
-  onNameFreed(room: string, next?: string): void {
-    for (const indexes of [this.confirmed, this.written, this.pendingPing?.indexes]) {
-      const index = indexes?.get(room);
-      indexes?.delete(room);
-      if (indexes && next !== undefined && index !== undefined) raise(indexes, next, index);
-    }
   }
 
   /** To be called every second or so. @returns the token of a PING to send now */

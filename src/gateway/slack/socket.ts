@@ -2,7 +2,7 @@
  * One Socket Mode connection (ADR 59). It sends the events after the bot's consumer, and advances the consumer past those that the
  * bot has received. Of several connections only one sends: the one that last added a marker to the bot's list of consumers.
  */
-import { numberedName } from '../../chat/names';
+import { addressOf } from '../../chat/rooms/address';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
@@ -118,12 +118,10 @@ export class SlackSocket {
     // Lookups use the session of the bot's calls. Once its server knows the last event, it also knows any earlier marker.
     await this.roomOf(last);
     const position = await this.waitForTurn(last.position);
-    const rooms = new Map<string | number, RoomRow | undefined>();
+    const rooms = new Map<number | undefined, RoomRow | undefined>();
     for (const event of events.filter((one) => one.position > position)) {
-      const key = event.conversation || event.room;
-      if (!rooms.has(key) || event.type === 'room-event') rooms.set(key, await this.roomOf(event));
-      const room = rooms.get(key);
-      if (event.type === 'room-event') rooms.clear();
+      if (!rooms.has(event.roomId) || event.type === 'room-event') rooms.set(event.roomId, await this.roomOf(event));
+      const room = rooms.get(event.roomId);
       const all = room ? await this.retry(() => slackEventsOf(event, room, this.lookup)) : [];
       if (all.length > 0 && this.caller.requestCount >= BUSY_CALLS) await this.lookup.pause(BUSY_PAUSE_MS);
       if (!this.isOpen) return;
@@ -137,8 +135,8 @@ export class SlackSocket {
    * The event may come from a server that is ahead of the one for lookups. The query fails until that has caught up, and is retried.
    * @returns undefined if the bot is no longer in the event's room
    */
-  private async roomOf({ room, conversation, position }: LoggedEvent): Promise<RoomRow | undefined> {
-    const which = { room: conversation ? numberedName(conversation) : room, position };
+  private async roomOf(event: LoggedEvent): Promise<RoomRow | undefined> {
+    const which = { room: addressOf(event), position: event.position };
     return (await this.retry(() => this.lookup.rows('own-rooms', which)))[0];
   }
 

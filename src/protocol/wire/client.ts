@@ -188,8 +188,8 @@ export type SummaryState = ServerSummary['state'];
 const AckRun = record({ firstSeq: runStart, count: countTo(MAX_RUN), firstPosition: runStart, round: count });
 export type AckRun = Of<typeof AckRun>;
 
-/** A room or conversation: its name, its message count, and the index of the last message that the person has read. */
-const RoomState = record({ name: text, messages: count, read: count });
+/** A room or conversation: its ID and name, its message count, and the index of the last message that the person has read. */
+const RoomState = record({ id: count, name: text, messages: count, read: count });
 export type RoomState = Of<typeof RoomState>;
 
 /**

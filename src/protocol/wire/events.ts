@@ -54,7 +54,7 @@ const WireRun = checked(
     author: count,
     target: maybeCount,
     details: maybeText,
-    conversation: maybeCount,
+    roomId: maybeCount,
     nickNow: maybeText,
   }),
   ({ kind, texts }) => texts.count === 1 || ALL_MESSAGE_KINDS.has(kind),
@@ -81,7 +81,7 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
     author: count.read(row, at + 11, 'author'),
     target: count.read(row, at + 12, 'target') || undefined,
     details: text.read(row, at + 13, 'details') || undefined,
-    conversation: count.read(row, at + 14, 'conversation') || undefined,
+    roomId: count.read(row, at + 14, 'roomId') || undefined,
     nickNow: text.read(row, at + 15, 'nickNow') || undefined,
   };
 }
@@ -126,7 +126,7 @@ function continues(last: WireRun, next: WireRun): boolean {
     next.author === last.author &&
     next.target === last.target &&
     next.details === last.details &&
-    next.conversation === last.conversation &&
+    next.roomId === last.roomId &&
     next.nickNow === last.nickNow &&
     next.time === last.time
   );

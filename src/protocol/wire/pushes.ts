@@ -32,7 +32,7 @@ export function unpackBusy(packed: Uint8Array): Busy {
 const EndedNotification = record({
   ...NOTIFIED_MESSAGE,
   room: text,
-  conversation: optional(count),
+  roomId: optional(count),
   why: oneOf(['read', 'deleted', 'other', 'quietly']),
 });
 export type EndedNotification = Of<typeof EndedNotification>;

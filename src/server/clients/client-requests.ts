@@ -17,6 +17,7 @@ import { utf8Length } from '../../chat/messages/text';
 import { fold } from '../../chat/names';
 import { answerQuery, QUERIES } from '../../chat/queries';
 import { payerOf } from '../../chat/quotas/budgets';
+import { labelOf } from '../../chat/rooms/address';
 import type { Room } from '../../chat/rooms/rooms';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
@@ -355,7 +356,7 @@ export class ClientRequests {
       const [more, moreAfter] = after ? [hasPrevious, isCut] : [isCut, hasPrevious];
       if (runs.length > 0 || hasPrevious)
         this.context.sendTo(client, { type: 'thread', id, root, runs, more, moreAfter });
-      else this.sendError(client, id, 'no-such-message', formatNotFound(room, index));
+      else this.sendError(client, id, 'no-such-message', formatNotFound(labelOf(room), index));
       return bytesOf(runs);
     });
   }
@@ -497,7 +498,7 @@ export class ClientRequests {
     const { chat } = this.context;
     const room = key ?? chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
-    this.sendError(client, id, 'no-such-room', `there is no room or direct message ${name}`);
+    this.sendError(client, id, 'no-such-room', `there is no room or direct message ${labelOf(name)}`);
     return undefined;
   }
 

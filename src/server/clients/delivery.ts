@@ -13,7 +13,6 @@ import { hasNotified, storedDetails } from '../../chat/notifications/notified';
 import { detailsFor, reasonFor } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
 import { wordsOf } from '../../chat/refusals';
-import { conversationNumber } from '../../chat/rooms/rooms';
 import type { ChatState } from '../../chat/state/state';
 import { pushTo } from '../../lib/multimap';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
@@ -110,11 +109,9 @@ export function viewOf(
   const room = chat.nameFor(reader, run.room, run.position);
   const stored = hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details;
   const details = writer ? withDisplayName(run, stored, writer, chat) : stored;
-  // A room's display name usually equals its key, so the events can be sent without a copy.
-  if (room === run.room && details === run.details) return run;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target } = run;
-  const conversation = isConversation(room) ? conversationNumber(run.room) : undefined;
-  return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, conversation };
+  const roomId = chat.roomsByKey.get(run.room)?.id;
+  return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, roomId };
 }
 
 /** Adds the author's current display name to the details of a message or a join. The history does not store it (ADR 57). */

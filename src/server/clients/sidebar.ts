@@ -11,11 +11,12 @@ import type { Applied, EventRun } from '../../chat/messages/events';
 import { replyDetailsIn } from '../../chat/messages/replies';
 import { withoutErased } from '../../chat/messages/scrub';
 import { utf8Length } from '../../chat/messages/text';
-import { isConversation, numberedName } from '../../chat/names';
+import { isConversation } from '../../chat/names';
 import { levelOf } from '../../chat/notifications/notification-levels';
 import { isReachable } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
-import { conversationNumber, type Room } from '../../chat/rooms/rooms';
+import { addressOf } from '../../chat/rooms/address';
+import type { Room } from '../../chat/rooms/rooms';
 import { canBeUnread, type SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { ChatState } from '../../chat/state/state';
 import type { SidebarRequest } from '../../protocol/wire/sidebar';
@@ -168,7 +169,7 @@ function factsOf(chat: ChatState, person: PersonKey, room: Room) {
   const isDirect = isConversation(key);
   return {
     room: chat.nameFor(person, key),
-    conversation: isDirect ? conversationNumber(key) : 0,
+    roomId: room.id,
     topic,
     private: options.includes('invite-only'),
     repliesOnly: !mayStartMessages(chat, room, person),
@@ -188,7 +189,7 @@ export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, 
   for (const [person, key] of changed) {
     const watching = clients.liveOf(person).filter(({ watchesSidebar }) => watchesSidebar);
     if (watching.length === 0 || (key !== '' && !mayRead(chat, person, key))) continue;
-    const room = isConversation(key) ? numberedName(conversationNumber(key)) : chat.nameOf(key);
+    const room = addressOf({ room: chat.nameFor(person, key), roomId: chat.roomsByKey.get(key)?.id });
     sendToAll(watching, { type: 'sidebar-changed', room });
   }
 }

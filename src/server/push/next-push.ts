@@ -11,11 +11,9 @@ import {
 } from '../../chat/features/push';
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
-import { isConversation } from '../../chat/names';
 import { levelOf } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import type { Person } from '../../chat/people/people';
-import { conversationNumber } from '../../chat/rooms/rooms';
 import type { ChatState } from '../../chat/state/state';
 import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
@@ -57,10 +55,9 @@ export function endedNotification(
   why: EndedNotification['why'],
 ): EndedNotification {
   const { room, index, position, time } = notification;
-  const conversation = isConversation(room) ? conversationNumber(room) : undefined;
   // Somebody who can no longer read the room must not learn its new name.
   const name = chat.nameFor(person, room, mayRead(chat, person, room) ? undefined : position);
-  return { room: name, conversation, index, position, time, why };
+  return { room: name, roomId: chat.roomsByKey.get(room)?.id, index, position, time, why };
 }
 
 /** Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. */

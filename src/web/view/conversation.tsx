@@ -165,12 +165,12 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   /** The row to scroll to, once: the target of a jump, or the first unread message. */
   private takeRowToReveal(): HTMLElement | undefined {
     const { chat, pane } = this.props;
-    const { key, readThrough, highlighted, divider } = this.room;
+    const { name, readThrough, highlighted, divider } = this.room;
     let index: number | undefined;
     if (pane === 'thread' && !this.hasOpened && readThrough !== undefined) {
       index = highlighted ?? (divider && divider + 1);
       this.hasOpened = true;
-    } else if (pane === 'room' && chat.toReveal?.room === key && this.shown.includes(chat.toReveal)) {
+    } else if (pane === 'room' && chat.toReveal?.room === name && this.shown.includes(chat.toReveal)) {
       index = chat.toReveal.index;
       chat.toReveal = undefined;
     }

@@ -4,7 +4,7 @@ import { andThen, type Updated } from '../../../src/client/model/effects';
 import { findMessage, replaceMessage } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
-import { changeCurrent, notice } from '../../../src/client/model/rooms';
+import { changeCurrent, findRoom, notice } from '../../../src/client/model/rooms';
 import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -35,7 +35,7 @@ function online(): ChatModel {
   return events.reduce((next, event) => hear(next, event).model, model);
 }
 
-describe('an incoming message costs one room lookup and one room update', () => {
+describe('an incoming message costs two lookups by ID and one room update', () => {
   test.each([
     ['in the room that is shown', message({ room: 'Lobby', index: 2 }), ['read']],
     ['in another room', message({ room: 'Dev', index: 2 }), []],
@@ -45,7 +45,7 @@ describe('an incoming message costs one room lookup and one room update', () => 
     ['for a join event', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
   ])('in this case: %s', (_, message, wanted) => {
     const before = online();
-    const key = message.room.toLowerCase();
+    const key = findRoom(before, message.room)?.key ?? -1;
     jest.mocked(fold).mockClear();
     const [get, set, values] = (['get', 'set', 'values'] as const).map((name) => jest.spyOn(Map.prototype, name));
     const { model, effects } = hear(before, message);
@@ -57,8 +57,8 @@ describe('an incoming message costs one room lookup and one room update', () => 
       listed: values?.mock.calls.length,
     };
     jest.restoreAllMocks();
-    expect(counts).toEqual({ folded: 1, found: 1, stored: 1, listed: 0 });
-    expect(model.rooms.get(key)?.entries.at(-1)).toBe(message);
+    expect(counts).toEqual({ folded: 0, found: 2, stored: 1, listed: 0 });
+    expect(findRoom(model, key)?.entries.at(-1)).toBe(message);
     expect(effects.map(({ type }) => type)).toEqual(wanted);
   });
 });

@@ -7,7 +7,6 @@ import { messageAt, messagesIn } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
 import type { VisibleMessages } from '../../../src/client/model/read-markers';
-import { renameRoom } from '../../../src/client/model/rooms';
 import { enter } from '../../../src/client/model/run-command';
 import {
   closeThread,
@@ -110,7 +109,9 @@ test('a thread highlights mentions, but not every reply', () => {
 
 test('the draft of a thread survives the renaming and the deletion of its room', () => {
   const drafted = () => new Scene().open().inside((model) => noEffects(setDraft(model, 'unsent', 0)));
-  const renamed = renameRoom(drafted().close().model, 'lobby', 'Hall');
+  const renamed = drafted()
+    .close()
+    .hear(roomEvent({ event: 'renamed', text: 'Hall', position: 900 })).model;
   expect(openThread(renamed, 'Hall', 2).model.thread?.draft).toBe('unsent');
   const { model } = drafted().hear(roomEvent({ event: 'room-deleted', position: 900 }));
   expect(model).toMatchObject({ orphanedDraft: { text: 'unsent' }, drafts: [] });

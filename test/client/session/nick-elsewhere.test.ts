@@ -1,4 +1,5 @@
 /** The person took another nick on another device while this client was away. */
+import { idOfRoom } from '../rows';
 import { eventsIn, message, ownJoin, Script, SESSION } from './script';
 
 const OTHER = 'dddddddddddddddd';
@@ -7,7 +8,9 @@ const FOO = { nick: 'foo', position: 5 };
 test('after a nick change on another device, replayed events under the old nick still count as own', () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.assigned(2, 'moved').look();
-  const welcomed = script.welcome({ ...FOO, rooms: [{ name: 'lobby', messages: 1, read: 0 }] }).look();
+  const welcomed = script
+    .welcome({ ...FOO, rooms: [{ id: idOfRoom('lobby'), name: 'lobby', messages: 1, read: 0 }] })
+    .look();
   expect(eventsIn(welcomed, 'welcome')).toMatchObject([{ nick: 'alice' }]);
   const events = [
     message(2, 0, { kind: 'leave', nick: 'alice', session: OTHER, text: '' }),

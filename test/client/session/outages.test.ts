@@ -1,9 +1,11 @@
 /** The outage summary that a session emits after it reconnects, computed from what it received and resent. */
+
 import { runOf } from '../../../src/chat/messages/events';
 import { missingText, outageText } from '../../../src/client/text/events';
 import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/config/client-limits';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import type { AssignReason } from '../../../src/protocol/wire/frames';
+import { idOfRoom } from '../rows';
 import { eventsIn, LIMITS, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 /** In the lobby, up to message 3. */
@@ -200,8 +202,8 @@ describe('messages missing after a failover', () => {
     script.page({ after: 4, through: 9, live: true, events: [message(8, 5), message(9, 8)] });
     const requested = requestsIn(script.look(), 'history');
     expect(requested).toMatchObject([
-      { room: 'lobby', before: 5, limit: 1 },
-      { room: 'lobby', before: 8, limit: 2 },
+      { room: `lobby#${idOfRoom('lobby')}`, before: 5, limit: 1 },
+      { room: `lobby#${idOfRoom('lobby')}`, before: 8, limit: 2 },
     ]);
     const answer = (at: number, events: readonly WireEvent[]) => {
       script.says({

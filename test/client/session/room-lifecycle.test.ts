@@ -1,5 +1,8 @@
 /** How the session and the window handle a renamed or deleted room, against a model of a cluster. */
+
 import { type Command, toGroupCommands } from '../../../src/chat/commands';
+import { type Effect, passToSession } from '../../../src/client/model/effects';
+import { addressIn } from '../../../src/client/model/rooms';
 import { Client } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { thisMachine } from '../../../src/lib/machine';
@@ -93,7 +96,7 @@ describe.each([
     ['renamed', rename('old', 'new'), ['new']],
   ] as const)('a new room that reuses the name of a %s room starts empty', async (_, end, left) => {
     const { story, joins, bobDoes, meanwhile, untilTold, troubles, reads } = await withBob(onlyJoined);
-    client.markRead('old', 2);
+    client.markRead(addressIn(story.chat, 'old'), 2);
     meanwhile(alice, say('old', 'two'), end, { type: 'join', room: 'old', create: true });
     await until('it is closed', () => story.rooms.every(({ name }) => name !== 'old'));
     expect(client.state.roomNames).toEqual(['lobby', ...left]);
@@ -103,9 +106,37 @@ describe.each([
     await untilTold('old anew');
     expect([textsIn(story), troubles()]).toEqual([['anew'], []]);
     expect(story.rooms.at(-1)).toMatchObject({ name: 'old', draft: '', unread: 1 });
-    client.markRead('old', 1);
+    client.markRead(addressIn(story.chat, 'old'), 1);
     client.close();
-    await until('it is read', () => reads().at(-1) === 'old 1');
+    await until('it is read', () => reads().at(-1) === `##${story.rooms.at(-1)?.id} 1`);
+  });
+});
+
+describe('while the user is offline', () => {
+  const enter = (story: Story, text: string) => {
+    story.effects();
+    for (const effect of story.enter(text).effects()) passToSession(client, effect as Effect, story.chat);
+  };
+
+  test('two rooms swap names, and a queued post goes to the room in which it was written', async () => {
+    const { story, bobDoes, joins, meanwhile, untilTold, troubles } = await withBob(false);
+    bobDoes({ type: 'join', room: 'other' });
+    await joins('other');
+    enter(story.press('M-3'), 'secret');
+    meanwhile('offline', rename('old', 'spare'), rename('other', 'old'), rename('spare', 'other'));
+    await untilTold('old secret');
+    expect(story.rooms).toMatchObject([{}, { name: 'other', draft: 'a draft' }, { name: 'old', echoes: [] }]);
+    expect([textsIn(story), troubles()]).toEqual([['secret'], []]);
+  });
+
+  test('the partner changes their nick, and a queued direct message still reaches them', async () => {
+    const { story, bobDoes, meanwhile, untilTold } = await withBob(false);
+    bobDoes({ type: 'direct', nick: 'alice', text: 'hi', kind: 'message' });
+    await untilTold('@bob hi');
+    enter(story.press('M-3'), 'secret');
+    meanwhile('offline', { type: 'nick', nick: 'rob' });
+    await untilTold('@rob secret');
+    expect([story.current, textsIn(story)]).toEqual(['@rob', ['hi', 'secret']]);
   });
 });
 

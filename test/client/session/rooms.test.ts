@@ -1,13 +1,15 @@
 /** Rooms in which the person is already, because another of their clients has joined them. */
+
 import { runOf } from '../../../src/chat/messages/events';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import { sessionId } from '../../people';
+import { idOfRoom } from '../rows';
 import { message, ownJoin, requestsIn, Script } from './script';
 
 const ROOMS = [
-  { name: 'lobby', messages: 5, read: 0 },
-  { name: 'attic', messages: 3, read: 0 },
+  { id: idOfRoom('lobby'), name: 'lobby', messages: 5, read: 0 },
+  { id: idOfRoom('attic'), name: 'attic', messages: 3, read: 0 },
 ];
 
 /** The messages and joins that were shown, in order. */

@@ -4,10 +4,11 @@ import type { SessionEffect } from '../../../src/client/session/effects';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
 import { MAX_SAVED_COMMANDS } from '../../../src/config/client-limits';
+import { idOfRoom } from '../rows';
 import { eventsIn, groupsIn, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 const NOTHING = { saved: undefined };
-const LOBBY = { name: 'lobby', messages: 0, read: 0 };
+const LOBBY = { id: idOfRoom('lobby'), name: 'lobby', messages: 0, read: 0 };
 
 /** The saved states, in order; undefined means that the saved session was deleted. */
 function savedIn(effects: readonly SessionEffect[]): readonly (SavedSession | undefined)[] {

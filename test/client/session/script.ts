@@ -15,6 +15,7 @@ import type { ClientRequest, ServerMessage, WireEvent } from '../../../src/proto
 import type { AssignReason, ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
 import { NONCE_BYTES } from '../../../src/protocol/wire/proof';
 import { person, salt, sessionId } from '../../people';
+import { idOfRoom } from '../rows';
 
 export const LIMITS: ClientLimits = {
   window: 8,
@@ -286,6 +287,7 @@ export function message(position: number, index: number, fields: Partial<WireEve
     round: position,
     time: 1000 * position,
     room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
     index,
     session: 'cccccccccccccccc',
     nick: 'bob',

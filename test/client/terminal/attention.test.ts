@@ -81,12 +81,15 @@ describe('a group direct message', () => {
   test('is the same for any order of its participants, and follows a nick change', () => {
     const story = Story.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
     expect(ofType(story, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
-    story.hear(roomEvent({ event: 'nick', room: '@carol,rob', nick: 'bob', text: 'rob', index: 0, position: 5 }));
+    story.hear(message({ room: '@bob,carol', roomId: 7, nick: 'alice', text: 'hi' }));
+    story.hear(
+      roomEvent({ event: 'nick', room: '@carol,rob', roomId: 7, nick: 'bob', text: 'rob', index: 0, position: 5 }),
+    );
     expect([story.current, story.rooms.length]).toEqual(['@carol,rob', 2]);
   });
 
   test('is not duplicated when several participants change their nicks at once', () => {
-    const said = { conversation: 7, nick: 'max' };
+    const said = { roomId: 7, nick: 'max' };
     const story = Story.online().hear(message({ ...said, room: '@lou,max', position: 2 }));
     story.hear(message({ ...said, room: '@lou2,max2', index: 2, position: 5 }));
     expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@lou2,max2']);

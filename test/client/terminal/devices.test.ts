@@ -5,6 +5,7 @@ import type { ClientEvent, MessageEvent } from '../../../src/client/session/even
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { idOfRoom } from '../rows';
 import { ignoring, message, OTHER, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
@@ -142,14 +143,22 @@ describe("the user's activity on another device", () => {
 });
 
 describe('a direct conversation', () => {
-  const renamed = roomEvent({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
+  const renamed = roomEvent({
+    room: '@rob',
+    roomId: idOfRoom('@bob'),
+    nick: 'bob',
+    event: 'nick',
+    text: 'rob',
+    index: 2,
+    position: 3,
+  });
 
   test('keeps its list position, messages and draft when the partner changes nick', () => {
     const story = Story.online().hear(...messages('@bob', 1, 2), message({ room: '@carol' }));
     story
       .press('M-2')
       .type('a draft')
-      .hear(renamed, message({ room: '@rob', nick: 'rob', index: 3, position: 4 }));
+      .hear(renamed, message({ room: '@rob', roomId: idOfRoom('@bob'), nick: 'rob', index: 3, position: 4 }));
     expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
     expect(story.current).toBe('@rob');
     const said = [
@@ -190,16 +199,25 @@ describe('a direct conversation', () => {
       story
         .press('M-2')
         .enter(typed)
-        .hear(message({ room: '@gus', index: 1, position: 9 }));
+        .hear(message({ room: '@gus', roomId: 7, index: 1, position: 9 }));
       expect(roomOf(story, '@gus')).toMatchObject({ unread: 1, mentions: 1 });
       expect(story.press('M-2').effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
     },
   );
 
-  test('is merged if messages under the new nick arrived before the nick change', () => {
+  test('gives up its name when a post is refused because the nick has a new owner', () => {
+    const story = Story.online().hear(message({ room: '@gus', roomId: 7 }));
+    story.press('M-2').enter('secret').hear({ type: 'error', code: 'nick-reassigned', message: '', id: '1' });
+    expect(story.enter('/msg gus').rooms.slice(1)).toMatchObject([
+      { name: '@gus#7', id: 7, failed: [{ text: 'secret' }] },
+      { name: '@gus', id: 0, failed: [] },
+    ]);
+  });
+
+  test('stays one conversation if messages under the new nick arrived before the nick change', () => {
     const story = Story.online().hear(
       ...messages('@bob', 1, 1),
-      message({ room: '@rob', index: 2, position: 2 }),
+      message({ room: '@rob', roomId: idOfRoom('@bob'), index: 2, position: 2 }),
       renamed,
     );
     expect(names(story)).toEqual(['lobby', '@rob']);

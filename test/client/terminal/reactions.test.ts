@@ -74,13 +74,20 @@ test('Alt-R keeps its target message if a new message arrives meanwhile', () => 
 });
 
 test('a reaction reaches a renamed conversation, and a history page brings missed reactions', () => {
-  const chatMessage = message({ room: '@bob', index: 1, position: 9, conversation: 7 });
+  const chatMessage = message({ room: '@bob', index: 1, position: 9, roomId: 7 });
   const story = Story.online()
-    .hear(chatMessage, reaction(1, '👍', { room: '@rob', conversation: 7 }))
-    .enter('/query bob');
+    .hear(chatMessage, reaction(1, '👍', { room: '@rob', roomId: 7 }))
+    .enter('/query rob');
   expect(rows(story).at(-1)).toContain('👍 1');
   const reactions = [{ emoji: '🎉', by: [{ nick: 'bob' }] }];
   expect(
-    rows(story.hear({ type: 'history', room: '@bob', messages: [{ ...chatMessage, reactions }], more: false })).at(-1),
+    rows(
+      story.hear({
+        type: 'history',
+        room: '@rob',
+        messages: [{ ...chatMessage, room: '@rob', reactions }],
+        more: false,
+      }),
+    ).at(-1),
   ).toContain('🎉 1');
 });

@@ -4,6 +4,7 @@ import { linkTo } from '../../../src/client/commands/history-location';
 import { idOf } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { idOfRoom } from '../rows';
 import { message, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
@@ -195,18 +196,21 @@ test('an unloaded room counts new messages as unread, and refetches the count if
   story.hear(...live.map((fields) => message({ room: 'dev', ...fields }))).effects();
   expect(story.rooms[1]?.unread).toBe(5);
   const afterDeleting = (target: number) => story.hear(roomEvent({ room: 'dev', event: 'delete', target })).effects();
-  expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([[], [{ query: { type: 'sidebar', room: 'dev' } }]]);
+  expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([
+    [],
+    [{ query: { type: 'sidebar', room: `dev#${idOfRoom('dev')}` } }],
+  ]);
 });
 
 test('direct messages are listed by recency, and renamed and closed on all devices', () => {
   const [bob, eve] = [
-    { room: '@bob', conversation: 7, latest: 5, read: 1 },
+    { room: '@bob', roomId: 7, latest: 5, read: 1 },
     { room: '@eve', latest: 6, read: 1 },
   ];
   const story = coming(['lobby']).hear(sidebar(bob, eve));
   const names = () => story.rooms.map(({ name }) => name).join(' ');
   expect(names()).toBe('lobby @eve @bob');
-  story.hear(message({ room: '@rob', conversation: 7, index: 2, position: 9 }));
+  story.hear(message({ room: '@rob', roomId: 7, index: 2, position: 9 }));
   expect(names()).toBe('lobby @rob @eve');
   story
     .hear(sidebar({ ...eve, closed: true }))

@@ -12,7 +12,7 @@ import { roomsOf } from '../../../src/client/model/rooms';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
-import { personRow } from '../rows';
+import { idOfRoom, personRow } from '../rows';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
@@ -28,6 +28,7 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
     ...(mentions.length > 0 && { notifies: everyone ? 'everyone' : 'mention' }),
     position: index,
     room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
     index,
     round: index,
     nick: 'bob',
@@ -58,6 +59,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
     type: 'room-event',
     position: index,
     room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
     nick: 'bob',
     event: 'join',
     text: '',
@@ -70,7 +72,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
 
 /** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
 export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
-  const facts = { conversation: 0, topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
+  const facts = { topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
   const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0, otherMentions: 0 };
   return {
     type: 'sidebar',
@@ -80,6 +82,7 @@ export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
         ...facts,
         ...counts,
         room,
+        roomId: idOfRoom(room),
         level,
         read,
         messages,
@@ -164,7 +167,8 @@ export class Story {
   }
 
   hear(...events: readonly ClientEvent[]): this {
-    for (const event of events) {
+    for (const one of events) {
+      const event = one.type === 'welcome' ? { roomIds: one.rooms.map(idOfRoom), ...one } : one;
       this.happen({ type: 'client', event, time: TIME });
       if (event.type === 'room-event') this.sendMembers(event);
     }

@@ -65,15 +65,3 @@ test('a client that fetches missed messages itself is pinged only after a minute
   write('lobby', 1);
   expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
 });
-
-test('receipts follow a renamed room, and do not apply to a new room with the old name', () => {
-  const got: string[] = [];
-  const receipts = new Receipts((room, index) => got.push(`${room} ${index}`));
-  for (const room of ['old', 'deleted']) receipts.onWritten(room, 9);
-  receipts.onNameFreed('old', 'new');
-  receipts.onNameFreed('deleted');
-  for (const room of ['old', 'deleted']) receipts.onWritten(room, 1);
-  receipts.settle();
-  receipts.mark();
-  expect(got).toEqual(['new 9', 'old 1', 'deleted 1']);
-});

@@ -5,7 +5,7 @@ const ofLobby = idOfMessage({ room: 'Lobby' }, 5);
 
 test.each([
   ['lobby', ofLobby, 'react'],
-  ['@bob', idOfMessage({ room: '@bob', conversation: 2 ** 52 - 1 }, 5), 'react'],
+  ['@bob', idOfMessage({ room: '@bob', roomId: 2 ** 52 - 1 }, 5), 'react'],
   ['attic', ofLobby, 'tags'],
   ['@bob', ofLobby, 'tags'],
   ['lobby', `${ofLobby}-9`, 'tags'],

@@ -77,5 +77,8 @@ test("a moved marker is reported only to its person's clients that have subscrib
   does(CLEO, say('hi'));
   page();
   for (const who of [ALICE, BOB]) does(who, { type: 'read', room: 'lobby', index: 1 });
-  expect([ALICE, BOB].map((who) => server.toldTo(who, 'sidebar-changed'))).toMatchObject([[{ room: 'lobby' }], []]);
+  expect([ALICE, BOB].map((who) => server.toldTo(who, 'sidebar-changed'))).toMatchObject([
+    [{ room: expect.stringMatching(/^lobby#\d+$/) }],
+    [],
+  ]);
 });

@@ -237,7 +237,7 @@ function roomsAfterCurrent(chat: ChatModel): readonly RoomModel[] {
 function showNextUnread(state: WindowState): WindowUpdated {
   const rooms = roomsAfterCurrent(state.chat).filter((room) => countsOf(room).unread + countsOf(room).mentions > 0);
   const mentioned = rooms.find(({ mentions }) => mentions > 0);
-  const [thread] = mentioned ? [] : rooms.flatMap(({ key }) => unreadThreadsIn(state.chat, key));
+  const [thread] = mentioned ? [] : rooms.flatMap((room) => unreadThreadsIn(state.chat, room));
   if (thread) return withChat(state, openThread(state.chat, thread.room, thread.root));
   const next = mentioned ?? rooms.find(({ unread, counted }) => unread > 0 || counted?.otherMentions);
   if (!next)

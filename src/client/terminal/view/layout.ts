@@ -44,7 +44,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   // An overlay covers all panes.
   const lists = state.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
   // Direct messages have no list of people.
-  const hasPeople = current.key !== NO_ROOM && !isConversation(current.key);
+  const hasPeople = current.name !== NO_ROOM && !isConversation(current.name);
   const rooms = lists >= 1 && panes !== 'off' ? (columns >= WIDE_WINDOW ? WIDE_ROOM_LIST : LIST_WIDTH) : 0;
   const people = lists >= 2 && panes === 'on' && hasPeople && !state.chat.thread ? LIST_WIDTH : 0;
   const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);

@@ -109,7 +109,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
     glyphs,
     theme: preferences.theme,
     nicks: nicksOf(current, chat.nick),
-    unreadThreads: unreadThreadsIn(state.chat, current.key),
+    unreadThreads: unreadThreadsIn(state.chat, current),
   };
   const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;

@@ -31,6 +31,7 @@ const COMMON = {
   time: count,
   session: text,
   target: optional(count),
+  roomId: optional(count),
   conversation: optional(count),
   nickNow: optional(text),
 };
