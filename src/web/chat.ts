@@ -7,7 +7,7 @@ import { type Action, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
-import { changeList, changeOf, isExpired, newlyExpiredRows } from '../client/model/message-changes';
+import { type Change, changesOf, isRemovedBy } from '../client/model/message-changes';
 import type { NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
@@ -18,13 +18,7 @@ import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, opening } from '../client/model/update';
 import { Client, type ConnectOptions } from '../client/session/client';
-import {
-  type AnswerEvent,
-  type ClientEvent,
-  type ErrorEvent,
-  type RoomEvent,
-  UNCONFIRMED,
-} from '../client/session/events';
+import { type AnswerEvent, type ClientEvent, type ErrorEvent, UNCONFIRMED } from '../client/session/events';
 import type { Greeting } from '../client/session/gateway-dealer';
 import type { DeviceKey } from '../client/session/identity';
 import { Requests } from '../client/session/requests';
@@ -372,12 +366,7 @@ export class Chat {
     if (event.type === 'answer' && event.messages) this.navigation.open({ type: 'pins' });
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
-    if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
-    if (event.type === 'room-event' && event.event === 'edit') this.clearAnnouncements();
-    if (event.type === 'sidebar' && newlyExpiredRows(before, event).length > 0) {
-      this.navigation.closeAll((layer) => 'message' in layer && isExpired(layer.message, event));
-      this.clearAnnouncements();
-    }
+    this.forgetCopies(changesOf(before, event), event);
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const announcement = `${nameOf(before.profiles, event)}: ${folded(event.text)?.start ?? event.text}`;
@@ -394,17 +383,13 @@ export class Chat {
     if (isAccessRevoked(this.ending)) this.onRevoked?.();
   }
 
-  /** Removes a deleted message from outside the model: open overlays, the screen reader's live region, and notifications. */
-  private forgetCopies(event: RoomEvent): void {
-    this.navigation.closeAll(
-      (layer) => 'message' in layer && changeList([layer.message], changeOf(event))[0]?.deleted === true,
-    );
-    this.clearAnnouncements();
-    withPush((push) => push.closeDeleted(event));
-  }
-
-  private clearAnnouncements(): void {
+  /** Removes deleted and replaced texts from overlays, the screen reader's live region, the offline copy and notifications. */
+  private forgetCopies(changes: readonly Change[], event: ClientEvent): void {
+    if (!changes.some(({ removesText }) => removesText)) return;
+    this.navigation.closeAll((layer) => 'message' in layer && isRemovedBy(changes, layer.message));
     this.announcements = this.announcements.map(([number]) => [number, '']);
+    this.offlineCopy.saveSoon();
+    if (event.type === 'room-event' && event.event !== 'edit') withPush((push) => push.closeDeleted(event));
   }
 
   private onFirstOnline(): void {

@@ -142,6 +142,7 @@ const QUERIES = `
   content            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   content:ticket     R..    RPC    RP.    R..    R..    .P.    ...    ...    ...    ...    ...    ...
   branding           yes    yes    yes    yes    yes    yes    .      yes    yes    yes    yes    yes
+  erasures           yes    yes    yes    yes    yes    yes    .      yes    yes    yes    yes    yes
   content:guessed     .       .      .        .        .     .    .     .      .        .      .       .
   chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   chunk:other         .       .      .        .        .     .    .     .      .        .      .       .
@@ -594,6 +595,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
         ({ type }) => type === 'content',
       );
     }
+    case 'erasures':
+      return runQuery({ type: 'query', id: 1, what: kind, args: {} }).some(({ type }) => type === 'answer');
     case 'branding':
       return query().length > 0;
     case 'chunk':

@@ -27,6 +27,7 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
   'the erasure of somebody who had left, while it slept': [
     ['dan', { type: 'leave', room: 'dev', text: '' }],
     ['dan', { type: 'leave', room: 'ops', text: '' }],
+    ['reopen', 0],
     ['sleep', 0],
     ['ann', { type: 'erase-person', who: 'dan', confirmed: true }],
   ],

@@ -19,7 +19,7 @@ type Person = (typeof PEOPLE)[number];
 
 /** A given command and its sender; or a kind of command or of incident, and the seed of its details. */
 export type Step = readonly [Person, Command] | readonly [kind: string, seed: number];
-export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait'];
+export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait', 'reopen'];
 
 export interface Difference {
   readonly aspect: Aspect;
@@ -62,7 +62,7 @@ export class Scene {
   /** What has happened since the windows were opened, for the report of a failure. */
   readonly story: string[] = [];
   private readonly run: PushRun;
-  private readonly sessions: readonly ChatSession[];
+  private sessions: readonly ChatSession[];
   private windows: readonly Window[] = [];
 
   constructor(servers: number) {
@@ -122,7 +122,13 @@ export class Scene {
   private async cause(incident: string, random: Random): Promise<string> {
     const { cluster } = this.run;
     if (incident === 'wait') await this.wait(SETTLE_MS);
-    else if (incident === 'sleep') {
+    else if (incident === 'reopen') {
+      // When a person opens a session, the servers forget which rooms they have left.
+      for (const session of this.sessions) session.close();
+      await this.run.settled(Promise.all(this.sessions.map(({ ended }) => ended)));
+      this.sessions = this.sessions.map(({ nick }, at) => this.run.enter(nick, WARDEN.number + at));
+      await this.run.settled(Promise.all(this.sessions.map(({ opened }) => opened)));
+    } else if (incident === 'sleep') {
       for (const { process } of this.windows) {
         for (const connection of cluster.network.connections) if (connection.process === process) connection.loseSoon();
         process.pause(SETTLE_MS);

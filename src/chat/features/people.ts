@@ -50,6 +50,7 @@ import { OwnBudgets } from '../quotas/budgets';
 import { explain, type Refusal, refuse } from '../refusals';
 import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
+import { singleRow } from '../state/table';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
@@ -57,6 +58,13 @@ import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;
+const MAX_LISTED_ERASURES = 256;
+const ERASURE = { person: count, position: count };
+
+/** The latest erasures of people. Nothing records all the rooms in which a person wrote, so clients subscribe to this list. */
+export const ErasedPeople = singleRow('erasures', record({ latest: listOf(record(ERASURE), MAX_LISTED_ERASURES) }), {
+  latest: [],
+});
 
 const setRole = adminCommand(
   'role',
@@ -164,7 +172,7 @@ const erasePerson = adminCommand(
       const bots = workingBotsOf(state, key).map((bot) => bot.nick);
       return refuse('confirm-erasure', nick, written, bots);
     }
-    // Emit an event in the person's rooms, so that clients stop showing the person's messages.
+    // Emit an event in the person's rooms, so that programs stop showing the person's messages.
     const rooms = new Set(state.memberships(key).map(({ room }) => room));
     for (const room of [...rooms].slice(0, MAX_NOTIFIED_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
@@ -173,15 +181,23 @@ const erasePerson = adminCommand(
     if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
     state.trigger('personErased', found);
-    const unnotified = rooms.size - MAX_NOTIFIED_ROOMS;
-    const warning = `; in ${unnotified} of their conversations, an open window may show them until it is reloaded`;
-    return `erased ${nick} with ${counted(written, 'message')}${unnotified > 0 ? warning : ''}`;
+    const latest = [...state.table(ErasedPeople).of().latest, { person: number, position: state.position }];
+    state.table(ErasedPeople).put({ latest: latest.slice(-MAX_LISTED_ERASURES) });
+    return `erased ${nick} with ${counted(written, 'message')}`;
   },
 ).publish('remove somebody, and erase all their messages, edits and reactions; needs confirmed; for admins');
 
 const erased = event('erased', {
   details: { person: count },
   format: ({ nick }) => `all messages of ${nick} were erased`,
+});
+
+const erasures = query('erasures', {
+  summary: 'the numbers of the people who were erased last, and the positions up to which their messages are gone',
+  row: ERASURE,
+  scope: () => '',
+  answer: ({ state }) => state.table(ErasedPeople).of().latest,
+  format: (rows) => listed('erased people', rows, ({ person }) => `number ${person}`),
 });
 
 /** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
@@ -407,5 +423,6 @@ const account = query('account', {
 export const people = feature({
   commands: [setRole, recover, removePerson, erasePerson],
   events: [erased],
-  queries: [accounts, account],
+  queries: [accounts, account, erasures],
+  tables: [ErasedPeople],
 });

@@ -7,7 +7,14 @@ import type { AckEvent, CancelledEvent, MessageEvent, SentEvent } from '../sessi
 import type { PostCommand } from '../session/posts';
 import { marksOf } from '../session/rooms';
 import { List } from './list';
-import { appendNotice, type DisplayedMessage, type FailedEntry, type RoomEntry, scrollToEnd } from './messages';
+import {
+  appendNotice,
+  type DisplayedMessage,
+  entryAt,
+  type FailedEntry,
+  type RoomEntry,
+  scrollToEnd,
+} from './messages';
 import type { RoomModel } from './room';
 
 /** `queued`: not sent yet. `sent`: in flight. `committed`: in the log. */
@@ -44,7 +51,7 @@ export function afterPostUpdate(room: RoomModel, event: SentEvent | AckEvent | C
       return changeEchoes(room, event.posts, { state: 'sent' });
     case 'ack':
       // The message may have arrived before its acknowledgement.
-      if (hasMessage(room.entries, event.position)) return withoutEcho(room, event.id);
+      if (entryAt(room, event.position)?.type === 'message') return withoutEcho(room, event.id);
       return changeEchoes(room, [event], { state: 'committed', position: event.position });
     case 'cancelled':
       return withoutEcho(room, event.id);
@@ -87,13 +94,4 @@ function withoutEcho(room: RoomModel, id: string): RoomModel {
 function changeEchoes(room: RoomModel, posts: readonly Pick<Echo, 'id'>[], change: Partial<Echo>): RoomModel {
   const ids = new Set(posts.map(({ id }) => id));
   return { ...room, echoes: room.echoes.map((echo) => (ids.has(echo.id) ? { ...echo, ...change } : echo)) };
-}
-
-/** Whether the message at this log position is loaded. Searches from the end, because it is usually a recent one. */
-export function hasMessage(entries: List<RoomEntry>, position: number): boolean {
-  for (let at = entries.length - 1; at >= 0; at -= 1) {
-    const entry = entries.at(at);
-    if (entry?.type === 'message' && entry.position <= position) return entry.position === position;
-  }
-  return false;
 }

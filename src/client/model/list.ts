@@ -29,6 +29,19 @@ export class List<T> implements Iterable<T> {
     for (let at = this.start; at < this.end; at += 1) yield this.shared[at] as T;
   }
 
+  /** The index of the first matching item from `from` on; the list's length if there is none. */
+  seek(matches: (item: T) => boolean, from = 0): number {
+    let at = from;
+    while (at < this.length && !matches(this.at(at) as T)) at += 1;
+    return at;
+  }
+
+  /** The last matching item before index `before`. */
+  findLast<Found extends T>(matches: (item: T) => item is Found, before = this.length): Found | undefined {
+    for (let at = before - 1; at >= 0; at -= 1) if (matches(this.at(at) as T)) return this.at(at) as Found;
+    return undefined;
+  }
+
   /** Returns this list with one more item at the end. */
   with(item: T): List<T> {
     // A longer list already uses the next slot of the shared array, so append to a copy instead.

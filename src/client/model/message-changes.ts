@@ -3,21 +3,21 @@
  * knows where messages are held (ADR 34). Pure.
  */
 
+import { amended } from '../../chat/messages/event-kinds';
 import { rootOf } from '../../chat/messages/replies';
+import type { RowOf } from '../../chat/queries';
 import type { RoomRef } from '../../chat/rooms/address';
-import type { MessageEvent, SidebarEvent } from '../session/events';
-import { afterLater } from '../session/rooms';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import type { ClientEvent, MessageEvent } from '../session/events';
+import { afterLater, changesText } from '../session/rooms';
 import { answerLines } from '../text/events';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import {
   appendNotice,
-  firstLoggedEntry,
-  isLoggedEntry,
   type Listing,
   type LoggedEntry,
   mapEntries,
   messageAt,
-  messagesBefore,
   messagesIn,
   type NoticeEntry,
   replaceMessage,
@@ -25,31 +25,45 @@ import {
 } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeCurrent, changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf } from './rooms';
+import { changeCurrent, changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
+import { recountUnread } from './unread';
 
 export interface Change {
   /** The room and the index of the affected messages; undefined for any. */
   readonly place?: RoomRef;
   readonly index?: number | undefined;
+  /** Whether views must drop their own copies of texts. */
+  readonly removesText?: true;
   /** @returns the same object if the message is not affected; undefined if it no longer exists */
   apply(message: MessageEvent): MessageEvent | undefined;
   /** Whether only a server can tell the message's badges afterwards. It is then fetched again once it is in view. */
   outdates?(message: MessageEvent): boolean;
 }
 
-/** The change that a reply, edit, deletion, reaction, pin or erasure makes. Messages fetched later come with it applied. */
-export function changeOf(event: LoggedEntry): Change {
-  const apply = (message: MessageEvent) => afterLater(message, event);
-  if (event.type === 'message') return { place: event, index: rootOf(event), apply };
-  // The erased person's reactions, pins and replies go too.
-  if (event.event === 'erased')
-    return { apply, outdates: (one) => Boolean(one.reactions || one.thread) || 'pinnedBy' in one };
-  const { target = 0 } = event;
+/** What a reply, edit, deletion, reaction, pin, erasure or retention changes. Messages fetched later come with it applied. */
+export function changesOf(model: ChatModel, event: ClientEvent): readonly Change[] {
+  if (event.type === 'sidebar')
+    return event.rows.filter((row) => row.floor > (roomOf(model, row)?.counted?.floor ?? 0)).map(retention);
+  if (event.type === 'answer' && event.what === 'erasures')
+    return event.rows.filter(({ position }) => position > (model.erasedThrough ?? 0)).map(erasure);
+  if (event.type === 'room-event' && event.event === 'erased') return [erasure(event)];
+  if ((event.type !== 'message' && event.type !== 'room-event') || !event.target) return [];
+  const index = rootOf(event) as number;
+  const change: Change = { place: event, index, apply: (message) => afterLater(message, event) };
+  if (event.type === 'message' || !changesText(event)) return [change];
+  return [{ ...change, removesText: true, outdates: (one) => event.event === 'delete' && mayHaveReply(one, index) }];
+}
+
+function retention(row: SidebarRow): Change {
+  return { place: row, removesText: true, apply: (message) => (message.index > row.floor ? message : undefined) };
+}
+
+function erasure({ person, position }: RowOf<'erasures'>): Change {
   return {
-    place: event,
-    index: target,
-    apply,
-    ...(event.event === 'delete' && { outdates: (one) => mayHaveReply(one, target) }),
+    removesText: true,
+    apply: (one) => (one.author === person && one.position <= position ? amended(one, 'delete', one) : one),
+    // The person's reactions, pins and replies go too.
+    outdates: (one) => Boolean(one.reactions || one.thread) || 'pinnedBy' in one,
   };
 }
 
@@ -65,9 +79,12 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
   const { place } = change;
   const { thread, search, inbox } = before;
   const key = place && roomOf(before, place)?.key;
-  const model = changeRooms(before, (room) =>
-    changeListings(!place || room.key === key ? changeTimeline(room, change) : room, change, before),
-  );
+  const model = changeRooms(before, (room) => {
+    const listed = changeListings(room, change, before);
+    if (place && room.key !== key) return listed;
+    const next = changeTimeline(listed, change);
+    return change.removesText && room.unread > 0 ? recountUnread(next, viewerOf(before)) : next;
+  });
   // The matches of a search result refer to the text that was found.
   const whileMatching = only(change, (changed, found) => changed.text === found.text);
   const whileListed = only(change, ({ deleted, index }) => !deleted || index === thread?.root);
@@ -83,11 +100,7 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
 
 /** Also removes the changed messages that fail a test. */
 function only(change: Change, isKept: (changed: MessageEvent, before: MessageEvent) => boolean): Change {
-  const apply = (message: MessageEvent) => {
-    const changed = change.apply(message);
-    return changed && isKept(changed, message) ? changed : undefined;
-  };
-  return { ...change, apply };
+  return { ...change, apply: (one) => [change.apply(one)].find((changed) => changed && isKept(changed, one)) };
 }
 
 function changeTimeline(before: RoomModel, { index, apply, outdates }: Change): RoomModel {
@@ -104,10 +117,8 @@ function changeTimeline(before: RoomModel, { index, apply, outdates }: Change): 
 }
 
 /** Applies a change to a list of messages from any rooms. @returns the same list if nothing changes */
-export function changeList(
-  messages: readonly MessageEvent[],
-  { place, index, apply }: Change,
-): readonly MessageEvent[] {
+function changeList(messages: readonly MessageEvent[], change: Change): readonly MessageEvent[] {
+  const { place, index, apply } = change;
   const isAffected = (one: MessageEvent) =>
     one.index === (index ?? one.index) && (!place || one.roomId === place.roomId);
   const changed = messages.map((one) => (isAffected(one) ? apply(one) : one));
@@ -119,34 +130,8 @@ function withMessages<Holder extends Pick<Listing, 'messages'>>(holder: Holder, 
   return messages === holder.messages ? holder : { ...holder, messages };
 }
 
-// ---- Retention ----------------------------------------------------------------------------------------------------
-
-/** Whether retention has deleted a message, or an event before it, according to these rows of the sidebar. */
-export function isExpired(entry: LoggedEntry, { rows }: Pick<SidebarEvent, 'rows'>): boolean {
-  return rows.some(({ roomId, floor }) => messagesBefore(entry) < floor && roomId === entry.roomId);
-}
-
-/** The rows of the rooms in which retention has deleted more messages than the model knows. */
-export function newlyExpiredRows(model: ChatModel, { rows }: SidebarEvent): SidebarEvent['rows'] {
-  return rows.filter((row) => row.floor > (roomOf(model, row)?.counted?.floor ?? 0));
-}
-
-/** Removes the messages and events that retention has deleted. */
-export function dropExpired(before: ChatModel, event: SidebarEvent): ChatModel {
-  return newlyExpiredRows(before, event).reduce((model, { floor, ...place }) => {
-    const room = roomOf(model, place);
-    const trimmed = room ? replaceRoom(model, room, aboveFloor(room, floor)) : model;
-    return changeMessages(trimmed, { place, apply: (message) => (message.index > floor ? message : undefined) });
-  }, before);
-}
-
-function aboveFloor(room: RoomModel, floor: number): RoomModel {
-  const oldest = firstLoggedEntry(room.entries);
-  return {
-    ...mapEntries(room, (entry) => (isLoggedEntry(entry) && messagesBefore(entry) < floor ? undefined : entry)),
-    earlier: oldest && messagesBefore(oldest) <= floor ? 'none' : room.earlier,
-    highlighted: (room.highlighted ?? 0) > floor ? room.highlighted : undefined,
-  };
+export function isRemovedBy(changes: readonly Change[], message: MessageEvent): boolean {
+  return changes.reduce(changeList, [message]).every(({ deleted }) => deleted);
 }
 
 // ---- Printed lists ------------------------------------------------------------------------------------------------

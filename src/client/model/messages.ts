@@ -103,17 +103,8 @@ export function messagesBefore(entry: LoggedEntry): number {
   return entry.type === 'message' ? entry.index - 1 : entry.index;
 }
 
-/** The last entry from the log before offset `at` in the list, skipping local notices. */
-export function loggedEntryBefore(entries: List<RoomEntry>, at: number): LoggedEntry | undefined {
-  for (let before = at - 1; before >= 0; before -= 1) {
-    const entry = entries.at(before);
-    if (isLoggedEntry(entry)) return entry;
-  }
-  return undefined;
-}
-
 export function lastLoggedEntry({ entries }: Pick<RoomModel, 'entries'>): LoggedEntry | undefined {
-  return loggedEntryBefore(entries, entries.length);
+  return entries.findLast(isLoggedEntry);
 }
 
 /** A person's latest message that is loaded, not deleted and not hidden in a thread. */
@@ -128,15 +119,14 @@ export function messagesIn(entries: List<RoomEntry>): MessageEvent[] {
 }
 
 export function firstLoggedEntry(entries: List<RoomEntry>): LoggedEntry | undefined {
-  for (const entry of entries) if (isLoggedEntry(entry)) return entry;
-  return undefined;
+  return entries.at(entries.seek(isLoggedEntry)) as LoggedEntry | undefined;
 }
 
 /** How many messages are missing directly before the entry at offset `at`. */
 export function gapBefore({ entries, root }: Pick<RoomModel, 'entries' | 'root'>, at: number): number {
   if (root) return 0;
   const entry = entries.at(at);
-  const before = isLoggedEntry(entry) ? loggedEntryBefore(entries, at) : undefined;
+  const before = isLoggedEntry(entry) ? entries.findLast(isLoggedEntry, at) : undefined;
   return before && isLoggedEntry(entry) ? Math.max(0, messagesBefore(entry) - before.index) : 0;
 }
 
@@ -253,15 +243,16 @@ export function addEarlierEntry(room: RoomModel, entry: LoggedEntry): RoomModel 
   return dropOldest(longer, scrolled ? MAX_ENTRIES_SCROLLED : MAX_ENTRIES);
 }
 
-function hasEntry({ entries }: RoomModel, { position, session, index }: LoggedEntry): boolean {
-  for (let at = entries.length - 1; at >= 0; at -= 1) {
-    const entry = entries.at(at);
-    if (!isLoggedEntry(entry)) continue;
-    // Compare more than the position: if the cluster was recreated, the new log has other events at the same positions.
-    if (entry.position <= position)
-      return entry.position === position && entry.session === session && entry.index === index;
-  }
-  return false;
+/** The loaded entry at a log position. Searches from the end, because it is usually a recent one. */
+export function entryAt({ entries }: RoomModel, position: number): LoggedEntry | undefined {
+  const found = entries.findLast((entry): entry is LoggedEntry => isLoggedEntry(entry) && entry.position <= position);
+  return found?.position === position ? found : undefined;
+}
+
+/** Compares more than the position: if the cluster was recreated, the new log has other events at the same positions. */
+function hasEntry(room: RoomModel, { position, session, index }: LoggedEntry): boolean {
+  const found = entryAt(room, position);
+  return found?.session === session && found.index === index;
 }
 
 /**
@@ -279,8 +270,11 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
   const oldest = firstLoggedEntry(entries);
   // The timeline may be very long, so only the range between the first and the last new event is merged.
   const isBehind = oldest && oldest.position < first.position;
-  const from = isBehind ? findPosition(entries, first.position, 0) : noticesBefore(entries, first.time);
-  const to = findPosition(entries, last.position + 1, from);
+  // Older events than all loaded ones still go below the notices that preceded them.
+  const from = entries.seek((one) =>
+    isLoggedEntry(one) ? one.position >= first.position : !isBehind && one.time >= first.time,
+  );
+  const to = entries.seek((one) => isLoggedEntry(one) && one.position > last.position, from);
   const take = (until: number, isBelow: boolean) => {
     for (; next < events.length && (events[next] as LoggedEntry).position < until; next += 1) {
       merged.push(events[next] as LoggedEntry);
@@ -305,22 +299,6 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
     entries: entries.replaced(from, to, merged),
     scrolled: scrolled && { ...scrolled, below: scrolled.below + below },
   };
-}
-
-/** How many notices at the start of the list are older than this time. */
-function noticesBefore(entries: List<RoomEntry>, time: number): number {
-  let at = 0;
-  for (let entry = entries.at(0); entry && !isLoggedEntry(entry) && entry.time < time; entry = entries.at(at)) at += 1;
-  return at;
-}
-
-/** The list offset of the first log entry at or after a log position; the length of the list if there is none. */
-function findPosition(entries: List<RoomEntry>, position: number, from: number): number {
-  for (let at = from; at < entries.length; at += 1) {
-    const entry = entries.at(at);
-    if (isLoggedEntry(entry) && entry.position >= position) return at;
-  }
-  return entries.length;
 }
 
 /** Trims the timeline to its newest entries. Evicted messages can be fetched again. */

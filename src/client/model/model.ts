@@ -77,4 +77,6 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly time: number;
   /** The highest position of the log that was seen. */
   readonly position: number;
+  /** The position of the latest erasure of a person that was applied. */
+  readonly erasedThrough?: number;
 }

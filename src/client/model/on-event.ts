@@ -25,10 +25,10 @@ import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated }
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
 import { onWelcome } from './joining';
-import { dropExpired, onSingleMessage, showListing } from './message-changes';
+import { changeMessages, changesOf, onSingleMessage, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
-import { onMessage, onRoomEvent } from './on-message';
+import { onMessage, onMessageChanged, onRoomEvent } from './on-message';
 import { forgetLog, type RoomModel } from './room';
 import {
   changeCurrent,
@@ -53,12 +53,14 @@ import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
-export function onEvent(model: ChatModel, event: ClientEvent): Updated {
-  if ('purpose' in event) return onResponse(model, event.purpose as Purpose, event);
+export function onEvent(before: ChatModel, event: ClientEvent): Updated {
+  if ('purpose' in event) return onResponse(before, event.purpose as Purpose, event);
+  const model = changesOf(before, event).reduce(changeMessages, before);
   switch (event.type) {
     case 'message':
       return andThen(onMessage(nameRoom(model, event), event), (next) => onReply(next, event));
     case 'room-event':
+      if (event.target || event.event === 'erased') return onMessageChanged(before, nameRoom(model, event), event);
       return onRoomEvent(nameRoom(model, event), event);
     case 'sent':
     case 'ack':
@@ -82,7 +84,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'answer':
       return noEffects(onAnswer(model, event));
     case 'sidebar':
-      return noEffects(onSidebar(dropExpired(event.rows.reduce(nameRoom, model), event), event));
+      return noEffects(onSidebar(event.rows.reduce(nameRoom, model), event));
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':

@@ -1,29 +1,27 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
-import { changesTarget } from '../../chat/messages/event-kinds';
 import { rootOf } from '../../chat/messages/replies';
 import { isConversation, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
-import { afterLater, changesText } from '../session/rooms';
+import { afterLater } from '../session/rooms';
 import { nameOf } from '../text/names';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
 import { leaveRoom } from './drafts';
-import { andThen, type Effect, noEffects, type Updated } from './effects';
+import { andThen, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
 import { onEntered, onLeft, onReturned, showJoined } from './joining';
-import { changeMessages, changeOf } from './message-changes';
+import { changeMessages } from './message-changes';
 import { messageAt } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterRoomEvent, type RoomModel, type RoomViewer } from './room';
 import {
   changeCurrent,
-  changeRooms,
   closeRoom,
   hint,
   inDisplayOrder,
@@ -36,13 +34,11 @@ import {
   viewerOf,
 } from './rooms';
 import { isIdle, MAX_CONVERSATIONS, querySidebar, recountOnServer } from './sidebar';
-import { recountUnread } from './unread';
 
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
-export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
-  const before = event.target ? changeMessages(earlier, changeOf(event)) : earlier;
+export function onMessage(before: ChatModel, event: MessageEvent): Updated {
   const model = { ...before, position: Math.max(before.position, event.position) };
   const room = roomOf(model, event);
   if (room) return addMessage(model, room, event);
@@ -70,9 +66,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   const model = isOwnInvitation
     ? notice(changed, `you invited ${event.room.slice(1)} to #${event.invitation}`)
     : changed;
-  const notification = notificationOf(model, event, viewer, room.level);
-  if (notification) return { model: { ...model, notifiedAt: model.time }, effects: [...effects, notification] };
-  return { model, effects };
+  return notify({ model, effects }, event, viewer, room.level);
 }
 
 /**
@@ -104,51 +98,37 @@ function seesArrive(
   return (isInThread && focused && !isThreadCovered && !thread.scrolled) || (seesEnd && !event.threadOnly);
 }
 
-/** The notification for a new message; undefined if none is due, for example because the user sees the message arrive. */
-function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
+/** Adds a notification of a message if one is due. None is, for example, if the user sees the message arrive. */
+function notify(updated: Updated, event: MessageEvent, viewer: RoomViewer, level: Level): Updated {
+  const { model, effects } = updated;
   const { preferences, notifiedAt, time } = model;
-  if (preferences.notify === 'off' || event.earlier || event.deleted || seesArrive(model, event, viewer))
-    return undefined;
-  if (!isOfOthers(viewer, event) || !notifies(event, level)) return undefined;
+  const how = preferences.notify;
+  if (how === 'off' || event.earlier || event.deleted || seesArrive(model, event, viewer)) return updated;
+  if (!isOfOthers(viewer, event) || !notifies(event, level)) return updated;
   // An absolute difference, because this machine's clock may have been set back.
-  if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return undefined;
+  if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return updated;
   const short = (text: string) =>
     [...sanitizeLine(text.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
-  return {
-    type: 'notify',
-    how: preferences.notify,
-    title,
-    text: short(`${nameOf(model.profiles, event)}: ${event.text}`),
-  };
+  const text = short(`${nameOf(model.profiles, event)}: ${event.text}`);
+  return { model: { ...model, notifiedAt: time }, effects: [...effects, { type: 'notify', how, title, text }] };
 }
 
-/** Notifies the user of an edit that adds them to a loaded message. @param before the model before the edit */
-function notifyOfEdit(before: ChatModel, model: ChatModel, event: RoomEvent): Updated {
-  const room = event.event === 'edit' && event.notifies ? roomOf(before, event) : undefined;
-  const message = room && messageAt(room, event.target);
-  if (!message || message.notifies) return noEffects(model);
+/** Confirms the user's deletion, and notifies them of an edit that adds them to a message. @param before without the change */
+export function onMessageChanged(before: ChatModel, model: ChatModel, event: RoomEvent): Updated {
+  const room = roomOf(before, event);
+  const effects = recountOnServer(room, event);
+  if (event.event === 'delete' && event.session === model.session)
+    return { model: notice(model, 'Message deleted'), effects };
+  const message = room && event.event === 'edit' && event.notifies && messageAt(room, event.target);
+  if (!message || message.notifies) return { model, effects };
   const { earlier, ...edited } = afterLater(message, event);
-  const notification = notificationOf(model, edited, viewerOf(before, room), room.level);
-  return notification ? { model: { ...model, notifiedAt: model.time }, effects: [notification] } : noEffects(model);
+  return notify({ model, effects }, edited, viewerOf(before, room), room.level);
 }
 
 /** Applies a room event. The user may have caused it themselves, here or on another device. */
 export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') return noEffects(event.event === 'nick' ? { ...before, nick: event.text } : before);
-  if (changesTarget(event.event) || event.event === 'erased') {
-    const applied = changeMessages(before, changeOf(event));
-    // Editing or deleting a message may add or remove an unread mention.
-    const recount = (room: RoomModel) =>
-      room.unread > 0 && room.entries !== before.rooms.get(room.key)?.entries
-        ? recountUnread(room, viewerOf(before))
-        : room;
-    const recounted = changesText(event) ? changeRooms(applied, recount) : applied;
-    const { model: changed, effects: notifications } = notifyOfEdit(before, recounted, event);
-    const isOwnDeletion = event.event === 'delete' && event.session === before.session;
-    const effects = [...notifications, ...recountOnServer(roomOf(before, event), event)];
-    return { model: isOwnDeletion ? notice(changed, 'Message deleted') : changed, effects };
-  }
   if (event.again) {
     // A room that is named at the start is opened under that name, before it is known to be a former one.
     const named = event.former ? nameRoom(nameRoom(before, { ...event, room: event.former }), event) : before;

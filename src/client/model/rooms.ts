@@ -3,8 +3,7 @@
 import { fold, isConversation } from '../../chat/names';
 import { addressOf, type RoomRef } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
-import { hasMessage } from './echoes';
-import { appendNotice, type NoticeEntry } from './messages';
+import { appendNotice, entryAt, type NoticeEntry } from './messages';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel, type RoomViewer, withoutOldDivider } from './room';
 
@@ -83,7 +82,8 @@ export function roomAsCurrent(model: ChatModel): ChatModel {
 
 /** Applies `change` to the open thread, if there is one. */
 export function changeOpenThread(model: ChatModel, change: (thread: RoomModel) => RoomModel): ChatModel {
-  return model.thread ? { ...model, thread: { ...model.thread, ...change(model.thread) } } : model;
+  const changed = model.thread && change(model.thread);
+  return model.thread && changed !== model.thread ? { ...model, thread: { ...model.thread, ...changed } } : model;
 }
 
 /** Opens a room. Does nothing if the room is already open. */
@@ -129,7 +129,7 @@ export function releaseName(model: ChatModel, room: RoomModel): ChatModel {
 /** Closes `duplicate`, which the user has opened by another name of `room`, and keeps what they have written there. */
 function absorb(model: ChatModel, room: RoomModel, duplicate: RoomModel): ChatModel {
   const draft = [...new Set([room.draft, duplicate.draft])].filter(Boolean).join('\n');
-  const echoes = [...room.echoes, ...duplicate.echoes].filter(({ position }) => !hasMessage(room.entries, position));
+  const echoes = [...room.echoes, ...duplicate.echoes].filter(({ position }) => !entryAt(room, position));
   const merged = { ...room, draft, cursor: draft.length, echoes, failed: [...room.failed, ...duplicate.failed] };
   const shown = model.current === duplicate ? { ...model, current: room } : model;
   return replaceRoom(closeRoom(shown, duplicate.name), room, merged);

@@ -31,7 +31,7 @@ export function subscribe(model: ChatModel, cause?: ClientEvent): Updated {
   const next = changeRooms(model, (room) =>
     room.people.length === 0 || watchedRooms.includes(room.name) ? room : { ...room, people: [] },
   );
-  const calls = [queryOf('threads'), ...watchedRooms.map((room) => queryOf('names', { room }))];
+  const calls = [queryOf('threads'), queryOf('erasures'), ...watchedRooms.map((room) => queryOf('names', { room }))];
   return { model: { ...next, watchedRooms }, effects: [{ type: 'subscribe', calls }] };
 }
 
@@ -45,6 +45,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
       return onLevels(model, event);
     case 'threads':
       return { ...model, followed: event.rows };
+    case 'erasures':
+      return { ...model, erasedThrough: event.rows.at(-1)?.position ?? 0 };
     case 'names':
       return inRoom(event.args.room, { people: event.rows.map(personOf), wasEntered: true });
     case 'pins':

@@ -28,9 +28,9 @@ import { goToPlace } from './goto';
 import { List } from './list';
 import {
   findMessage,
+  isLoggedEntry,
   isThreadOnly,
   lastMessageOf,
-  loggedEntryBefore,
   messageAt,
   messagesIn,
   scrollToEnd,
@@ -246,7 +246,7 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
 }
 
 function targetMessageIndex(room: RoomModel): number | undefined {
-  const last = possibleTargets(room, 0).at(-1) ?? loggedEntryBefore(room.entries, viewEnd(room));
+  const last = possibleTargets(room, 0).at(-1) ?? room.entries.findLast(isLoggedEntry, viewEnd(room));
   return room.highlighted ?? (last?.index || undefined);
 }
 

@@ -6,6 +6,7 @@ import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { isIgnored, type Viewer } from '../text/relevance';
 import { type Effect, sendQuery } from './effects';
+import { firstLoggedEntry, isLoggedEntry, mapEntries, messagesBefore } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { closeRoom, inDisplayOrder, openRoomOf, roomOf, roomsOf, viewerOf } from './rooms';
@@ -87,7 +88,11 @@ function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: V
   // A conversation that a live message has opened only guesses that everything before that message was read.
   const wasGuess = awaitsMarker || (!counted && !isShown && unread > 0);
   const isAdopted = wasGuess || wasMarkedUnread || row.read > readThrough;
-  const room = markReadTo({ ...before, counted: row }, isAdopted ? row.read : readThrough, viewer);
+  const room = markReadTo(
+    { ...aboveFloor(before, row.floor), counted: row },
+    isAdopted ? row.read : readThrough,
+    viewer,
+  );
   const hasMoved = isAdopted || unread === 0;
   const isNew = unread === 0 && room.unread > 0 && counted !== undefined;
   return {
@@ -103,5 +108,16 @@ function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: V
     opensAtUnread: room.opensAtUnread || isNew,
     // The divider of the room on screen stays when its messages have been read.
     divider: room.unread > 0 ? (hasMoved ? room.readThrough : room.divider) : isShown ? room.divider : undefined,
+  };
+}
+
+/** Removes the events that retention has deleted together with the messages up to `floor`. */
+function aboveFloor(room: RoomModel, floor: number): RoomModel {
+  if (floor <= (room.counted?.floor ?? 0)) return room;
+  const oldest = firstLoggedEntry(room.entries);
+  return {
+    ...mapEntries(room, (entry) => (isLoggedEntry(entry) && messagesBefore(entry) < floor ? undefined : entry)),
+    earlier: oldest && messagesBefore(oldest) <= floor ? 'none' : room.earlier,
+    highlighted: (room.highlighted ?? 0) > floor ? room.highlighted : undefined,
   };
 }

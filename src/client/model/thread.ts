@@ -157,10 +157,8 @@ export function unreadThreadsIn({ followed, thread }: ChatModel, { key, name }: 
 // ---- Fetching -----------------------------------------------------------------------------------------------------
 
 function queryPage(thread: ThreadModel, part: ThreadPart, page: { before?: number; after?: number } = {}): Effect {
-  return queryFor(
-    { type: 'thread', draftId: thread.draftId, part },
-    { type: 'thread', room: thread.name, index: thread.root, ...page },
-  );
+  const { draftId, name: room, root: index } = thread;
+  return queryFor({ type: 'thread', draftId, part }, { type: 'thread', room, index, ...page });
 }
 
 /** Fetches the replies before or after the loaded ones. If the view is at the end, `later` skips to the last page. */

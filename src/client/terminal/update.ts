@@ -7,14 +7,14 @@ import { isConversation, nicksIn } from '../../chat/names';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
 import { andThen, noEffects, sendQuery } from '../model/effects';
-import { answeredBy, changeMessages, changeOf } from '../model/message-changes';
+import { answeredBy, changesOf } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
 import { withNotice as addNotice, notice, roomOf } from '../model/rooms';
 import { closeThread, inThread } from '../model/thread';
 import { afterChange, type Opening, onFocus, opening } from '../model/update';
-import type { ClientEvent, RoomEvent } from '../session/events';
+import type { ClientEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
 import { answerLines } from '../text/events';
 import { EMPTY_KILL_RING } from './input/editor';
@@ -25,7 +25,7 @@ import { onLookup } from './input/switcher';
 import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
 import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
 import { paneOf } from './view/layout';
-import { endClusterQuery, onCluster, openInbox, queryCluster } from './view/overlay';
+import { CLUSTER_PANE_ID, endClusterQuery, openInbox, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 import { hasConnectionProblem } from './view/status';
 
@@ -145,8 +145,9 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
 function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   const { chat } = state;
   if (event.type === 'cluster') {
-    const shown = onCluster(state, event);
-    return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
+    if (event.id !== CLUSTER_PANE_ID)
+      return withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
+    return noEffects(endClusterQuery({ ...state, servers: { event, time: chat.time } }, event));
   }
   if (event.type === 'error' && event.id === LISTED_PROFILES_ID) return noEffects(state);
   if (event.type === 'answer' && event.what === 'profiles' && event.id === LISTED_PROFILES_ID) {
@@ -159,7 +160,7 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   const { model, effects } = onEvent(event.type === 'answer' && event.messages ? closeThread(chat) : chat, event);
   if (event.type === 'inbox') return noEffects(openInbox({ ...state, chat: model }));
   const hint = keyHint(model, event);
-  return withChat(windowAfter(state, event), {
+  return withChat(forgetDeleted(endClusterQuery(state, event), model, event), {
     model: hint ? notice(model, hint) : model,
     effects: [...effects, ...queryListedProfiles(chat, event)],
   });
@@ -173,13 +174,6 @@ function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
   return [sendQuery({ type: 'query', what: 'profiles', args }, LISTED_PROFILES_ID)];
 }
 
-/** Applies a session event to the parts of the window's state that are outside the chat model. */
-function windowAfter(state: WindowState, event: ClientEvent): WindowState {
-  if (event.type === 'error') return endClusterQuery(state, event.id);
-  const isDeletion = event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased');
-  return isDeletion ? purgeDeleted(state, event) : state;
-}
-
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
 function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   if (event.type === 'answer' && event.what === 'absent' && chat.outsiders)
@@ -189,13 +183,16 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   return undefined;
 }
 
-/** Removes a deleted message from the copy view (F3). If the user wrote it, also clears the input history, which has its text. */
-function purgeDeleted(state: WindowState, event: RoomEvent): WindowState {
+/** Removes deleted messages from the copy view (F3). The user's own also clear the input history, which has their text. */
+function forgetDeleted(state: WindowState, after: ChatModel, event: ClientEvent): WindowState {
   const { chat, bareRoom } = state;
-  const room = roomOf(chat, event);
+  const isEdit = event.type === 'room-event' && event.event === 'edit';
+  const isOutdated =
+    bareRoom && !isEdit && focusOf(after) !== focusOf(chat) && changesOf(chat, event).some((one) => one.removesText);
+  const next = isOutdated ? { ...state, bareRoom: focusOf(after) } : state;
+  if (event.type !== 'room-event' || event.event !== 'delete') return next;
   const editors = new Map(state.editors);
-  if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
-  if (chat.thread && answeredBy(chat.thread, event)?.author === chat.person) editors.delete(chat.thread.draftId);
-  const isFrozen = bareRoom && bareRoom.key === room?.key;
-  return { ...state, editors, bareRoom: isFrozen ? focusOf(changeMessages(chat, changeOf(event))) : bareRoom };
+  for (const room of [roomOf(chat, event), chat.thread])
+    if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
+  return { ...next, editors };
 }

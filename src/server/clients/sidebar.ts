@@ -3,6 +3,7 @@
 import { mayStartMessages } from '../../chat/access/preconditions';
 import { mayRead } from '../../chat/access/visibility';
 import { attentionIn } from '../../chat/features/inbox';
+import { ErasedPeople } from '../../chat/features/people';
 import { closedThrough, markerOf } from '../../chat/features/read-markers';
 import { ignores } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
@@ -180,12 +181,12 @@ function factsOf(chat: ChatState, person: PersonKey, room: Room) {
 }
 
 /** Tells subscribed clients which of their rows a round has changed in a way that they cannot work out from its events. */
-export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, { attention, runs }: Applied): void {
+export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, { attention }: Applied): void {
   const changed = new Map<PersonKey, string>();
   for (const { person, room = '' } of attention)
     changed.set(person, (changed.get(person) ?? room) === room ? room : '');
   // An erased person may have written in any room, also in one that gets no event about the erasure.
-  if (runs.some(({ kind }) => kind === 'erased')) for (const { person } of clients.all()) changed.set(person, '');
+  if (chat.table(ErasedPeople).changes.length > 0) for (const { person } of clients.all()) changed.set(person, '');
   for (const [person, key] of changed) {
     const watching = clients.liveOf(person).filter(({ watchesSidebar }) => watchesSidebar);
     if (watching.length === 0 || (key !== '' && !mayRead(chat, person, key))) continue;

@@ -271,7 +271,7 @@ describe("a room's members", () => {
     expect(nicks(story)).toEqual([]);
     story.effects();
     story.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
-    expect(story.subscribed).toMatchObject([{}, { what: 'names', args: { room: 'lobby' } }]);
+    expect(story.subscribed).toMatchObject([{}, {}, { what: 'names', args: { room: 'lobby' } }]);
     expect(story.effects()).toMatchObject([{}, { query: { type: 'history' } }]);
   });
 

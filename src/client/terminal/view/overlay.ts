@@ -8,7 +8,7 @@ import { type InboxItem, inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { continueSearch, foundItems, openFound } from '../../model/search';
 import { closeThread } from '../../model/thread';
-import type { ClusterEvent, StatusEvent } from '../../session/events';
+import type { ClientEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOrDateOf } from '../../text/dates';
 import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
@@ -61,7 +61,7 @@ const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
 const KEEPING_KEYS = new Set(['l', 'z']);
 
 /** The ID of the F2 pane's status query, which distinguishes its result from that of a typed command. */
-const ID = 'cluster pane';
+export const CLUSTER_PANE_ID = 'cluster pane';
 
 /** Opens the cluster pane (F2) and queries the cluster status. The query is repeated on every tick while the pane is open. */
 export function openCluster(state: WindowState): WindowUpdated {
@@ -73,19 +73,15 @@ export function queryCluster(state: WindowState): WindowUpdated {
   if (overlay?.type !== 'cluster' || overlay.isRequested || state.chat.connection.server === 0) return noEffects(state);
   return {
     model: { ...state, overlay: { ...overlay, isRequested: true } },
-    effects: [sendQuery({ type: 'cluster' }, ID)],
+    effects: [sendQuery({ type: 'cluster' }, CLUSTER_PANE_ID)],
   };
 }
 
-/** Stores a cluster report for the cluster pane (F2). @returns undefined if the report answers some other query */
-export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
-  return event.id === ID ? endClusterQuery({ ...state, servers: { event, time: state.chat.time } }, ID) : undefined;
-}
-
 /** Lets the cluster pane (F2) query again, after its status query was answered or has failed. Other query IDs are ignored. */
-export function endClusterQuery(state: WindowState, id: string | undefined): WindowState {
+export function endClusterQuery(state: WindowState, event: ClientEvent): WindowState {
   const { overlay } = state;
-  return id === ID && overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
+  const isOver = overlay?.type === 'cluster' && 'id' in event && event.id === CLUSTER_PANE_ID;
+  return isOver ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
 }
 
 /** Handles the keys that close, scroll or select in an overlay. @returns undefined for all other keys */

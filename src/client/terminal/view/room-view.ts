@@ -16,7 +16,6 @@ import {
   isHidden,
   isLoggedEntry,
   isThreadOnly,
-  loggedEntryBefore,
   messagesBefore,
   type RoomEntry,
   shownNick,
@@ -259,7 +258,7 @@ export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: 
   const at = room.entries.length - 1 - below;
   // `hidden` rows of the bottom entry are off screen. Its first row is always shown, so a one-row entry is fully visible.
   const isCut = hidden > 0 && at >= 0 && heightOf(room, at, pane) > 1;
-  return loggedEntryBefore(room.entries, isCut ? at : at + 1)?.index ?? 0;
+  return room.entries.findLast(isLoggedEntry, isCut ? at : at + 1)?.index ?? 0;
 }
 
 export function isGapVisible(room: RoomModel, pane: Pane): boolean {
