@@ -142,7 +142,7 @@ const QUERIES = `
   content            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   content:ticket     R..    RPC    RP.    R..    R..    .P.    ...    ...    ...    ...    ...    ...
   branding           yes    yes    yes    yes    yes    yes    .      yes    yes    yes    yes    yes
-  erasures           yes    yes    yes    yes    yes    yes    .      yes    yes    yes    yes    yes
+  erasures           yes    yes    yes    yes    yes    yes    .      yes    .      .      .      .
   content:guessed     .       .      .        .        .     .    .     .      .        .      .       .
   chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   chunk:other         .       .      .        .        .     .    .     .      .        .      .       .

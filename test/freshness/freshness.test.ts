@@ -2,41 +2,23 @@
 import fc from 'fast-check';
 import { DESCRIPTIONS } from './commands';
 import { INCIDENTS, Scene, type Step } from './scene';
-import type { Aspect } from './shown';
 
-/** Aspects that still differ, each with an example. Once one is fixed, its example belongs in `EXAMPLES`. */
-const STILL_DIFFERENT: readonly (readonly [readonly Aspect[], readonly Step[]])[] = [
-  [
-    ['thread participants'],
-    [
-      ['dan', { type: 'nick', nick: 'rob' }],
-      ['ann', { type: 'nick', nick: 'dan' }],
-    ],
-  ],
-  [
-    ['sidebar'],
-    [
-      ['sleep', 0],
-      ['ann', { type: 'kick', room: 'dev', who: 'gus', text: '' }],
-      ['ann', { type: 'delete-room', room: 'dev', confirmed: true }],
-    ],
-  ],
-];
-
+/** Regressions. They share two sequences, because each sequence starts a cluster. */
 const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
-  'the erasure of somebody who had left, while it slept': [
+  'somebody who had left was erased, and a room was lost and deleted, while it slept': [
     ['dan', { type: 'leave', room: 'dev', text: '' }],
     ['dan', { type: 'leave', room: 'ops', text: '' }],
     ['reopen', 0],
     ['sleep', 0],
     ['ann', { type: 'erase-person', who: 'dan', confirmed: true }],
+    ['ann', { type: 'kick', room: 'ops', who: 'gus', text: '' }],
+    ['ann', { type: 'delete-room', room: 'ops', confirmed: true }],
   ],
-  'a username has passed to somebody else': [
+  'a username changed hands, another device followed a thread, and people returned to a room': [
     ['dan', { type: 'nick', nick: 'rob' }],
     ['ann', { type: 'nick', nick: 'dan' }],
-  ],
-  'unfollowing a thread on another device': [['bea', { type: 'follow', room: 'dev', index: 1, on: false }]],
-  'returning to a room that changed meanwhile': [
+    ['ann', { type: 'follow', room: 'dev', index: 1, on: true }],
+    ['ann', { type: 'remove-person', who: 'rob', text: '' }],
     ['bea', { type: 'leave', room: 'dev', text: '' }],
     ['ann', { type: 'kick', room: 'dev', who: 'gus', text: '' }],
     ['cat', { type: 'edit', room: 'dev', index: 1, text: 'edited' }],
@@ -52,24 +34,19 @@ const NEVER_APPLIED: Readonly<Record<string, string>> = {
 const FREQUENT = ['say', 'say', 'say', 'direct', 'edit', 'delete', 'react', 'join', 'leave', 'nick', ...INCIDENTS];
 const step = fc.tuple(fc.constantFrom(...DESCRIPTIONS.keys(), ...FREQUENT, ...FREQUENT), fc.nat(999_999));
 
-async function play(steps: readonly Step[], tries?: number) {
+/** @returns the kinds of commands that were refused */
+async function check(steps: readonly Step[], tries?: number) {
   const scene = new Scene(steps.some(([kind]) => kind === 'failover') ? 3 : 1);
   try {
     await scene.start();
     const refused = [];
     for (const one of steps) if (!(await scene.take(one, tries))) refused.push(one[0]);
-    return { refused, story: scene.story, differences: await scene.differences() };
+    const differences = await scene.differences();
+    if (differences.length > 0) throw new Error([...scene.story, '', ...differences.slice(0, 10)].join('\n'));
+    return refused;
   } finally {
     scene.close();
   }
-}
-
-/** @returns the kinds of commands that were refused */
-async function check(steps: readonly Step[], tries?: number): Promise<readonly string[]> {
-  const { refused, story, differences } = await play(steps, tries);
-  const found = differences.filter(({ aspect }) => !STILL_DIFFERENT.some(([known]) => known.includes(aspect)));
-  if (found.length > 0) throw new Error([...story, '', ...found.slice(0, 10).map(({ text }) => text)].join('\n'));
-  return refused;
 }
 
 test('an open client shows what a fresh one shows after a random sequence of commands and outages', () => {
@@ -92,11 +69,3 @@ test('the test generator produces an accepted instance of every public command, 
 
 for (const [situation, steps] of Object.entries(EXAMPLES))
   test(`an open client shows what a fresh one shows after ${situation}`, async () => void (await check(steps)));
-
-test.each(STILL_DIFFERENT)(
-  'known limitation: a long-running client differs from a newly opened one in the aspects %j',
-  async (aspects, steps) => {
-    const { differences } = await play(steps);
-    expect([...new Set(differences.map(({ aspect }) => aspect))]).toEqual(expect.arrayContaining([...aspects]));
-  },
-);

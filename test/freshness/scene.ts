@@ -10,7 +10,7 @@ import { WARDEN } from '../sim/config';
 import { planOf } from '../sim/plan';
 import { PushRun } from '../sim/push-run';
 import { inventCommand, pick } from './commands';
-import { type Aspect, listedRooms, shownOfChat, shownOfRoom } from './shown';
+import { listedRooms, shownOfChat, shownOfRoom } from './shown';
 import { Window } from './window';
 
 /** People by their first usernames. Ann is the admin, and Gus is a guest. The first three have a window. */
@@ -20,11 +20,6 @@ type Person = (typeof PEOPLE)[number];
 /** A given command and its sender; or a kind of command or of incident, and the seed of its details. */
 export type Step = readonly [Person, Command] | readonly [kind: string, seed: number];
 export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait', 'reopen'];
-
-export interface Difference {
-  readonly aspect: Aspect;
-  readonly text: string;
-}
 
 const DEFAULTS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 /** Retention and erasure run often enough to happen within a sequence. */
@@ -149,10 +144,10 @@ export class Scene {
   }
 
   /** Compares each open window with a fresh one of the same person: first what is on screen, and then every room. */
-  async differences(): Promise<readonly Difference[]> {
+  async differences(): Promise<readonly string[]> {
     await this.untilIdle(this.windows);
     await this.wait(SETTLE_MS);
-    const found: Difference[] = [];
+    const found: string[] = [];
     for (const open of this.windows.filter(({ client }) => !client.state.ended)) {
       const fresh = new Window(this.run, open.key);
       const compare = async (where: string, shown: (model: ChatModel) => object) => {
@@ -175,11 +170,13 @@ export class Scene {
     return found;
   }
 
-  /** Draws twice, because drawing a person fetches their profile. */
+  /** Draws repeatedly, because drawing a person fetches their profile. */
   private async draw(windows: readonly Window[], shown: (model: ChatModel) => object): Promise<readonly object[]> {
     await this.untilIdle(windows);
-    for (const { model } of windows) shown(model);
-    await this.untilIdle(windows);
+    for (let count = 0; count < 2; count += 1) {
+      for (const { model } of windows) shown(model);
+      await this.untilIdle(windows);
+    }
     return windows.map(({ model }) => shown(model));
   }
 
@@ -197,14 +194,13 @@ export class Scene {
   }
 }
 
-function differencesOf(open: unknown, fresh: unknown, where: string, path: readonly string[] = []): Difference[] {
+function differencesOf(open: unknown, fresh: unknown, where: string): string[] {
   if (isDeepStrictEqual(open, fresh)) return [];
   if (isRecord(open) && isRecord(fresh))
     return Object.keys({ ...open, ...fresh }).flatMap((key) =>
-      differencesOf(open[key], fresh[key], where, [...path, key]),
+      differencesOf(open[key], fresh[key], `${where}, ${key}`),
     );
-  const text = `${where}, ${path.join(', ')}: ${JSON.stringify(open)}, but fresh ${JSON.stringify(fresh)}`;
-  return [{ aspect: path[0] as Aspect, text }];
+  return [`${where}: ${JSON.stringify(open)}, but fresh ${JSON.stringify(fresh)}`];
 }
 
 function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

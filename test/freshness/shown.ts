@@ -1,4 +1,5 @@
 /** What the terminal and the web app display of a model, by aspect. Only this file of the test reads the model's contents. */
+import { repliersOf } from '../../src/chat/messages/replies';
 import { countsOf } from '../../src/client/model/attention';
 import { answeredBy } from '../../src/client/model/message-changes';
 import { isHidden, messagesIn } from '../../src/client/model/messages';
@@ -51,12 +52,10 @@ export function shownOfRoom(model: ChatModel) {
     authors: byMessage(drawn),
     'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),
     'thread summaries': byMessage(({ thread }) => thread && [thread.count, thread.lastTime]),
-    'thread participants': byMessage(({ thread }) => thread?.nicks),
+    'thread participants': byMessage(({ thread }) => repliersOf(thread).map(drawn)),
     quotes: onScreen(current)
       .flatMap((one) => answeredBy(current, one) ?? [])
       .map((one) => shownText(one)),
     following: thread && onScreen(thread).length > 0 ? thread.isFollowed : undefined,
   };
 }
-
-export type Aspect = keyof ReturnType<typeof shownOfChat> | keyof ReturnType<typeof shownOfRoom>;

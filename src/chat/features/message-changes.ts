@@ -141,9 +141,9 @@ export const messageChanges = feature({
       format: ({ nick, target }) => `${nick} replied to message ${target}`,
       onTarget: (
         { replies = [], thread }: Replied & Summarized,
-        { replyIndex, nick, time = 0 },
+        { replyIndex, nick, author, time = 0 },
       ): Replied & Summarized => ({
-        thread: withReply(thread, { index: replyIndex, nick, time }),
+        thread: withReply(thread, { index: replyIndex, nick, author, time }),
         replies: replies.includes(replyIndex) ? replies : [...replies, replyIndex].slice(-MAX_REPLIES),
       }),
       outlivesTarget: true,
@@ -153,8 +153,8 @@ export const messageChanges = feature({
     event('thread', {
       details: THREAD_SUMMARY,
       format: ({ target, count }) => `message ${target} has ${formatReplyCount(count)}`,
-      onTarget: (_: Summarized, { count, nicks, lastTime, lastIndex }): Summarized => ({
-        thread: { count, nicks, lastTime, lastIndex },
+      onTarget: (_: Summarized, { count, nicks, authors, lastTime, lastIndex }): Summarized => ({
+        thread: { count, nicks, authors, lastTime, lastIndex },
       }),
       badges: ({ thread }: Summarized) => {
         const label = thread && formatReplyCount(thread.count);

@@ -31,6 +31,8 @@ export const THREAD_SUMMARY = {
   count,
   /** The people who replied last, the latest first. */
   nicks: listOf(text),
+  /** Their numbers, in the same order; 0 for somebody without an account. */
+  authors: listOf(count),
   /** The time and the index of the last reply. */
   lastTime: count,
   lastIndex: count,
@@ -44,11 +46,22 @@ const MAX_SUMMARY_NICKS = 5;
 /** Adds a reply to a summary, unless the summary already includes it. */
 export function withReply(
   summary: ThreadSummary | undefined,
-  { index, nick, nickNow = nick, time }: { index: number; nick: string; nickNow?: string | undefined; time: number },
+  { index, nick, author = 0, time }: { index: number; nick: string; author?: number | undefined; time: number },
 ): ThreadSummary {
   if (summary && summary.lastIndex >= index) return summary;
-  const nicks = [nickNow, ...(summary?.nicks.filter((one) => one !== nickNow) ?? [])].slice(0, MAX_SUMMARY_NICKS);
-  return { count: Math.min((summary?.count ?? 0) + 1, MAX_COUNTED_REPLIES), nicks, lastTime: time, lastIndex: index };
+  const others = repliersOf(summary).filter((one) => (one.author || one.nick) !== (author || nick));
+  const latest = [{ nick, author }, ...others].slice(0, MAX_SUMMARY_NICKS);
+  const people = { nicks: latest.map((one) => one.nick), authors: latest.map((one) => one.author ?? 0) };
+  return {
+    count: Math.min((summary?.count ?? 0) + 1, MAX_COUNTED_REPLIES),
+    ...people,
+    lastTime: time,
+    lastIndex: index,
+  };
+}
+
+export function repliersOf(summary: ThreadSummary | undefined) {
+  return summary?.nicks.map((nick, at) => ({ nick, author: summary.authors[at] || undefined })) ?? [];
 }
 
 export function formatReplyCount(count: number, max = MAX_COUNTED_REPLIES): string {

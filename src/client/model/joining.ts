@@ -8,6 +8,7 @@ import { joinFirstRoom, noEffects, type Updated } from './effects';
 import { fetchFirstMessages } from './fetch-messages';
 import { isLoggedEntry, mapEntries } from './messages';
 import type { ChatModel } from './model';
+import { isJoined } from './room';
 import {
   changeRoom,
   closeRoom,
@@ -31,8 +32,8 @@ export interface Joining {
   readonly leftRooms: readonly number[];
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
   readonly defaultRoom: string | undefined;
-  /** Rooms shown from the web app's offline copy, until the servers report which rooms the user is in. */
-  readonly assumedRooms: readonly string[];
+  /** The names or keys of open rooms that the user may not be in: from the web app's offline copy, or missing from a welcome. */
+  readonly assumedRooms: readonly (string | number)[];
   /** The key of the room that was shown when the person last asked to join one. */
   readonly joinedFrom: number | undefined;
   /** The case-folded names of the rooms that are joined at the start without being shown. */
@@ -56,8 +57,11 @@ export function onReturned(model: ChatModel, { room: name, roomId, position }: R
 }
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */
-export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
+export function onEntered(before: ChatModel, event: RoomEvent): ChatModel {
   const { room } = event;
+  const isOther = (one: string | number) => findRoom(before, one) !== findRoom(before, room);
+  const others = [...before.rooms.keys()].filter(isOther);
+  const model = { ...inJoinedOrder(before, others), assumedRooms: before.assumedRooms.filter(isOther) };
   const by = event.event === 'join' && event.by;
   const text = `${by ? `${by} added you to` : 'you joined'} ${roomLabel(room)}`;
   return showJoined(model, event) ?? notice(model, text + hint(model, `: /join ${room} shows it`));
@@ -92,7 +96,11 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
   const opened = listed
     .filter(({ room }) => !isConversation(room) || findRoom(next, room))
     .reduce(openJoinedRoom, next);
-  return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(opened, rooms), rooms) : opened);
+  const joined = roomsOf(opened).filter((room) => isJoined(room) && !isConversation(room.name));
+  const known = person === model.person ? joined.map(({ key }) => key) : model.assumedRooms;
+  const confirmed = new Set(rooms.map((name) => findRoom(opened, name)));
+  const checked = { ...opened, assumedRooms: known.filter((one) => !confirmed.has(findRoom(opened, one))) };
+  return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(checked), rooms) : checked);
 }
 
 /** Opens a room that the user is in. */
@@ -104,18 +112,16 @@ function openJoinedRoom(model: ChatModel, { room: name, roomId }: RoomRef): Chat
   }));
 }
 
-/** Closes rooms restored from the browser's cache that the user is no longer in, unless they have pending posts. */
-function closeStaleRooms(model: ChatModel, joined: readonly string[]): ChatModel {
-  const joinedKeys = new Set(joined.map(fold));
-  const stale = model.assumedRooms.filter(
-    (name) => !joinedKeys.has(fold(name)) && findRoom(model, name)?.echoes.length === 0,
-  );
-  const kept = stale.reduce((next, name) => notice(closeRoom(next, name), notIn(model, name)), model);
+/** Closes the rooms that the user is no longer in, unless they have pending posts. A deleted room has no events that say so. */
+export function closeStaleRooms(model: ChatModel): ChatModel {
+  const open = model.assumedRooms.flatMap((one) => findRoom(model, one) ?? []);
+  const stale = open.filter(({ echoes, isKicked }) => echoes.length === 0 && !isKicked);
+  const kept = stale.reduce((next, { name }) => notice(leaveRoom(next, name), notIn(model, name)), model);
   return { ...kept, assumedRooms: [] };
 }
 
 /** Sorts rooms in join order, then direct conversations, so that the room list is numbered alike in all the user's clients. */
-function inJoinedOrder(model: ChatModel, joined: readonly string[]): ChatModel {
+function inJoinedOrder(model: ChatModel, joined: readonly (string | number)[]): ChatModel {
   const all = [...new Set([...joined.flatMap((name) => findRoom(model, name) ?? []), ...model.rooms.values()])];
   return inDisplayOrder(inOrder(model, all));
 }

@@ -24,7 +24,7 @@ import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
-import { onWelcome } from './joining';
+import { closeStaleRooms, onWelcome } from './joining';
 import { changeMessages, changesOf, onSingleMessage, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
@@ -73,7 +73,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'welcome':
       return onWelcome(model, event);
     case 'status':
-      return onStatus(model, event);
+      return onStatus(event.state === 'online' ? closeStaleRooms(model) : model, event);
     case 'restored':
       return noEffects(onRestored(model, event));
     case 'error':

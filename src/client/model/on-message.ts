@@ -152,7 +152,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = [querySidebar(event.room)];
   if (room?.wasEntered) return { model, effects };
-  const entered = { model: onEntered(inDisplayOrder(model), event), effects };
+  const entered = { model: onEntered(model, event), effects };
   const isBack = room?.isKicked || model.leftRooms.includes(event.roomId ?? 0);
   const loaded = isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;
   return andThen(loaded, (next) => resumeAfterJoin(next, event.room));

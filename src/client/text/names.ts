@@ -24,9 +24,10 @@ export function profileOf(
 export function nameParts(profiles: Profiles, who: Named): readonly [name: string, nick: string | undefined] {
   const profile = profileOf(profiles, who);
   if (profile) return [profile.name || profile.nick, profile.displayName === profile.name ? undefined : profile.nick];
+  // Somebody who is gone or hidden must not pass for the present holder of their nick.
+  if (profile === null) return [who.author && profiles?.of(who.nick) ? `_${who.nick}` : who.nick, undefined];
   // Until the profile arrives, use the name that came with the message, in the form that programs get.
-  const displayName = profile === null ? undefined : who.displayName;
-  const [name, nick] = displayName?.split(' (@') ?? [];
+  const [name, nick] = who.displayName?.split(' (@') ?? [];
   return [name || (who.nickNow ?? who.nick), nick?.slice(0, -1)];
 }
 

@@ -90,7 +90,8 @@ export function* readPageWithThreads(view: RoomView, before: number, limit: numb
     if (sources.length === 0) continue;
     const replies = (yield* unlessDamaged(listReplies(view, sources, root, COUNTED))) ?? [];
     const summary = replies.reduceRight<ThreadSummary | undefined>((sum, run) => {
-      return withReply(sum, { index: replyIndexOf(run), nick: view.nickNow(run) ?? run.nick, time: run.time });
+      const { nick, author, time } = run;
+      return withReply(sum, { index: replyIndexOf(run), nick: view.nickNow(run) ?? nick, author, time });
     }, undefined);
     if (summary)
       later.push({

@@ -1,15 +1,18 @@
 /** The buttons below a message. Most are left out of the Tab order, because the message's menu offers the same actions. */
 
+import { useContext } from 'preact/hooks';
 import type { Command } from '../../chat/commands';
+import { repliersOf } from '../../chat/messages/replies';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { folded } from '../../client/text/folding';
-import { badgesFor, isIgnored, isOwn } from '../../client/text/relevance';
+import { nameOf } from '../../client/text/names';
+import { badgesFor, isOwn, withoutIgnored } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
-import { Avatar } from './avatar';
+import { Avatar, Profiles } from './avatar';
 import { dayOf } from './day';
 import { Icon } from './icon';
 import { boundsOf } from './menu';
@@ -40,6 +43,7 @@ export function MessageButton({ chat, message, pane, isUnfolded }: Props & { isU
 /** A message's labels, reactions and thread summary. */
 export function Badges({ chat, message, pane }: Props) {
   const { settings, person } = chat.model;
+  const profiles = useContext(Profiles);
   const badges = badgesFor(message, settings.ignored, person).filter(
     ({ opensThread }) => !(opensThread && pane === 'thread'),
   );
@@ -48,7 +52,7 @@ export function Badges({ chat, message, pane }: Props) {
     chat.post({ ...command, room: chat.model.current.name, index: message.index } as Command);
   const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
   const { thread } = message;
-  const nicks = thread?.nicks.filter((nick) => !isIgnored(settings.ignored, { nick })) ?? [];
+  const repliers = withoutIgnored(settings.ignored, repliersOf(thread));
   const labels = badges.filter(({ command, opensThread }) => !command && !opensThread);
   return (
     <div class="badges">
@@ -84,12 +88,12 @@ export function Badges({ chat, message, pane }: Props) {
         <button
           type="button"
           class="replies"
-          title={sanitizeLine(nicks.join(', '))}
+          title={sanitizeLine(repliers.map((one) => nameOf(profiles, one)).join(', '))}
           tabIndex={-1}
           onClick={() => showThread(chat, message)}
         >
-          {nicks.map((nick) => (
-            <Avatar key={nick} nick={nick} size="small" />
+          {repliers.map((one, at) => (
+            <Avatar key={at} nick={one.nick} of={one} size="small" />
           ))}
           {replies.label}{' '}
           <small>

@@ -3,7 +3,7 @@
  * as many as the pane can show. Pure.
  */
 
-import { formatReplyCount, formatUnreadReplies } from '../../../chat/messages/replies';
+import { formatReplyCount, formatUnreadReplies, repliersOf } from '../../../chat/messages/replies';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import { formatUnread } from '../../model/attention';
@@ -29,8 +29,8 @@ import type { ProfileLookup } from '../../session/profiles';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
-import { guestMark, nameOf, namesOf } from '../../text/names';
-import { badgesFor, isIgnored, isMention, type Viewer } from '../../text/relevance';
+import { guestMark, nameOf } from '../../text/names';
+import { badgesFor, isMention, type Viewer, withoutIgnored } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
@@ -366,11 +366,8 @@ function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane
   if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
   const when = clockOrDateOf(thread.lastTime, pane.now);
-  const nicks = namesOf(
-    pane.profiles,
-    thread.nicks.filter((nick) => !isIgnored(pane.ignored, { nick })),
-  ).join(', ');
-  const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, nicks]
+  const names = withoutIgnored(pane.ignored, repliersOf(thread)).map((one) => nameOf(pane.profiles, one));
+  const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
   return row(marginOf(pane, pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
