@@ -40,6 +40,10 @@ test('the chat has no import cycle, not even one of types', () => {
   expect(cyclesAmong([...files, back]).join('\n')).toContain('chat/ids.ts → chat/features/index.ts');
 });
 
+test('the client has no import cycle, not even one of types', () => {
+  expect(cyclesAmong(SOURCES.filter((file) => file.path.startsWith('client/')))).toEqual([]);
+});
+
 test('the balancer never imports the code that decodes payloads', () => {
   expect(packagesBehind('balancer/core.ts', SOURCES)).not.toContain('msgpackr');
   expect(packagesBehind('balancer/process.ts', SOURCES)).not.toContain('msgpackr');

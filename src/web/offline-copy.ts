@@ -6,9 +6,9 @@
 import type { Profile } from '../chat/features/profiles';
 import { fold, isConversation, nicksIn } from '../chat/names';
 import { List } from '../client/model/list';
-import type { RoomEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
-import { asPast, isJoined, type RoomModel } from '../client/model/room';
+import { asPast, isJoined } from '../client/model/room';
+import type { RoomEntry, RoomModel } from '../client/model/room-model';
 import { changeRoom, changeRooms, findRoom, inOrder, roomsOf } from '../client/model/rooms';
 import { type Ignored, isIgnored } from '../client/text/relevance';
 

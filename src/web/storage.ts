@@ -1,5 +1,7 @@
 /** Browser storage for this device's key, unconfirmed posts, drafts and preferences. */
-import { type Drafts, mergeDrafts } from '../client/model/drafts';
+
+import { mergeDrafts } from '../client/model/drafts';
+import type { Drafts } from '../client/model/model';
 import { fromOldDrafts, fromOldOutbox } from '../client/model/old-drafts';
 import type { DeviceKey } from '../client/session/identity';
 import { type Outbox, SavedSession } from '../client/session/saved-session';

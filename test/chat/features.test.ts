@@ -1,11 +1,12 @@
 /** Checks what is derived from each feature's description: names, encodings and JSON. */
+
 import fc from 'fast-check';
 import { GroupCommand, PUBLIC_COMMANDS } from '../../src/chat/commands';
 import { FEATURES } from '../../src/chat/features';
 import { ALL_MESSAGE_KINDS, type Detailed, encodeDetails, KINDS } from '../../src/chat/messages/event-kinds';
 import { eventsOf, runOf } from '../../src/chat/messages/events';
 import { parseJsonInput } from '../../src/client/commands/input';
-import { eventOf } from '../../src/client/session/rooms';
+import { eventOf } from '../../src/client/session/log-events';
 import { fromRow, record, toRow } from '../../src/lib/schema';
 import { WireRuns } from '../../src/protocol/wire/events';
 import { BlockWriter, runsOf } from '../../src/store/history/block';

@@ -2,7 +2,7 @@ import { type Command, messagesNeededBy, PLACEHOLDER, versionNeededBy } from '..
 import { MAX_PINS_IN_ROOM, MAX_PINS_OF_ONE, Pins } from '../../src/chat/features/pins';
 import type { SessionId } from '../../src/chat/ids';
 import type { MessageEvent } from '../../src/client/session/events';
-import { eventOf, withLater } from '../../src/client/session/rooms';
+import { eventOf, withLater } from '../../src/client/session/log-events';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';

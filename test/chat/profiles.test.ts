@@ -8,7 +8,7 @@ import { refuseNick } from '../../src/chat/people/nicks';
 import type { Person } from '../../src/chat/people/people';
 import { freeUsername } from '../../src/chat/people/usernames';
 import type { ChatState } from '../../src/chat/state/state';
-import { eventOf } from '../../src/client/session/rooms';
+import { eventOf } from '../../src/client/session/log-events';
 import { ServerHarness, say } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';

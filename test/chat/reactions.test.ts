@@ -1,6 +1,6 @@
 import type { Command } from '../../src/chat/commands';
 import type { MessageEvent } from '../../src/client/session/events';
-import { eventOf, withLater } from '../../src/client/session/rooms';
+import { eventOf, withLater } from '../../src/client/session/log-events';
 import { badgesFor, type Ignored } from '../../src/client/text/relevance';
 import { ALICE, BOB, id, verdicts, World } from './world';
 

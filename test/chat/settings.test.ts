@@ -3,7 +3,7 @@
 import type { Command } from '../../src/chat/commands';
 import { DEFAULT_SETTINGS, MAX_KEYWORDS, ownSettings } from '../../src/chat/features/settings';
 import { isPaused } from '../../src/chat/notifications/quiet-hours';
-import { refusalOf } from '../../src/client/session/posts';
+import { refusalOf } from '../../src/client/session/sendable';
 import { keyFor } from '../people';
 import { ServerHarness } from '../server/harness';
 import { ALICE, BOB, restored, World } from './world';

@@ -1,10 +1,11 @@
 /** What the terminal and the web app display of a model, by aspect. Only this file of the test reads the model's contents. */
+
 import { repliersOf } from '../../src/chat/messages/replies';
 import { countsOf } from '../../src/client/model/attention';
 import { answeredBy } from '../../src/client/model/message-changes';
 import { isHidden, messagesIn } from '../../src/client/model/messages';
 import type { ChatModel } from '../../src/client/model/model';
-import type { RoomModel } from '../../src/client/model/room';
+import type { RoomModel } from '../../src/client/model/room-model';
 import { roomsBySection } from '../../src/client/model/settings';
 import type { MessageEvent } from '../../src/client/session/events';
 import { shownText } from '../../src/client/text/events';

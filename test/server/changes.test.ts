@@ -6,7 +6,7 @@ import { EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_UNERASED_OF_ONE } from '../../sr
 import { eventsOf } from '../../src/chat/messages/events';
 import { queryOf } from '../../src/chat/queries';
 import type { MessageEvent } from '../../src/client/session/events';
-import { eventOf, withLater } from '../../src/client/session/rooms';
+import { eventOf, withLater } from '../../src/client/session/log-events';
 import { executeTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { personKey } from '../people';

@@ -8,7 +8,7 @@ import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
 import { addressOf } from '../../chat/rooms/address';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
-import { refusalOf } from '../session/posts';
+import { refusalOf } from '../session/sendable';
 import { badOption, commandOf, messageCommandOf } from './arguments';
 import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
 import { errorOf, SynodError } from './error';

@@ -10,29 +10,8 @@ import { isIgnored } from '../text/relevance';
 import { noEffects, sendCommand, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import type { RoomModel } from './room-model';
 import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom } from './rooms';
-
-export interface Attention {
-  /** Notification levels that differ from the default, by case-folded room name. Kept for rooms that are opened later. */
-  readonly levels: ReadonlyMap<string, Level>;
-  /** The people whom the user's last message named, but who are not in its room. */
-  readonly outsiders: { readonly room: string; readonly nicks: readonly string[] } | undefined;
-  /** The contents of the inbox; undefined unless it is open. */
-  readonly inbox: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
-  /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
-  readonly typists: readonly { readonly room: number | undefined; readonly nick: string; readonly time: number }[];
-  /** The room and time of the user's latest typing notification. */
-  readonly typed: { readonly room: string; readonly time: number } | undefined;
-}
-
-export const NO_ATTENTION: Attention = {
-  levels: new Map(),
-  outsiders: undefined,
-  inbox: undefined,
-  typists: [],
-  typed: undefined,
-};
 
 /** Max people who are tracked as typing at the same time. */
 const MAX_TYPISTS = 32;

@@ -16,38 +16,8 @@ import { searchNames } from '../text/names';
 import { setDraft } from './drafts';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { messagesIn } from './messages';
-import type { ChatModel } from './model';
+import type { Candidate, ChatModel, Menu, Typed } from './model';
 import { findRoom, roomsOf } from './rooms';
-
-export interface Completion {
-  /** The completion menu; undefined while it is closed. */
-  readonly menu: Menu | undefined;
-  /** The rooms that the server last found, and the text that it searched their names for. */
-  readonly foundRooms: readonly string[];
-  readonly foundFor: string;
-  /** The draft as it was when the room list was requested. The answer updates the menu only if the draft is unchanged. */
-  readonly completing: string;
-}
-
-export const NO_COMPLETION: Completion = { menu: undefined, foundRooms: [], foundFor: '', completing: '' };
-
-export interface Menu extends Typed {
-  readonly candidates: readonly Candidate[];
-  /** The index of the selected candidate, which has been inserted into the draft. */
-  readonly at: number;
-}
-
-/** The text that the user typed before and after the cursor, without any inserted candidate. */
-interface Typed {
-  readonly before: string;
-  readonly after: string;
-}
-
-export interface Candidate {
-  readonly text: string;
-  /** A short explanation in the menu. */
-  readonly note: string;
-}
 
 /** Max candidates in a menu. More emoji than this may match, but a longer menu would be useless. */
 const MAX_CANDIDATES = 100;

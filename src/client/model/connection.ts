@@ -1,40 +1,25 @@
 /** The connection's status. Pure. */
 
-import type { DiscontinuityEvent, StatusEvent } from '../session/events';
+import type { StatusEvent } from '../session/events';
 import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { querySidebar } from './sidebar';
-
-export interface Connection {
-  readonly connection: StatusEvent;
-  /** When the status last stopped being `online`, in milliseconds since the epoch; undefined while it is online. */
-  readonly troubleSince: number | undefined;
-  /** Set until the client first comes online. Before `connecting.until`, being offline is not shown as an error. */
-  readonly connecting: FirstConnection | undefined;
-  /** The latest warning that messages failed to reach this client; undefined if there was none, or the user dismissed it. */
-  readonly alarm: DiscontinuityEvent | undefined;
-}
-
-interface FirstConnection {
-  /** The progress text to show. */
-  readonly what: string;
-  /** The deadline for connecting, in milliseconds since the epoch. */
-  readonly until: number;
-}
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
 const CONNECT_MS = 5000;
 /** The longer time allowed for the first connection if this command also starts the cluster, as `synod demo` does. */
 const START_MS = 30_000;
 
-export function firstConnection(time: number, startsCluster = false): Connection {
+export function firstConnection(
+  time: number,
+  startsCluster = false,
+): Pick<ChatModel, 'connection' | 'troubleSince' | 'connecting'> {
   return {
     connection: { type: 'status', state: 'connecting', server: 0, reason: 'looking for the cluster' },
     troubleSince: time,
     connecting: startsCluster
       ? { what: 'starting the cluster', until: time + START_MS }
       : { what: 'connecting', until: time + CONNECT_MS },
-    alarm: undefined,
   };
 }
 

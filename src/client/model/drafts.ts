@@ -1,27 +1,10 @@
 /** Drafts: the unsent text of each room. They are saved for the next run, and survive the closing of their room. Pure. */
+
 import { fold, roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
-import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import type { ChatModel, Drafts, RoomDraft } from './model';
+import type { RoomModel } from './room-model';
 import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, roomsOf } from './rooms';
-
-/** Drafts that belong to no open room. */
-export interface ClosedDrafts {
-  /** Saved drafts of rooms that are not open yet. */
-  readonly drafts: Drafts;
-  /** The latest draft whose room was closed. The user can paste it into another room. */
-  readonly orphanedDraft: { readonly text: string } | undefined;
-  /** A counter that gives each newly opened room a unique `draftId`. */
-  readonly draftIds: number;
-}
-
-export interface RoomDraft {
-  readonly name: string;
-  readonly text: string;
-}
-
-/** Drafts in the order of the rooms. Those of rooms that are not open yet come last. */
-export type Drafts = readonly RoomDraft[];
 
 /** Max drafts that are saved for the next run. */
 export const MAX_DRAFTS = 256;

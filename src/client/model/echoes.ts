@@ -4,29 +4,11 @@
  */
 
 import type { AckEvent, CancelledEvent, MessageEvent, SentEvent } from '../session/events';
+import { marksOf } from '../session/log-events';
 import type { PostCommand } from '../session/posts';
-import { marksOf } from '../session/rooms';
 import { List } from './list';
-import {
-  appendNotice,
-  type DisplayedMessage,
-  entryAt,
-  type FailedEntry,
-  type RoomEntry,
-  scrollToEnd,
-} from './messages';
-import type { RoomModel } from './room';
-
-/** `queued`: not sent yet. `sent`: in flight. `committed`: in the log. */
-export type EchoState = 'queued' | 'sent' | 'committed';
-
-export interface Echo extends DisplayedMessage {
-  readonly id: string;
-  readonly state: EchoState;
-  readonly inRoom?: true;
-  /** The post's position in the log; 0 until it is committed. */
-  readonly position: number;
-}
+import { appendNotice, entryAt, scrollToEnd } from './messages';
+import type { Echo, EchoState, FailedEntry, RoomEntry, RoomModel } from './room-model';
 
 /** Max failed posts that a room keeps for `/retry`. */
 const MAX_FAILED = 200;

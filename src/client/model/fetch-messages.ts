@@ -15,7 +15,8 @@ import {
   viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
-import { afterHistory, earlierMessages, type RoomModel, type Scrolled } from './room';
+import { afterHistory, earlierMessages } from './room';
+import type { RoomModel, Scrolled } from './room-model';
 import {
   changeCurrent,
   changeRoom,

@@ -11,8 +11,9 @@ import type { Query } from '../session/queries';
 import { noEffects, type PurposeOf, queryFor, sendCommand, sendQuery, type Updated } from './effects';
 import { addPage } from './fetch-messages';
 import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
-import type { ChatModel } from './model';
-import { isJoined, type RoomModel } from './room';
+import type { ChatModel, Destination } from './model';
+import { isJoined } from './room';
+import type { RoomModel } from './room-model';
 import {
   changeCurrent,
   changeRoom,
@@ -27,25 +28,6 @@ import {
   viewerOf,
 } from './rooms';
 import { firstUnreadAfter, lastIndexOf } from './unread';
-
-export interface Destination {
-  /** Identifies the pending query of this jump. Answers to earlier queries are ignored. */
-  readonly pending?: object | undefined;
-  /** The index of the message to show; undefined until the server has resolved it. */
-  readonly index: number | undefined;
-  /** The destination's room, while the jump waits for that room to be joined. */
-  readonly joining?: string;
-  /** Set if a room opens at its first unread message. That message is not selected. */
-  readonly isOpening?: true;
-  /** The key of the room that was shown when the user started the jump. */
-  readonly from: number;
-  /** The log position that the user typed; undefined for other kinds of destination. */
-  readonly position: number | undefined;
-  /** Whether the room's name is from a link, and may have belonged to another room when that was made. */
-  readonly isNameUnchecked?: true;
-  /** A notice to add once the message is shown; '' for none. */
-  readonly remark: string;
-}
 
 /** How many messages are fetched when jumping to a message that is not loaded. */
 const MESSAGES_AROUND = 100;

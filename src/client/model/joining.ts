@@ -25,21 +25,6 @@ import {
 } from './rooms';
 import { closeThread } from './thread';
 
-export interface Joining {
-  /** The room that is shown at the start, before it is joined. */
-  readonly firstRoom: string;
-  /** The IDs of the latest rooms that the user has left. */
-  readonly leftRooms: readonly number[];
-  /** The room to join if the server reports that the user is in no room; undefined after that report. */
-  readonly defaultRoom: string | undefined;
-  /** The names or keys of open rooms that the user may not be in: from the web app's offline copy, or missing from a welcome. */
-  readonly assumedRooms: readonly (string | number)[];
-  /** The key of the room that was shown when the person last asked to join one. */
-  readonly joinedFrom: number | undefined;
-  /** The case-folded names of the rooms that are joined at the start without being shown. */
-  readonly otherRooms: readonly string[];
-}
-
 const MAX_LEFT_ROOMS = 256;
 
 export function onLeft(model: ChatModel, { room, roomId = 0 }: RoomRef): ChatModel {

@@ -9,22 +9,12 @@ import type { RowOf } from '../../chat/queries';
 import type { RoomRef } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { ClientEvent, MessageEvent } from '../session/events';
-import { afterLater, changesText } from '../session/rooms';
+import { afterLater, changesText } from '../session/log-events';
 import { answerLines } from '../text/events';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
-import {
-  appendNotice,
-  type Listing,
-  type LoggedEntry,
-  mapEntries,
-  messageAt,
-  messagesIn,
-  type NoticeEntry,
-  replaceMessage,
-  viewEnd,
-} from './messages';
+import { appendNotice, mapEntries, messageAt, messagesIn, replaceMessage, viewEnd } from './messages';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import type { Listing, LoggedEntry, NoticeEntry, RoomModel } from './room-model';
 import { changeCurrent, changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 

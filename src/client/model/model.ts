@@ -5,25 +5,14 @@
 
 import type { BrandingRow } from '../../chat/features/pictures';
 import type { OwnSettings } from '../../chat/features/settings';
+import type { Level } from '../../chat/notifications/notification-levels';
 import type { RowOf } from '../../chat/queries';
 import type { PreferenceName, Preferences } from '../../config/preferences';
-import type { UploadEvent } from '../session/events';
+import type { DiscontinuityEvent, FoundEvent, InboxEvent, StatusEvent, UploadEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
-import type { Attention } from './attention';
-import type { Completion } from './completion';
-import type { Connection } from './connection';
-import type { ClosedDrafts } from './drafts';
-import type { Destination } from './goto';
-import type { Joining } from './joining';
-import type { NoticeEntry } from './messages';
-import type { ReadMarkers } from './read-markers';
-import type { RoomModel } from './room';
-import type { Posting } from './run-command';
-import type { Search } from './search';
-import type { ThreadModel } from './thread';
+import type { NoticeEntry, RoomModel, ThreadModel } from './room-model';
 
-/** The whole UI state. Each interface that it extends is documented in the file that updates those fields. */
-export interface ChatModel extends Attention, Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
+export interface ChatModel {
   readonly nick: string;
   /** The user's numeric ID; 0 until the session has been opened. */
   readonly person: number;
@@ -57,7 +46,7 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
-  readonly destination: Destination | undefined;
+  readonly destination?: Destination | undefined;
   /** Queued notices, for a UI that shows them outside the timeline. If undefined, notices go into the room's timeline. */
   readonly notices?: readonly NoticeEntry[];
   /** Whether notices leave out hints about commands, for a user who has only used buttons. */
@@ -70,7 +59,7 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly isThreadCovered?: boolean;
   /** The message whose thread a command or a jump has asked for. `afterChange` opens it. */
   readonly wantedThread?: { readonly room: string; readonly index: number } | undefined;
-  readonly search: Search | undefined;
+  readonly search?: Search | undefined;
   /** Uploads in progress, in the order in which they are sent. */
   readonly uploads: readonly UploadEvent[];
   /** The time of the last event, milliseconds since the epoch. */
@@ -79,4 +68,143 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly position: number;
   /** The position of the latest erasure of a person that was applied. */
   readonly erasedThrough?: number;
+  /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
+  readonly newlyRead: readonly RoomModel[];
+
+  // The connection (connection.ts)
+  readonly connection: StatusEvent;
+  /** When the status last stopped being `online`, in milliseconds since the epoch; undefined while it is online. */
+  readonly troubleSince?: number | undefined;
+  /** Set until the client first comes online. Before `connecting.until`, being offline is not shown as an error. */
+  readonly connecting: FirstConnection | undefined;
+  /** The latest warning that messages failed to reach this client; undefined if there was none, or the user dismissed it. */
+  readonly alarm?: DiscontinuityEvent | undefined;
+
+  // Joining rooms (joining.ts)
+  /** The room that is shown at the start, before it is joined. */
+  readonly firstRoom: string;
+  /** The IDs of the latest rooms that the user has left. */
+  readonly leftRooms: readonly number[];
+  /** The room to join if the server reports that the user is in no room; undefined after that report. */
+  readonly defaultRoom: string | undefined;
+  /** The names or keys of open rooms that the user may not be in: from the web app's offline copy, or missing from a welcome. */
+  readonly assumedRooms: readonly (string | number)[];
+  /** The key of the room that was shown when the person last asked to join one. */
+  readonly joinedFrom?: number | undefined;
+  /** The case-folded names of the rooms that are joined at the start without being shown. */
+  readonly otherRooms: readonly string[];
+
+  // Posting (run-command.ts)
+  /** A counter of posted commands, whose value is the ID of the latest one. */
+  readonly posts: number;
+  /** The longest message, in bytes of UTF-8. */
+  readonly maxTextBytes: number;
+  /** The command that is awaiting the user's confirmation. Cleared when they enter something else. */
+  readonly confirmation?: PendingConfirmation | undefined;
+  /** The room of the user's latest `/join`, and that command's ID. */
+  readonly joining?: { readonly room: string; readonly id: string } | undefined;
+  /** The room of the user's latest `/leave`, and that command's ID. */
+  readonly leaving?: { readonly room: string; readonly id: string } | undefined;
+  /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
+  readonly entered?:
+    | { readonly typed: string; readonly room: number; readonly root: number | undefined; readonly id: string }
+    | undefined;
+  /** Whether the session is being closed. */
+  readonly quitting: boolean;
+
+  // Drafts that belong to no open room (drafts.ts)
+  /** Saved drafts of rooms that are not open yet. */
+  readonly drafts: Drafts;
+  /** The latest draft whose room was closed. The user can paste it into another room. */
+  readonly orphanedDraft?: { readonly text: string } | undefined;
+  /** A counter that gives each newly opened room a unique `draftId`. */
+  readonly draftIds: number;
+
+  // Completion (completion.ts)
+  /** The completion menu; undefined while it is closed. */
+  readonly menu?: Menu | undefined;
+  /** The rooms that the server last found, and the text that it searched their names for. */
+  readonly foundRooms: readonly string[];
+  readonly foundFor: string;
+  /** The draft as it was when the room list was requested. The answer updates the menu only if the draft is unchanged. */
+  readonly completing: string;
+
+  // Notification levels, the inbox and typing (attention.ts)
+  /** Notification levels that differ from the default, by case-folded room name. Kept for rooms that are opened later. */
+  readonly levels: ReadonlyMap<string, Level>;
+  /** The people whom the user's last message named, but who are not in its room. */
+  readonly outsiders?: { readonly room: string; readonly nicks: readonly string[] } | undefined;
+  /** The contents of the inbox; undefined unless it is open. */
+  readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
+  /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
+  readonly typists: readonly { readonly room: number | undefined; readonly nick: string; readonly time: number }[];
+  /** The room and time of the user's latest typing notification. */
+  readonly typed?: { readonly room: string; readonly time: number } | undefined;
+}
+
+interface FirstConnection {
+  /** The progress text to show. */
+  readonly what: string;
+  /** The deadline for connecting, in milliseconds since the epoch. */
+  readonly until: number;
+}
+
+/** A destructive command, which is executed only when it is entered a second time. */
+interface PendingConfirmation {
+  readonly typed: string;
+  readonly room: string;
+  /** The ID under which the unconfirmed command was posted. */
+  readonly id: string;
+  /** Whether the user has been warned of what the command would delete. */
+  readonly isWarned: boolean;
+}
+
+export interface RoomDraft {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Drafts in the order of the rooms. Those of rooms that are not open yet come last. */
+export type Drafts = readonly RoomDraft[];
+
+export interface Menu extends Typed {
+  readonly candidates: readonly Candidate[];
+  /** The index of the selected candidate, which has been inserted into the draft. */
+  readonly at: number;
+}
+
+/** The text that the user typed before and after the cursor, without any inserted candidate. */
+export interface Typed {
+  readonly before: string;
+  readonly after: string;
+}
+
+export interface Candidate {
+  readonly text: string;
+  /** A short explanation in the menu. */
+  readonly note: string;
+}
+
+export interface Destination {
+  /** Identifies the pending query of this jump. Answers to earlier queries are ignored. */
+  readonly pending?: object | undefined;
+  /** The index of the message to show; undefined until the server has resolved it. */
+  readonly index: number | undefined;
+  /** The destination's room, while the jump waits for that room to be joined. */
+  readonly joining?: string;
+  /** Set if a room opens at its first unread message. That message is not selected. */
+  readonly isOpening?: true;
+  /** The key of the room that was shown when the user started the jump. */
+  readonly from: number;
+  /** The log position that the user typed; undefined for other kinds of destination. */
+  readonly position: number | undefined;
+  /** Whether the room's name is from a link, and may have belonged to another room when that was made. */
+  readonly isNameUnchecked?: true;
+  /** A notice to add once the message is shown; '' for none. */
+  readonly remark: string;
+}
+
+export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
+  /** Whether a query is pending. */
+  readonly isRequested: boolean;
 }

@@ -1,5 +1,6 @@
 /** Keeps the texts that release 0.3.0 saved. They become drafts, because nobody can tell whether they were posted before the export. */
-import type { Drafts } from './drafts';
+
+import type { Drafts } from './model';
 
 /** The commands with a text, by their numbers in 0.3.0: a message, a direct message and an edit. */
 const [SAY, DIRECT, EDIT] = [0, 1, 448];

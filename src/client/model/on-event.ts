@@ -29,7 +29,8 @@ import { changeMessages, changesOf, onSingleMessage, showListing } from './messa
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onMessageChanged, onRoomEvent } from './on-message';
-import { forgetLog, type RoomModel } from './room';
+import { forgetLog } from './room';
+import type { RoomModel } from './room-model';
 import {
   changeCurrent,
   changeOpenThread,

@@ -6,7 +6,7 @@ import type { Level } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
-import { afterLater } from '../session/rooms';
+import { afterLater } from '../session/log-events';
 import { nameOf } from '../text/names';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
@@ -19,7 +19,8 @@ import { onEntered, onLeft, onReturned, showJoined } from './joining';
 import { changeMessages } from './message-changes';
 import { messageAt } from './messages';
 import type { ChatModel } from './model';
-import { afterMessage, afterRoomEvent, type RoomModel, type RoomViewer } from './room';
+import { afterMessage, afterRoomEvent, type RoomViewer } from './room';
+import type { RoomModel } from './room-model';
 import {
   changeCurrent,
   closeRoom,

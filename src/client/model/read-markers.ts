@@ -5,7 +5,8 @@ import { type Effect, noEffects, sendCommand, type Updated } from './effects';
 import { showFirstUnread } from './goto';
 import { messageAt, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
-import { isJoined, type RoomModel, type Scrolled } from './room';
+import { isJoined } from './room';
+import type { RoomModel, Scrolled } from './room-model';
 import {
   changeCurrent,
   changeRooms,
@@ -17,11 +18,6 @@ import {
   viewerOf,
 } from './rooms';
 import { advanceRead, firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo } from './unread';
-
-export interface ReadMarkers {
-  /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
-  readonly newlyRead: readonly RoomModel[];
-}
 
 /**
  * Implemented by the view: the indexes of the current room's first and last visible message. It may return undefined if it cannot

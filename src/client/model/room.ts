@@ -1,21 +1,19 @@
-/** The state of one room or direct conversation (timeline, members, read position, draft), and how events update it. Pure. */
+/** How events update one room or direct conversation. Pure. */
 
 import type { MemberRow } from '../../chat/features/membership';
 import { isConversation, nicksIn } from '../../chat/names';
-import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
-import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import { usualLevel } from '../../chat/notifications/notification-levels';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
-import { kindOf, marksOf } from '../session/rooms';
+import { kindOf, marksOf } from '../session/log-events';
 import { eventText, shownText } from '../text/events';
 import type { Viewer } from '../text/relevance';
-import { type Echo, withoutEchoOf } from './echoes';
+import { withoutEchoOf } from './echoes';
 import { List } from './list';
 import {
   addEarlierEntry,
   addNewEntry,
   dropNewest,
   dropOldest,
-  type FailedEntry,
   firstLoggedEntry,
   insertEntries,
   isThreadOnly,
@@ -23,109 +21,9 @@ import {
   MAX_ENTRIES_SCROLLED,
   mapEntries,
   messagesBefore,
-  type RoomEntry,
 } from './messages';
+import type { Person, RoomEntry, RoomModel } from './room-model';
 import { afterNewMessage, recountUnread } from './unread';
-
-export interface RoomModel {
-  /** Identifies the room in this client, which may open it by name before it knows the ID. A thread has the key of its room. */
-  readonly key: number;
-  /** The room's ID on the servers; 0 until they have sent it. */
-  readonly id: number;
-  /** The display name; `@nick` for a direct conversation. */
-  readonly name: string;
-  /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
-  readonly root?: number;
-  /** In a thread: whether the next reply is also sent to the room. */
-  readonly inRoom?: boolean;
-  /** Whether most entries are hidden replies, so that more entries than usual must be kept to fill the screen. */
-  readonly isSparse?: true;
-  readonly entries: List<RoomEntry>;
-  /** The user's posts that are shown as pending until they come back from the server, oldest first. */
-  readonly echoes: readonly Echo[];
-  /** Posts that failed. Kept even after they are evicted from the timeline, because their text is stored nowhere else. */
-  readonly failed: readonly FailedEntry[];
-  readonly topic: string;
-  /** Whether only invited people can read the room. */
-  readonly isPrivate: boolean;
-  /** Whether the user was kicked. The room stays open so that they can see what happened. */
-  readonly isKicked: boolean;
-  readonly level: Level;
-  /** The indexes of the long messages that the user has expanded. */
-  readonly unfolded: readonly number[];
-  /** The people in the room, in the order of joining. Empty unless rows.ts has subscribed to them. */
-  readonly people: readonly Person[];
-  /** Whether the members have been loaded since the last kick. A further join, as after a restore, is then not announced. */
-  readonly wasEntered: boolean;
-  /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
-  readonly latest: number;
-  /** The server's latest count of the unread messages. */
-  readonly counted: SidebarRow | undefined;
-  /** Whether the user is a member whose read marker has not arrived yet. Until then nothing is counted or marked as read. */
-  readonly awaitsMarker: boolean;
-  /** The read marker that the servers have, or that is on its way to them. */
-  readonly sentMarker: number;
-  /** Whether to scroll to the first unread message when the user next looks at the room. */
-  readonly opensAtUnread: boolean;
-  /** Set by "Mark unread": looking at the room marks nothing as read until the user has left it. */
-  readonly isKeptUnread: boolean;
-  /** How many messages of others are unread outside of threads, including those that are not loaded. */
-  readonly unread: number;
-  /** How many of the unread messages mention the user or are direct messages. */
-  readonly mentions: number;
-  /** The index of the last message that was read; undefined if it is not known yet. */
-  readonly readThrough: number | undefined;
-  /** Where the "new messages" divider is drawn: after the message with this index; undefined for no divider. */
-  readonly divider: number | undefined;
-  /** Messages up to this index are known to be deleted. */
-  readonly deletedThrough: number;
-  /** The end (exclusive message index) of the range of missing messages being fetched; undefined if no such fetch is pending. */
-  readonly gapRequested: number | undefined;
-  /** The index of the message that the user selected, or that the last `/goto` found. */
-  readonly highlighted: number | undefined;
-  /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
-  readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
-  /** The indexes of the loaded messages whose reactions, pin or thread summary must be fetched again. */
-  readonly outdated: ReadonlySet<number>;
-  /** The indexes of the pinned messages, once a view has subscribed to them. They are fetched like the parents of replies. */
-  readonly pinned: readonly number[];
-  /** Whether the timeline has ever held a reply. If not, scanning it for replies is skipped. */
-  readonly hasReplies: boolean;
-  /** Whether the timeline has ever held a notice that lists messages, such as pins. If not, scanning for one is skipped. */
-  readonly hasListing: boolean;
-  /** The scroll position; undefined if the room is scrolled to its latest message. */
-  readonly scrolled: Scrolled | undefined;
-  /** Whether older messages can be fetched. `unrequested`: nothing was fetched yet, so the latest page is fetched automatically. */
-  readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
-  /** The text that the user has typed in this room and not sent. */
-  readonly draft: string;
-  /** The cursor's offset in the draft, in UTF-16 units. */
-  readonly cursor: number;
-  /** Identifies the draft even after it moves to another room, so that a view can keep its own state for it. */
-  readonly draftId: number;
-}
-
-/** A room's scroll position. It is measured from the end, so that prepending older messages does not move the view. */
-export interface Scrolled {
-  /** How many timeline entries come after the last visible one. */
-  readonly below: number;
-  /** How much of the last visible entry is cut off, in a unit that the view chooses. The model only stores it. */
-  readonly hidden: number;
-  /** Notices that arrived while scrolled up. The UI shows them separately, because the end of the timeline is off screen. */
-  readonly notices: readonly string[];
-}
-
-export interface Person {
-  readonly nick: string;
-  /** Whether this person has marked themselves as away. */
-  readonly away: boolean;
-  /** Whether this person is currently disconnected. */
-  readonly offline: boolean;
-  /** Whether this person is a moderator of the room. */
-  readonly moderator: boolean;
-  /** Whether this is a bot or a webhook. */
-  readonly bot: boolean;
-}
 
 /** The information about the user that a room needs to count unread messages and mentions. */
 export interface RoomViewer extends Viewer {

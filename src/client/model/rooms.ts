@@ -3,9 +3,10 @@
 import { fold, isConversation } from '../../chat/names';
 import { addressOf, type RoomRef } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
-import { appendNotice, entryAt, type NoticeEntry } from './messages';
+import { appendNotice, entryAt } from './messages';
 import type { ChatModel } from './model';
-import { newRoom, type RoomModel, type RoomViewer, withoutOldDivider } from './room';
+import { newRoom, type RoomViewer, withoutOldDivider } from './room';
+import type { NoticeEntry, RoomModel } from './room-model';
 
 /** The name of the placeholder room that is shown while the user is in no room. It holds only notices. */
 export const NO_ROOM = '';

@@ -7,7 +7,8 @@ import { answerLines } from '../text/events';
 import { onLevels } from './attention';
 import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { isJoined, personOf, type RoomModel } from './room';
+import { isJoined, personOf } from './room';
+import type { RoomModel } from './room-model';
 import { changeRoom, changeRooms, findRoom, notice } from './rooms';
 import { onSettings } from './settings';
 

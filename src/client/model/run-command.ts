@@ -12,9 +12,9 @@ import { reviewBefore } from '../commands/people';
 import type { MessageCommand } from '../commands/table';
 import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
+import { kindOf } from '../session/log-events';
 import { isPostCommand } from '../session/posts';
 import type { Query } from '../session/queries';
-import { kindOf } from '../session/rooms';
 import { withEmoji } from '../text/emoji';
 import { eventText } from '../text/events';
 import { folded } from '../text/folding';
@@ -39,7 +39,7 @@ import {
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
-import type { RoomModel } from './room';
+import type { RoomModel } from './room-model';
 import {
   changeCurrent,
   changeRoom,
@@ -55,48 +55,10 @@ import {
 import { startSearch } from './search';
 import { lastIndexOf, markAllRead } from './unread';
 
-export interface Posting {
-  /** A counter of posted commands, whose value is the ID of the latest one. */
-  readonly posts: number;
-  /** The longest message, in bytes of UTF-8. */
-  readonly maxTextBytes: number;
-  /** The command that is awaiting the user's confirmation. Cleared when they enter something else. */
-  readonly confirmation: PendingConfirmation | undefined;
-  /** The room of the user's latest `/join`, and that command's ID. */
-  readonly joining: { readonly room: string; readonly id: string } | undefined;
-  /** The room of the user's latest `/leave`, and that command's ID. */
-  readonly leaving: { readonly room: string; readonly id: string } | undefined;
-  /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
-  readonly entered:
-    | { readonly typed: string; readonly room: number; readonly root: number | undefined; readonly id: string }
-    | undefined;
-  /** Whether the session is being closed. */
-  readonly quitting: boolean;
-}
-
-/** A destructive command, which is executed only when it is entered a second time. */
-interface PendingConfirmation {
-  readonly typed: string;
-  readonly room: string;
-  /** The ID under which the unconfirmed command was posted. */
-  readonly id: string;
-  /** Whether the user has been warned of what the command would delete. */
-  readonly isWarned: boolean;
-}
-
 /** From this many members on, the user has to confirm `@channel`. */
 const LARGE_ROOM = 10;
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
-
-export const INITIAL_POSTING = {
-  posts: 0,
-  confirmation: undefined,
-  joining: undefined,
-  leaving: undefined,
-  entered: undefined,
-  quitting: false,
-} as const;
 
 /** Executes the draft and clears it. Input that is rejected stays in the draft, so that the user can correct it. */
 export function enter(model: ChatModel): Updated {

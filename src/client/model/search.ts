@@ -2,17 +2,12 @@
 
 import { linkTo } from '../commands/history-location';
 import { searchFor } from '../commands/queries';
-import type { ClientEvent, FoundEvent, FoundMessage } from '../session/events';
+import type { ClientEvent, FoundMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
 import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import { goToPlace } from './goto';
-import type { ChatModel } from './model';
+import type { ChatModel, Search } from './model';
 import { errorNotice } from './rooms';
-
-export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
-  /** Whether a query is pending. */
-  readonly isRequested: boolean;
-}
 
 /** Max results kept for one search. */
 const MAX_MESSAGES = 1000;

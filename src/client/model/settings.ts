@@ -8,7 +8,7 @@ import type { AnswerEvent } from '../session/events';
 import { clockOf, dateTimeOf, isSameDay, localTimeZone } from '../text/dates';
 import { settingsLines } from '../text/events';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import type { RoomModel } from './room-model';
 import { changeRooms, notice, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 

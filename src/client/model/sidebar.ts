@@ -8,7 +8,7 @@ import { isIgnored, type Viewer } from '../text/relevance';
 import { type Effect, sendQuery } from './effects';
 import { firstLoggedEntry, isLoggedEntry, mapEntries, messagesBefore } from './messages';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import type { RoomModel } from './room-model';
 import { closeRoom, inDisplayOrder, openRoomOf, roomOf, roomsOf, viewerOf } from './rooms';
 import { isFavourite } from './settings';
 import { lastIndexOf, markReadTo } from './unread';

@@ -35,20 +35,9 @@ import {
 } from './messages';
 import type { ChatModel } from './model';
 import { AT_END, hasScrolledToEnd, type VisibleMessages } from './read-markers';
-import { newRoom, type RoomModel } from './room';
+import { newRoom } from './room';
+import type { RoomModel, ThreadModel } from './room-model';
 import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, showRoom } from './rooms';
-
-export interface ThreadModel extends RoomModel {
-  readonly root: number;
-  /** Whether there are replies after the loaded ones. `earlier` says the same about those between the root and the loaded ones. */
-  readonly later: 'none' | 'maybe' | 'requested';
-  readonly isFollowed: boolean;
-  readonly inRoom: boolean;
-  /** Whether the last query for replies failed. Then replies are fetched only on request, to avoid a loop of errors. */
-  readonly hasFailed: boolean;
-  /** The last read marker that the servers have, and when it was sent. */
-  readonly marked: { readonly index: number; readonly time: number };
-}
 
 /** The command ID of a read marker. The user is not told if one is refused. */
 export const THREAD_MARKER = 'thread marker';

@@ -2,12 +2,13 @@
  * A room's read position and unread counts, without its threads. The server counts up to some message (`room.counted`). This file
  * subtracts what the user has read since, and adds later messages. While the read position is unknown, nothing is unread. Pure.
  */
+
 import { isConversation } from '../../chat/names';
 import { canBeUnread } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent } from '../session/events';
 import { concerns, isIgnored, isOwn, type Viewer } from '../text/relevance';
 import { findAfter, lastLoggedEntry } from './messages';
-import type { RoomModel } from './room';
+import type { RoomModel } from './room-model';
 
 type Counts = Pick<RoomModel, 'unread' | 'mentions'>;
 type ReadPosition = Partial<Pick<RoomModel, keyof Counts | 'readThrough' | 'divider' | 'opensAtUnread'>>;

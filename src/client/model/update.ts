@@ -9,20 +9,17 @@ import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
-import { NO_ATTENTION, tellTyping } from './attention';
-import { NO_COMPLETION } from './completion';
+import { tellTyping } from './attention';
 import { firstConnection } from './connection';
-import type { Drafts } from './drafts';
 import { andThen, joinFirstRoom, noEffects, sendCommand, type Updated } from './effects';
 import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
 import { goToPlace } from './goto';
 import { fetchSingleMessages } from './message-changes';
-import type { ChatModel } from './model';
+import type { ChatModel, Drafts } from './model';
 import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessages } from './read-markers';
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { subscribe } from './rows';
-import { INITIAL_POSTING } from './run-command';
 import { updateThread } from './thread';
 
 /** Options for the initial model. */
@@ -67,10 +64,14 @@ function emptyModel(options: Opening, time: number): ChatModel {
   const { nick, room, preferences = DEFAULT_PREFERENCES, drafts = [], otherRooms = [] } = options;
   return {
     ...firstConnection(time, options.startsCluster),
-    ...INITIAL_POSTING,
+    posts: 0,
+    quitting: false,
     newlyRead: [],
-    ...NO_COMPLETION,
-    ...NO_ATTENTION,
+    foundRooms: [],
+    foundFor: '',
+    completing: '',
+    levels: new Map(),
+    typists: [],
     nick,
     person: 0,
     session: '',
@@ -82,10 +83,8 @@ function emptyModel(options: Opening, time: number): ChatModel {
     leftRooms: [],
     defaultRoom: options.isDefaultRoom ? room : undefined,
     assumedRooms: [],
-    joinedFrom: undefined,
     otherRooms: otherRooms.map(fold),
     drafts,
-    orphanedDraft: undefined,
     draftIds: 1,
     maxTextBytes: options.textBytes ?? MAX_STRING_BYTES,
     followed: [],
@@ -95,8 +94,6 @@ function emptyModel(options: Opening, time: number): ChatModel {
     focused: true,
     covered: false,
     notifiedAt: 0,
-    destination: undefined,
-    search: undefined,
     uploads: [],
     time,
     position: 0,

@@ -2,7 +2,6 @@
 import type { CommandOf } from '../../chat/commands';
 import { baseUrlOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
-import type { InvitedEvent } from './events';
 
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
 /** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
@@ -56,7 +55,7 @@ export function formOf(
   what: Invitation['type'],
   baseLink: string,
   invited: Parameters<typeof linkOf>[1],
-): Pick<InvitedEvent, 'link' | 'token'> {
+): { readonly link?: string; readonly token?: string } {
   const secret = invited.join.replaceAll('-', '').toLowerCase();
   if (what === 'add-bot' || what === 'add-token') {
     const connection = btoa(baseLink).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');

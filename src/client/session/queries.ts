@@ -9,6 +9,7 @@
 import { changesTarget } from '../../chat/messages/event-kinds';
 import { eventsOf } from '../../chat/messages/events';
 import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
+import type { ParsedQuery } from '../../chat/messages/search-query';
 import { mayHaveMore, problemIn, type RowOf } from '../../chat/queries';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -30,10 +31,8 @@ import {
   type Origin,
   type Refusal,
 } from './events';
+import { eventOf, withLater } from './log-events';
 import { Retry } from './retry';
-import { eventOf, withLater } from './rooms';
-import type { SearchQuery } from './searches';
-import type { SidebarQuery } from './sidebar';
 
 /** The type of the server's reply to each type of query. */
 const REPLY_TYPES = {
@@ -358,4 +357,24 @@ export function refuseQuery(query: SingleQuery): Refusal | undefined {
   // A server cannot tell the ID of a request that it fails to decode, so such a query would be retried forever.
   const message = query.type === 'query' && problemIn(query);
   return message ? { code: 'not-found', message } : undefined;
+}
+
+/** `text`: the search as typed, including filters. `room`: '' for all rooms. `before`: a log position; 0 for the end. */
+export interface SearchQuery {
+  readonly type: 'search';
+  readonly text: string;
+  readonly room: string;
+  readonly before: number;
+  readonly limit: number;
+  /** Filters that are not in the text. */
+  readonly filters?: Partial<ParsedQuery>;
+}
+
+export interface SidebarQuery {
+  readonly type: 'sidebar';
+  /** The room whose row is wanted; by default, all. */
+  readonly room?: string | undefined;
+  readonly onlyConversations?: boolean;
+  /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
+  readonly watch?: boolean;
 }

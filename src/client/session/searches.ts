@@ -1,23 +1,12 @@
 /** Runs a search. A server may return partial results so as not to delay other clients; further requests then fetch the rest. */
 
 import { eventsOf } from '../../chat/messages/events';
-import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/messages/search-query';
+import { ANYTHING, parseQuery } from '../../chat/messages/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/messages/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundMessage, idOf } from './events';
-import type { Queries, QueryOptions, ReplyTo } from './queries';
-import { eventOf } from './rooms';
-
-/** `text`: the search as typed, including filters. `room`: '' for all rooms. `before`: a log position; 0 for the end. */
-export interface SearchQuery {
-  readonly type: 'search';
-  readonly text: string;
-  readonly room: string;
-  readonly before: number;
-  readonly limit: number;
-  /** Filters that are not in the text. */
-  readonly filters?: Partial<ParsedQuery>;
-}
+import { eventOf } from './log-events';
+import type { Queries, QueryOptions, ReplyTo, SearchQuery } from './queries';
 
 /** Runs a search and emits a `found` event, or an error. */
 export function search(queries: Queries, out: EffectQueue, request: SearchQuery, options: QueryOptions): void {

@@ -33,15 +33,16 @@ import { Identity, type IdentityOptions } from './identity';
 import { MAY_MENTION, Mentions } from './mention-queries';
 import { Outages } from './outages';
 import { acksIn, Posts } from './posts';
-import { Queries, type Query } from './queries';
+import { Queries, type Query, type SidebarQuery } from './queries';
 import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
 import { Retry } from './retry';
 import { Rooms, type RoomsOptions } from './rooms';
 import { RowStore } from './row-store';
-import { type Outbox, SessionSaver } from './saved-session';
+import type { Outbox } from './saved-session';
 import { search } from './searches';
-import { Sidebar, type SidebarQuery } from './sidebar';
+import { SessionSaver } from './session-saver';
+import { Sidebar } from './sidebar';
 
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
   /** The cluster's name; '' for any. */

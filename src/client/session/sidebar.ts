@@ -4,16 +4,7 @@ import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
 import type { EffectQueue } from './effects';
-import type { Queries, QueryOptions } from './queries';
-
-export interface SidebarQuery {
-  readonly type: 'sidebar';
-  /** The room whose row is wanted; by default, all. */
-  readonly room?: string | undefined;
-  readonly onlyConversations?: boolean;
-  /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
-  readonly watch?: boolean;
-}
+import type { Queries, QueryOptions, SidebarQuery } from './queries';
 
 type OnRows = (rows: readonly SidebarRow[]) => void;
 

@@ -11,8 +11,8 @@ import { idOfSecret } from '../../chat/messages/attachments';
 import type { ReplyFields } from '../../chat/messages/replies';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
+import { PendingReplies } from './pending-replies';
 import type { QueryReply, SingleQuery } from './queries';
-import { PendingReplies } from './requests';
 
 export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */

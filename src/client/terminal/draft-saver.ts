@@ -1,5 +1,7 @@
 /** Saves unsent drafts for the next run of the terminal client, shortly after each change and at exit. */
-import { type Drafts, draftsOf } from '../model/drafts';
+
+import { draftsOf } from '../model/drafts';
+import type { Drafts } from '../model/model';
 import { unsentIn } from './input/editor';
 import { editorOf, type WindowState } from './state';
 

@@ -2,9 +2,10 @@
 
 import { noEffects, type Updated } from '../model/effects';
 import { scrollTo } from '../model/fetch-messages';
-import { findMessage, isHidden, messagesIn, type RoomEntry } from '../model/messages';
+import { findMessage, isHidden, messagesIn } from '../model/messages';
 import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
+import type { RoomEntry } from '../model/room-model';
 import { changeRoom, notice } from '../model/rooms';
 import { pick } from '../model/run-command';
 import { closeThread, inThread } from '../model/thread';

@@ -3,13 +3,12 @@
 import { setDraft } from '../model/drafts';
 import { type Effect, noEffects, type Updated } from '../model/effects';
 import type { ChatModel } from '../model/model';
-import type { RoomModel } from '../model/room';
+import type { RoomModel } from '../model/room-model';
 import { roomAsCurrent, roomsOf } from '../model/rooms';
 import { inThread } from '../model/thread';
 import type { ClusterEvent } from '../session/events';
 import { textOf } from './input/draft';
 import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
-import type { Overlay } from './view/overlay';
 
 export interface Size {
   readonly columns: number;
@@ -72,4 +71,26 @@ export function withEditor(state: WindowState, editor: Editor, room = focusOf(st
   const open = new Set(roomsOf(roomAsCurrent(chat)).map(({ draftId }) => draftId));
   const editors = new Map([...state.editors].filter(([id]) => open.has(id))).set(room.draftId, editor);
   return { ...state, chat, editors };
+}
+
+/** `top` is the scroll position: the number of rows above the first visible one. */
+export type Overlay =
+  /** `admins`: whether the pane lists the commands reserved for admins, instead of the ordinary ones. */
+  | { readonly type: 'help'; readonly top: number; readonly admins: boolean }
+  /** `isRequested`: whether a cluster status query is in flight. */
+  | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
+  /** The inbox or the search results. `at`: the index of the selected item. */
+  | { readonly type: 'inbox' | 'found'; readonly top: number; readonly at: number }
+  | Switcher;
+
+export interface Switcher {
+  readonly type: 'switcher';
+  readonly top: number;
+  /** The index of the selected choice. */
+  readonly at: number;
+  readonly typed: string;
+  /** Rooms, and people as `@nick`. Their order is fixed on opening, so that a new message cannot move the selection. */
+  readonly names: readonly string[];
+  /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
+  readonly lookup: { readonly text: string | undefined; readonly pending: number };
 }

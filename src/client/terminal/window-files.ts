@@ -31,8 +31,9 @@ import {
   textTo,
   toRow,
 } from '../../lib/schema';
-import { type Drafts, MAX_DRAFTS, mergeDrafts } from '../model/drafts';
+import { MAX_DRAFTS, mergeDrafts } from '../model/drafts';
 import { roomOfPost } from '../model/echoes';
+import type { Drafts } from '../model/model';
 import { fromOldDrafts, fromOldOutbox } from '../model/old-drafts';
 import { isPostCommand } from '../session/posts';
 import { SavedSession } from '../session/saved-session';

@@ -10,8 +10,8 @@ import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences'
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
-import type { Drafts } from '../model/drafts';
 import { passToSession, type SessionOfView } from '../model/effects';
+import type { Drafts } from '../model/model';
 import type { PreferenceResult } from '../model/preferences';
 import { addressIn } from '../model/rooms';
 import type { Opening } from '../model/update';

@@ -3,7 +3,7 @@
 import { clipped } from '../../chat/messages/text';
 import { fold } from '../../chat/names';
 import type { MessageEvent, RoomEvent } from '../session/events';
-import { afterLater, changesText } from '../session/rooms';
+import { afterLater, changesText } from '../session/log-events';
 
 /** Cached texts are truncated to this many UTF-16 units. */
 const MAX_CACHED_UNITS = 4096;

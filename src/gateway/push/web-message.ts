@@ -1,7 +1,8 @@
 /** Formats a push for the web app's service worker (web/worker/push.ts). */
+
 import { eventsOf } from '../../chat/messages/events';
 import type { MessageEvent } from '../../client/session/events';
-import { eventOf } from '../../client/session/rooms';
+import { eventOf } from '../../client/session/log-events';
 import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../client/text/notifications';
 import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';

@@ -2,8 +2,9 @@
 
 import { Component, createRef } from 'preact';
 import { isConversation } from '../../chat/names';
-import { accept, type Menu, menuFor } from '../../client/model/completion';
+import { accept, menuFor } from '../../client/model/completion';
 import { lastMessageOf } from '../../client/model/messages';
+import type { Menu } from '../../client/model/model';
 import { setInRoom } from '../../client/model/thread';
 import { isInCodeBlock } from '../../client/text/code';
 import { quotation } from '../../client/text/events';

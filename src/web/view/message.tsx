@@ -3,16 +3,11 @@
 import type { VNode } from 'preact';
 import { useContext } from 'preact/hooks';
 import { linkTo } from '../../client/commands/history-location';
-import { type Echo, withoutFailed } from '../../client/model/echoes';
+import { withoutFailed } from '../../client/model/echoes';
 import { noEffects } from '../../client/model/effects';
 import { answeredBy } from '../../client/model/message-changes';
-import {
-  type DisplayedMessage,
-  type FailedEntry,
-  type PastEntry,
-  type RoomEntry,
-  shownNick,
-} from '../../client/model/messages';
+import { shownNick } from '../../client/model/messages';
+import type { DisplayedMessage, Echo, FailedEntry, PastEntry, RoomEntry } from '../../client/model/room-model';
 import { changeCurrent } from '../../client/model/rooms';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf, formatDay } from '../../client/text/dates';

@@ -2,8 +2,8 @@
 
 import { fold } from '../../chat/names';
 import type { ChatModel } from '../../client/model/model';
-import type { Person } from '../../client/model/room';
 import { personOf } from '../../client/model/room';
+import type { Person } from '../../client/model/room-model';
 import { roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
 import { rowsOf, useAnswer } from '../dialogs/queries';

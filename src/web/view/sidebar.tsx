@@ -5,7 +5,7 @@ import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import { firstLoggedEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
-import type { RoomModel } from '../../client/model/room';
+import type { RoomModel } from '../../client/model/room-model';
 import { NO_ROOM } from '../../client/model/rooms';
 import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
 import { chatIcon, chatName } from '../branding';

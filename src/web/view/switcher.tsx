@@ -7,7 +7,7 @@ import { queryOf } from '../../chat/queries';
 import { countsOf } from '../../client/model/attention';
 import { joinableNames, searchRooms } from '../../client/model/completion';
 import { markEverythingRead } from '../../client/model/read-markers';
-import type { Person } from '../../client/model/room';
+import type { Person } from '../../client/model/room-model';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';

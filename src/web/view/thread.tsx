@@ -2,7 +2,8 @@
 
 import type { ComponentChildren } from 'preact';
 import { roomLabel } from '../../chat/names';
-import { type ThreadModel, toggleFollow } from '../../client/model/thread';
+import type { ThreadModel } from '../../client/model/room-model';
+import { toggleFollow } from '../../client/model/thread';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
 import { Conversation } from './conversation';

@@ -1,4 +1,5 @@
 /** The open thread, against a server that has the root 2 and the replies 3 to 502. */
+
 import { setDraft } from '../../../src/client/model/drafts';
 import { andThen, type Effect, noEffects, type Updated } from '../../../src/client/model/effects';
 import { scrollTo } from '../../../src/client/model/fetch-messages';
@@ -7,15 +8,9 @@ import { messageAt, messagesIn } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
 import type { VisibleMessages } from '../../../src/client/model/read-markers';
+import type { ThreadModel } from '../../../src/client/model/room-model';
 import { enter } from '../../../src/client/model/run-command';
-import {
-  closeThread,
-  inThread,
-  openThread,
-  setInRoom,
-  type ThreadModel,
-  updateThread,
-} from '../../../src/client/model/thread';
+import { closeThread, inThread, openThread, setInRoom, updateThread } from '../../../src/client/model/thread';
 import type { ClientEvent, RoomEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
 

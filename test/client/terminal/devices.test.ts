@@ -1,6 +1,6 @@
 /** One person at several windows: what they do on one device shows in all, and nothing is lost between two windows. */
 
-import type { RoomModel } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';

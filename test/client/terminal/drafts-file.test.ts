@@ -1,8 +1,10 @@
 /** Drafts survive a restart of the window. */
+
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { type Drafts, MAX_DRAFTS } from '../../../src/client/model/drafts';
+import { MAX_DRAFTS } from '../../../src/client/model/drafts';
+import type { Drafts } from '../../../src/client/model/model';
 import { DraftSaver, draftsToSave } from '../../../src/client/terminal/draft-saver';
 import { editorOf, type Size } from '../../../src/client/terminal/state';
 import { openWindow } from '../../../src/client/terminal/update';

@@ -1,7 +1,7 @@
 /** Pending posts: restoring, retrying and cancelling them. */
 
 import { MAX_ENTRIES } from '../../../src/client/model/messages';
-import type { RoomModel } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import { message, OWN, Story, sidebar, TIME } from './window-model';
 
 const lobby = (story: Story) => story.rooms[0] as RoomModel;

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { linkTo } from '../../../src/client/commands/history-location';
 import { FIRST_JOIN } from '../../../src/client/model/effects';
 import { appendEntry, insertEntries } from '../../../src/client/model/messages';
-import type { RoomModel } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';

@@ -1,5 +1,5 @@
 /** A log that was begun anew or restored from a backup while a window was open. */
-import type { RoomModel } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, Story, TIME } from './window-model';

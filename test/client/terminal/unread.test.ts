@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import type { Purpose } from '../../../src/client/model/effects';
-import type { RoomModel } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';

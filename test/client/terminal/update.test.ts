@@ -1,6 +1,7 @@
 import { FIRST_JOIN } from '../../../src/client/model/effects';
 import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/messages';
-import { newRoom, type RoomModel } from '../../../src/client/model/room';
+import { newRoom } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import type { Presence } from '../../../src/client/session/events';
 import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';

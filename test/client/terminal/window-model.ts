@@ -7,7 +7,7 @@ import type { QueryCall, RowOf } from '../../../src/chat/queries';
 import type { SidebarRow } from '../../../src/chat/rooms/sidebar-row';
 import type { Purpose } from '../../../src/client/model/effects';
 import type { ChatModel } from '../../../src/client/model/model';
-import type { RoomModel } from '../../../src/client/model/room';
+import type { RoomModel } from '../../../src/client/model/room-model';
 import { roomsOf } from '../../../src/client/model/rooms';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';

@@ -12,7 +12,7 @@ import { goToFirstUnread } from '../../model/goto';
 import { lastMessageOf } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { jumpToLatest } from '../../model/read-markers';
-import type { RoomModel } from '../../model/room';
+import type { RoomModel } from '../../model/room-model';
 import { findRoom, notice, showRoom } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';

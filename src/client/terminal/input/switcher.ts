@@ -7,7 +7,7 @@ import { countsOf } from '../../model/attention';
 import { joinableNames } from '../../model/completion';
 import { noEffects, sendQuery, type Updated } from '../../model/effects';
 import type { ChatModel } from '../../model/model';
-import type { RoomModel } from '../../model/room';
+import type { RoomModel } from '../../model/room-model';
 import { findRoom, NO_ROOM, roomsOf } from '../../model/rooms';
 import { run } from '../../model/run-command';
 import { startSearch } from '../../model/search';
@@ -15,23 +15,11 @@ import { closeThread } from '../../model/thread';
 import type { ClientEvent } from '../../session/events';
 import { fuzzyFilter } from '../../text/fuzzy';
 import { searchNames } from '../../text/names';
-import type { WindowState, WindowUpdated } from '../state';
+import type { Switcher, WindowState, WindowUpdated } from '../state';
 import { graphemes } from '../view/cells';
 import { formatCounts } from '../view/status';
 import { type Choice, generalActions, messageActions } from './actions';
 import { chordOf, type Key, typedBy } from './keys';
-
-export interface Switcher {
-  readonly type: 'switcher';
-  readonly top: number;
-  /** The index of the selected choice. */
-  readonly at: number;
-  readonly typed: string;
-  /** Rooms, and people as `@nick`. Their order is fixed on opening, so that a new message cannot move the selection. */
-  readonly names: readonly string[];
-  /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
-  readonly lookup: { readonly text: string | undefined; readonly pending: number };
-}
 
 const QUERY_ID = 'switcher';
 const DIRECTORIES = ['directory', 'room-directory'] as const;

@@ -1,6 +1,6 @@
 /** Renders the input area at the bottom of the window: the draft, and above it any open prompt. Pure. */
 
-import type { ThreadModel } from '../../model/thread';
+import type { ThreadModel } from '../../model/room-model';
 import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/draft';
 import { editorWith } from '../input/editor';
 import { editorOf, type Size, type WindowState } from '../state';

@@ -1,5 +1,5 @@
 /** Renders the Tab completion menu. Pure. */
-import type { Menu } from '../../model/completion';
+import type { Menu } from '../../model/model';
 import { printableLine, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';
 

@@ -2,7 +2,7 @@
 
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
-import type { DisplayedMessage } from '../../model/messages';
+import type { DisplayedMessage } from '../../model/room-model';
 import type { ProfileLookup } from '../../session/profiles';
 import { shownText } from '../../text/events';
 import { folded } from '../../text/folding';

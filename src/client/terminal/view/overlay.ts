@@ -14,24 +14,14 @@ import { clockOrDateOf } from '../../text/dates';
 import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
 import { nameOf } from '../../text/names';
 import { chordOf, type Key } from '../input/keys';
-import { onSwitcherKey, type Switcher, switcherChoices } from '../input/switcher';
+import { onSwitcherKey, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
-import { focusOf, type WindowState, type WindowUpdated } from '../state';
+import { focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
 import { helpRows } from './help';
 import { type Layout, layoutOf, pageOf } from './layout';
 import { plainQuotation } from './quotation';
 import { SGR } from './style';
-
-/** `top` is the scroll position: the number of rows above the first visible one. */
-export type Overlay =
-  /** `admins`: whether the pane lists the commands reserved for admins, instead of the ordinary ones. */
-  | { readonly type: 'help'; readonly top: number; readonly admins: boolean }
-  /** `isRequested`: whether a cluster status query is in flight. */
-  | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
-  /** The inbox or the search results. `at`: the index of the selected item. */
-  | { readonly type: 'inbox' | 'found'; readonly top: number; readonly at: number }
-  | Switcher;
 
 /** The indent for the continuation rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);

@@ -7,21 +7,19 @@ import { formatReplyCount, formatUnreadReplies, repliersOf } from '../../../chat
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import { formatUnread } from '../../model/attention';
-import type { Echo } from '../../model/echoes';
 import { answeredBy } from '../../model/message-changes';
 import {
-  type DisplayedMessage,
   firstLoggedEntry,
   gapBefore,
   isHidden,
   isLoggedEntry,
   isThreadOnly,
   messagesBefore,
-  type RoomEntry,
   shownNick,
   viewEnd,
 } from '../../model/messages';
-import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room';
+import { earlierMessages } from '../../model/room';
+import type { DisplayedMessage, Echo, RoomEntry, RoomModel, Scrolled } from '../../model/room-model';
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';

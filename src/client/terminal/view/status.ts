@@ -3,9 +3,9 @@
 import { counted } from '../../../lib/format';
 import { countsOf, formatTyping, formatUnread } from '../../model/attention';
 import type { List } from '../../model/list';
-import { isLoggedEntry, messagesBefore, type RoomEntry } from '../../model/messages';
+import { isLoggedEntry, messagesBefore } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
-import type { RoomModel } from '../../model/room';
+import type { RoomEntry, RoomModel } from '../../model/room-model';
 import { roomsOf } from '../../model/rooms';
 import { formatUpload } from '../../model/uploads';
 import { missingText } from '../../text/events';

@@ -2,6 +2,7 @@
  * The table of API operations, from which the OpenAPI document is also generated. The commands and queries of chat features
  * become operations without any code here, and so do the queries of the `--json` client.
  */
+
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
 import { MAX_ANSWERS } from '../../../chat/limits';
 import { ConsumerName } from '../../../chat/people/people';
@@ -9,7 +10,7 @@ import { PUBLIC_QUERIES, queryOf } from '../../../chat/queries';
 import { type Action, invite } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
-import { refusalOf } from '../../../client/session/posts';
+import { refusalOf } from '../../../client/session/sendable';
 import { setBounded } from '../../../lib/bounded-map';
 import {
   count,

@@ -1,0 +1,90 @@
+/** Converts the log's events to those that a client emits, and applies later events to a message. */
+
+import type { MessageKind } from '../../chat/features/messages';
+import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind } from '../../chat/messages/event-kinds';
+import { rootOf } from '../../chat/messages/replies';
+import { isConversation } from '../../chat/names';
+import type { WireEvent } from '../../protocol/wire/events';
+import type { MessageEvent, RoomEvent } from './events';
+
+/** Converts a log event to a client event. undefined for a non-message event from a newer protocol version. */
+export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
+  const { kind, position, room, index, round, nick, text, time, session, seq, target, roomId, nickNow } = event;
+  const conversation = isConversation(room) && roomId;
+  const author = event.author || undefined;
+  const message: MessageEvent = {
+    type: 'message',
+    position,
+    room,
+    roomId,
+    index,
+    round,
+    nick,
+    author,
+    text,
+    time,
+    session,
+    seq,
+  };
+  if (kind === 'message' && event.details === undefined && !target && !conversation && !nickNow) return message;
+  const details = decodeDetails(kind, event.details);
+  const more = {
+    ...details,
+    ...(target && { target }),
+    ...(conversation && { conversation }),
+    ...(nickNow && { nickNow }),
+  };
+  if (kind === 'invitation') {
+    return { ...message, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
+  }
+  if (kind === 'deleted') return { ...message, ...more, deleted: true };
+  // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
+  if (ALL_MESSAGE_KINDS.has(kind)) return Object.assign(message, more, marksOf(kind));
+  const roomEvent = {
+    type: 'room-event',
+    position,
+    room,
+    roomId,
+    nick,
+    author,
+    event: kind,
+    text,
+    time,
+    session,
+    index,
+  };
+  return details && (Object.assign(roomEvent, more) as RoomEvent);
+}
+
+/** Applies to a message those of the later events that refer to it, such as edits, reactions and replies. */
+export function withLater(message: MessageEvent, later: readonly WireEvent[]): MessageEvent {
+  return later.reduce((result, one) => {
+    const event = one.target === message.index ? eventOf(one) : undefined;
+    return event ? amended(result, one.kind, event) : result;
+  }, message);
+}
+
+/** Applies one later event of the same room to a message. Returns the same object if the event does not affect it. */
+export function afterLater(message: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
+  if (later.type === 'room-event' && later.event === 'erased')
+    return message.author === later.person && !message.deleted ? amended(message, 'delete', later) : message;
+  if (later.type === 'room-event')
+    return later.target === message.index ? amended(message, later.event, later) : message;
+  if (rootOf(later) !== message.index || later.deleted) return message;
+  return amended(message, 'reply', { ...later, ...{ replyIndex: later.index } });
+}
+
+/** Whether an event changes or deletes the text of earlier messages. */
+export function changesText({ event }: RoomEvent): boolean {
+  return event === 'edit' || event === 'delete' || event === 'erased';
+}
+
+/** The `action` and `notice` flags for a message of this kind. */
+export function marksOf(kind: EventKind): Pick<MessageEvent, 'action' | 'notice'> {
+  return { ...(kind === 'action' && { action: true }), ...(kind === 'notice' && { notice: true }) };
+}
+
+/** The kind of a message, derived from its flags. The inverse of `marksOf`. */
+export function kindOf({ action, notice }: Pick<MessageEvent, 'action' | 'notice'>): MessageKind {
+  return action ? 'action' : notice ? 'notice' : 'message';
+}
