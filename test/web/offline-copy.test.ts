@@ -1,4 +1,5 @@
 /** What the web app shows without a network. */
+
 import { say } from '../../src/client/commands/actions';
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
@@ -7,7 +8,7 @@ import { run } from '../../src/client/model/run-command';
 import { opening } from '../../src/client/model/update';
 import type { ClientEvent } from '../../src/client/session/events';
 import { offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from '../../src/web/offline-copy';
-import { message, OWN, roomEvent, TIME } from '../client/terminal/window-model';
+import { message, OWN, roomEvent, TIME } from '../client/events';
 
 const fresh = () => opening({ nick: '', room: 'dev', isDefaultRoom: true, greeting: [] }, TIME).model;
 const welcome = (rooms: readonly string[]) =>

@@ -2,8 +2,8 @@ import { AUDIT_ROOM } from '../../../src/chat/names';
 import { plainFormat } from '../../../src/client/headless/formats';
 import type { AnswerEvent, ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { eventText } from '../../../src/client/text/events';
+import { ignoring, message, roomEvent, TIME } from '../events';
 import { personRow, whoisRow } from '../rows';
-import { ignoring, message, roomEvent, TIME } from '../terminal/window-model';
 
 function shown(event: ClientEvent): string {
   return plainFormat(TIME).show(event, 'alice');

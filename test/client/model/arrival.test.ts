@@ -1,4 +1,5 @@
-/** The model alone, as any view drives it: what one message costs, and how a message is replaced. */
+/** The work that an incoming message causes, and how a message is replaced. */
+
 import { fold } from '../../../src/chat/names';
 import { andThen, type Updated } from '../../../src/client/model/effects';
 import { findMessage, replaceMessage } from '../../../src/client/model/messages';
@@ -7,9 +8,7 @@ import { onEvent } from '../../../src/client/model/on-event';
 import { changeCurrent, findRoom, notice } from '../../../src/client/model/rooms';
 import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
-import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
-import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, sidebar, TIME } from '../terminal/window-model';
+import { message, OWN, roomEvent, sidebar, TIME } from '../events';
 
 jest.mock('../../../src/chat/names', () => {
   const names = jest.requireActual('../../../src/chat/names');
@@ -85,17 +84,6 @@ describe('a message', () => {
     expect([entries.at(0), room.entries.at(0)]).toMatchObject([{ text: 'edited' }, { text: 'hello' }]);
     expect(entries.at(1)).toBe(room.entries.at(1));
     expect(replaceMessage(room, 3, edit)).toBe(room);
-  });
-
-  test('is redrawn after an edit in a scrolled window, and no other row moves', () => {
-    const story = Story.online();
-    for (let index = 2; index <= 60; index += 1) story.hear(message({ index, text: `line ${index}.` }));
-    const rows = () => view(story.state, UNICODE_GLYPHS).conversation;
-    story.press('pageup');
-    const expected = rows().map((row) => row.replace('line 30.', 'edited'));
-    expect(expected).not.toEqual(rows());
-    story.change(changeCurrent(story.chat, (room) => replaceMessage(room, 30, edit)));
-    expect(rows()).toEqual(expected);
   });
 });
 

@@ -12,7 +12,8 @@ import type { ThreadModel } from '../../../src/client/model/room-model';
 import { enter } from '../../../src/client/model/run-command';
 import { closeThread, inThread, openThread, setInRoom, updateThread } from '../../../src/client/model/thread';
 import type { ClientEvent, RoomEvent } from '../../../src/client/session/events';
-import { message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
+import { message, OWN, roomEvent, TIME } from '../events';
+import { TestClient } from './driver';
 
 const ROOT = message({ index: 2 });
 const reply = (index: number, fields = {}) => message({ index, target: 2, threadOnly: true, ...fields });
@@ -24,7 +25,7 @@ const tenRows: VisibleMessages = ({ current }, { below }) => {
 };
 
 class Scene {
-  model = Story.online().hear(ROOT).chat;
+  model = TestClient.online().hear(ROOT).chat;
   readonly posts: Extract<Effect, { type: 'post' }>[] = [];
 
   constructor(read = 502) {
@@ -152,17 +153,17 @@ test('closing a thread loses neither its draft nor a reply that fails', () => {
 
 test('the thread summary counts each reply once, and is fetched again when one is deleted', () => {
   const nested = reply(4, { target: 3, root: 2, nick: 'carol' });
-  const story = Story.online().hear(ROOT, reply(3), nested, nested);
-  expect(messageAt(story.chat.current, 2)?.thread).toMatchObject({ count: 2, nicks: ['carol', 'bob'] });
-  story.hear(roomEvent({ event: 'delete', position: 9, index: 4, target: 4 } as RoomEvent));
+  const client = TestClient.online().hear(ROOT, reply(3), nested, nested);
+  expect(messageAt(client.chat.current, 2)?.thread).toMatchObject({ count: 2, nicks: ['carol', 'bob'] });
+  client.hear(roomEvent({ event: 'delete', position: 9, index: 4, target: 4 } as RoomEvent));
   const thread = { count: 1, nicks: ['bob'], authors: [0], lastTime: TIME, lastIndex: 3 };
-  story.answer('message', { type: 'history', room: 'lobby', more: true, messages: [{ ...ROOT, thread }] });
-  expect(messageAt(story.chat.current, 2)?.thread).toEqual(thread);
+  client.answer('message', { type: 'history', room: 'lobby', more: true, messages: [{ ...ROOT, thread }] });
+  expect(messageAt(client.chat.current, 2)?.thread).toEqual(thread);
 });
 
 test('a room that has only hidden replies loaded fetches earlier messages', () => {
-  const story = Story.online().enter('/clear').hear(reply(900));
-  expect(story.effects()).toContainEqual(
+  const client = TestClient.online().enter('/clear').hear(reply(900));
+  expect(client.effects()).toContainEqual(
     expect.objectContaining({ query: { type: 'history', room: 'lobby', before: 900, limit: 500 } }),
   );
 });

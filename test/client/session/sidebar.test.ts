@@ -1,6 +1,7 @@
 /** How a session fetches the sidebar and keeps it up to date. */
+
 import type { SidebarEvent } from '../../../src/client/session/events';
-import { sidebar } from '../terminal/window-model';
+import { sidebar } from '../events';
 import { eventsIn, requestsIn, Script } from './script';
 
 const rowsOf = (...rows: Parameters<typeof sidebar>) => (sidebar(...rows) as SidebarEvent).rows;

@@ -1,11 +1,12 @@
-/** Markdown, notification levels, the inbox, typing indicators, group direct messages and refused input. */
+/** Markdown, notification levels, the inbox, typing indicators and refused input. */
 
-import { countsOf, formatTyping } from '../../../src/client/model/attention';
+import { formatTyping } from '../../../src/client/model/attention';
 import { needsTick } from '../../../src/client/terminal/update';
 import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { colourNumber } from '../../../src/client/text/events';
-import { message, OWN, roomEvent, Story, sidebar, TIME } from './window-model';
+import { message, roomEvent, sidebar, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles and links
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
@@ -52,22 +53,9 @@ describe('a message', () => {
     expect(rows(story.press('M-m')).at(-1)).toBe('                ┊ frame 49');
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });
-
-  test('of 64 KB counts by its size against the limit of messages in memory', () => {
-    const [story, text] = [Story.online(), 'x'.repeat(65_536)];
-    for (let index = 2; index < 300; index += 1) story.hear(said(text, index));
-    expect(story.chat.current.entries.length).toBe(125);
-  });
 });
 
 describe('the input', () => {
-  test.each(['/usr/bin/env is missing', '/tmp is full', '// a comment', '/.git'])(
-    '%s is posted as a message, although it starts with a slash',
-    (text) => {
-      expect(Story.online().enter(text).effects()).toMatchObject([{ command: { type: 'say', text } }]);
-    },
-  );
-
   test('keeps a command that the client or the server refuses, and shows the error in red', () => {
     const story = Story.online().enter('/frobnicate a long thought');
     expect(story.chat.current.draft).toBe('/frobnicate a long thought');
@@ -77,33 +65,7 @@ describe('the input', () => {
   });
 });
 
-describe('a group direct message', () => {
-  test('is the same for any order of its participants, and follows a nick change', () => {
-    const story = Story.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
-    expect(ofType(story, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
-    story.hear(message({ room: '@bob,carol', roomId: 7, nick: 'alice', text: 'hi' }));
-    story.hear(
-      roomEvent({ event: 'nick', room: '@carol,rob', roomId: 7, nick: 'bob', text: 'rob', index: 0, position: 5 }),
-    );
-    expect([story.current, story.rooms.length]).toEqual(['@carol,rob', 2]);
-  });
-
-  test('is not duplicated when several participants change their nicks at once', () => {
-    const said = { roomId: 7, nick: 'max' };
-    const story = Story.online().hear(message({ ...said, room: '@lou,max', position: 2 }));
-    story.hear(message({ ...said, room: '@lou2,max2', index: 2, position: 5 }));
-    expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@lou2,max2']);
-  });
-
-  test('to an unknown user leaves no open room behind', () => {
-    const story = Story.online()
-      .enter('/msg bob,nobody hi')
-      .hear({ type: 'error', code: 'no-such-nick', message: 'who?', id: '1' });
-    expect([story.rooms.length, story.chat.current.draft]).toEqual([1, '/msg bob,nobody hi']);
-  });
-});
-
-describe('in the terminal UI,', () => {
+describe('notifications, the inbox and typing indicators', () => {
   test.each([
     ['hi', undefined, 0],
     ['hi', 'all', 1],
@@ -119,33 +81,6 @@ describe('in the terminal UI,', () => {
       expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
     },
   );
-
-  test('@channel in a large room is sent only at the second Enter', () => {
-    const joins = Array.from({ length: 10 }, (_, at) =>
-      roomEvent({ event: 'join', nick: `n${at}`, position: 10 + at }),
-    );
-    const story = Story.online()
-      .hear(...joins)
-      .enter('@channel lunch');
-    expect([ofType(story, 'post').length, ofType(story.press('return'), 'post').length]).toEqual([0, 1]);
-  });
-
-  test('an edit that adds a mention of the user notifies once, and stays unread until they view the room', () => {
-    const edit = roomEvent({ event: 'edit', target: 2, index: 2, position: 3, text: '@alice', notifies: 'mention' });
-    const story = away().hear(
-      said('hi'),
-      edit,
-      sidebar({ room: 'lobby', read: 2, messages: 2, mentions: 1, otherMentions: 1 }),
-    );
-    expect([ofType(story, 'notify').length, countsOf(story.chat.current).mentions]).toEqual([1, 1]);
-    expect(ofType(story.happen({ type: 'focus', focused: true }), 'post')).toMatchObject([
-      { command: { type: 'read', index: 2 } },
-    ]);
-  });
-
-  test('@here counts as a mention only if the server marked the user as notified', () => {
-    expect(away().hear({ ...said('@here'), notifies: undefined }).chat.current.mentions).toBe(0);
-  });
 
   test('the inbox lists unread items, drops deleted ones, and Enter jumps to the message', () => {
     const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
@@ -185,15 +120,6 @@ describe('in the terminal UI,', () => {
     expect(needsTick(story.state)).toBe(true);
     expect(needsTick(story.happen({ type: 'tick', time: TIME + 6000 }).state)).toBe(false);
   });
-});
-
-test('a room invitation shows a notice to its sender, and is an unread direct message for its recipient', () => {
-  const invitation = { room: '@bob', invitation: 'plans', index: 1, position: 2 };
-  expect(rows(Story.online().hear(message({ ...invitation, nick: 'alice', session: OWN }))).at(-1)).toContain(
-    'you invited bob to #plans',
-  );
-  const story = Story.online().hear(message(invitation));
-  expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 1]);
 });
 
 test('a private room is marked in the title and in the room list', () => {

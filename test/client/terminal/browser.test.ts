@@ -26,12 +26,12 @@ function told(environment: NodeJS.ProcessEnv, last: string): Promise<readonly st
   });
 }
 
-test('without a browser, the address alone is printed', async () => {
+test('without a browser, the URL is printed instead', async () => {
   expect(await told({ PATH: folder }, LINK)).toEqual([LINK]);
   expect(await told({ PATH: folder, BROWSER: program('fails', 'exit 1') }, LINK)).toEqual([`opening ${LINK}`, LINK]);
 });
 
-test('the first program in BROWSER that works gets the address as it is', async () => {
+test('the first program in BROWSER that works is given the unchanged URL', async () => {
   const file = join(folder, 'opened');
   const browser = program('works', `printf '%s|' "$@" >${file}.part; mv ${file}.part ${file}`);
   await told({ PATH, BROWSER: `${folder}/missing:${browser} --new %s` }, `opening ${LINK}`);

@@ -1,9 +1,11 @@
 /** Replies, edits and deletions in the window. */
+
 import { openThread } from '../../../src/client/model/thread';
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, sidebar } from './window-model';
+import { message, OWN, roomEvent, sidebar } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -73,11 +75,6 @@ test.each([
   expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10      alice: better (edited)');
 });
 
-test('s/old/new/ that corrects nothing stays in the input', () => {
-  const story = Story.online().enter('s/other/else/');
-  expect([story.effects(), story.chat.current.draft]).toEqual([[], 's/other/else/']);
-});
-
 test.each(['/delete', '/edit better', 's/teh/the/'])(
   "%s is refused while the user's last message is still being sent",
   (typed) => {
@@ -128,4 +125,14 @@ test('a history page shows a notice for omitted events, which does not replace a
   const shown = (story: Story) => rows(story.hear({ type: 'history', room: 'lobby', messages, more: true })).join();
   expect(shown(withMessages())).toMatch(/other.*some reactions.*some earlier joins/);
   expect(shown(withMessages().hear(roomEvent({ event: 'topic', text: 'plans', ...at })))).toContain('topic: plans');
+});
+
+test('a message is redrawn after an edit in a scrolled window, and no other row moves', () => {
+  const story = Story.online();
+  for (let index = 2; index <= 60; index += 1) story.hear(message({ index, text: `line ${index}.` }));
+  story.press('pageup');
+  const expected = rows(story).map((row) => row.replace('line 30.', 'new (edited)'));
+  expect(expected).not.toEqual(rows(story));
+  story.hear(change('edit', 30, 'new'));
+  expect(rows(story)).toEqual(expected);
 });

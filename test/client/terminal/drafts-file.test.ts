@@ -9,8 +9,9 @@ import { DraftSaver, draftsToSave } from '../../../src/client/terminal/draft-sav
 import { editorOf, type Size } from '../../../src/client/terminal/state';
 import { openWindow } from '../../../src/client/terminal/update';
 import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
+import { OWN, roomEvent } from '../events';
 import { GONE, leftBehind } from '../session/left-behind';
-import { OWN, roomEvent, Story } from './window-model';
+import { Story } from './window-model';
 
 const DRAFTS: Drafts = [
   { name: 'lobby', text: 'half a\nthought 👍' },

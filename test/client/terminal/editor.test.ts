@@ -138,7 +138,7 @@ describe('the kill ring', () => {
     expect(shown(pressed(line('cut|'), 'C-u', 'left', 'C-u', 'C-k', 'C-w', 'M-d', 'C-y'))).toBe('cut|');
   });
 
-  test('joins texts that were cut in a row', () => {
+  test('joins the texts of consecutive cuts', () => {
     expect(shown(pressed(line('one two| three four'), 'C-w', 'M-d', 'C-w', 'M-d', 'C-y'))).toBe('one two three four|');
     expect(shown(pressed(line('one two|'), 'C-w', 'left', 'C-w', 'C-y'))).toBe('one| ');
   });

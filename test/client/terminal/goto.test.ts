@@ -1,15 +1,11 @@
 /** The divider before new messages, gaps, and /goto. */
 
-import fc from 'fast-check';
-import { linkTo } from '../../../src/client/commands/history-location';
-import { FIRST_JOIN } from '../../../src/client/model/effects';
-import { appendEntry, insertEntries } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room-model';
 import type { MessageEvent } from '../../../src/client/session/events';
-import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { ignoring, message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -203,14 +199,6 @@ describe('the row above the first message', () => {
   });
 });
 
-test('a window opened with a message link joins the room and resolves the link', () => {
-  const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
-  expect(openWindow(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
-    { type: 'post', command: { type: 'join', room: 'lobby' } },
-    { type: 'query', query: { type: 'query', what: 'rooms', args: { room: 'lobby', position: 1042 } } },
-  ]);
-});
-
 /** The server's answer that the room of a link is now called `name`. */
 function linked(room: string, position: number, name = room) {
   const rows = [{ name, topic: '', members: 1, private: false }];
@@ -221,37 +209,6 @@ function linked(room: string, position: number, name = room) {
     rows,
   } as const;
 }
-
-test('a link leads to the room that had its name, also if a newer room has taken that', () => {
-  const story = Story.online().enter('/goto synod://lobby/7');
-  story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 0 }).effects();
-  expect(story.answer('jump', linked('lobby', 7, 'attic')).effects()).toMatchObject([
-    { command: { type: 'join', room: 'attic' } },
-    { query: { type: 'place', room: 'attic', position: 7 } },
-  ]);
-});
-
-test('fetched messages are inserted in order, whatever is loaded already', () => {
-  const places = fc.uniqueArray(fc.integer({ min: 2, max: 40 }), { minLength: 1, maxLength: 20 });
-  const pages = fc.array(fc.tuple(places, fc.boolean()), { maxLength: 6 });
-  fc.assert(
-    fc.property(pages, fc.nat(30), (pages, below) => {
-      let room: RoomModel = Story.online().chat.current;
-      const all = new Set<number>();
-      for (const [indexes, noticed] of pages) {
-        const page = [...indexes].sort((a, b) => a - b).map((index) => message({ index, position: index }));
-        for (const index of indexes) all.add(index);
-        const scrolled = { below: Math.min(below, Math.max(0, room.entries.length - 1)), hidden: 0, notices: [] };
-        const lastInSight = room.entries.at(room.entries.length - 1 - scrolled.below);
-        room = insertEntries({ ...room, scrolled }, page);
-        expect(room.entries.at(room.entries.length - 1 - (room.scrolled?.below ?? 0))).toBe(lastInSight);
-        if (noticed) room = appendEntry(room, { type: 'notice', text: 'a word', time: TIME });
-      }
-      const positions = [...room.entries].flatMap((entry) => (entry.type === 'message' ? [entry.position] : []));
-      expect(positions).toEqual([...all].sort((a, b) => a - b));
-    }),
-  );
-});
 
 describe('/goto', () => {
   const place = (story: Story, index: number) =>
@@ -327,24 +284,6 @@ describe('/goto', () => {
     expect(rows(story).at(-1)).toBe('09:10 !! error: not now');
   });
 
-  test.each([
-    ['0', /0 is not a message or a time to go to: use a position/],
-    ['-5', /-5 is not a message or a time to go to/],
-    ['1e99', /1e99 is not a message or a time to go to/],
-    ['9'.repeat(400), /^9{60}… is not a message or a time to go to/],
-    ['synod://', /synod:\/\/ is not a valid link: links look like synod:\/\/lobby\/1042/],
-    ['synod://nosuch room/x', /synod:\/\/nosuch room\/x is not a valid link/],
-    ['synod://lobby/0', /is not a valid link: .* from 1 on$/],
-    ['synod://%E0/7', /is not a valid link/],
-  ])('quotes a mistyped target, and says what to type: %s', (typed, expected) => {
-    const story = Story.online();
-    story.effects();
-    story.enter(`/goto ${typed}`);
-    const last = story.chat.current.entries.at(-1);
-    expect(last?.type === 'notice' && last.text).toMatch(expected);
-    expect(story.effects()).toEqual([]);
-  });
-
   const found = (index: number, position = index) =>
     ({ type: 'place', room: 'lobby', time: 0, index, position }) as const;
   const told = (story: Story) => {
@@ -361,16 +300,6 @@ describe('/goto', () => {
     story.enter('/goto 31').answer('jump', found(30));
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 30');
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
-  });
-
-  test('says when a room has no message at or before a position', () => {
-    const story = Story.online().enter('/goto 1').answer('jump', found(0));
-    expect(told(story)).toBe('#lobby has no messages that early: /goto #1 shows its first message');
-    const none = new Story().enter('/goto 5').answer('jump', found(0));
-    expect(told(none)).toBe('#lobby has no messages yet');
-    const empty = new Story().enter('/goto #1');
-    empty.answer('jump', { type: 'history', room: 'lobby', messages: [], more: false });
-    expect(told(empty)).toBe('#lobby has no messages yet');
   });
 
   test('goes only to the latest target if several lookups are pending', () => {
@@ -404,13 +333,6 @@ describe('/goto', () => {
     expect(rows(story.answer('jump', answer))).toEqual(end);
   });
 
-  test('reports a room that cannot be joined once', () => {
-    const story = Story.online().enter('/goto synod://%20bad/5');
-    story.hear({ type: 'error', code: 'bad-room', message: 'no name' });
-    story.answer('jump', { type: 'error', code: 'no-such-room', message: 'there is none' });
-    expect(told(story)).toBe('error: no name');
-  });
-
   test('shows the oldest message that is left when the wanted one was deleted', () => {
     const story = Story.online()
       .hear(...messages(9000, 9060))
@@ -418,17 +340,6 @@ describe('/goto', () => {
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(40, 64), more: false });
     expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10      ▸ bob: line 40']);
     expect(rows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
-  });
-
-  test('asks again if the page was cut short before the wanted message', () => {
-    const story = Story.online()
-      .hear(...messages(9000, 9060))
-      .enter('/goto #5');
-    story.effects();
-    story.answer('jump', { type: 'history', room: 'lobby', messages: messages(40, 64), more: true });
-    expect(story.effects()).toMatchObject([
-      { query: { type: 'history', before: 6 }, id: '', purpose: expect.objectContaining({ type: 'jump' }) },
-    ]);
   });
 
   test("looks up and shows the oldest remaining message if the target's whole page was deleted", () => {
@@ -471,34 +382,7 @@ describe('/goto', () => {
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5');
   });
 
-  test('highlights the linked message if its lookup finishes before the join', () => {
-    const story = Story.online().enter('/goto synod://dev/7').answer('jump', linked('dev', 7));
-    story.answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
-    story.hear(...messages(4, 60, { room: 'dev', earlier: true }));
-    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
-    expect(story.chat.current).toMatchObject({ name: 'dev', highlighted: 5 });
-  });
-
-  test('a link to a direct message works for both people, and for nobody else', () => {
-    for (const link of [linkTo('@bob', 7, 'alice'), linkTo('@Alice', 7, 'bob')]) {
-      const story = Story.online()
-        .hear(message({ index: 2, text: `see ${link}` }))
-        .enter('/open');
-      expect(story.current).toBe('@bob');
-      expect(story.effects()).toContainEqual(
-        expect.objectContaining({ query: { type: 'place', room: '@bob', time: 0, position: 7 } }),
-      );
-    }
-    expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/between other people/);
-  });
-
-  test("closes the window's initial room and shows the error if joining it is refused", () => {
-    const story = new Story();
-    story.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: FIRST_JOIN });
-    expect([story.rooms.map(({ name }) => name), told(story)]).toEqual([[''], 'error: it is private']);
-  });
-
-  test('has the shortcut /since, which jumps to the first unread message', () => {
+  test('/since jumps to the divider before new messages', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 90))
@@ -535,26 +419,6 @@ test('messages that were fetched last are not dropped when there are too many', 
 });
 
 describe('direct conversations', () => {
-  test('are not opened by a message from an ignored person', () => {
-    const story = Story.online();
-    story.hear(ignoring('troll'));
-    story.hear(message({ room: '@troll', nick: 'troll', index: 1, position: 99 }));
-    expect(story.rooms.map(({ name }) => name)).toEqual(['lobby']);
-    expect(story.chat.position).toBe(99);
-  });
-
-  test('are limited to 100: the oldest idle one is closed, and one with a draft stays', () => {
-    const story = Story.online();
-    for (let at = 0; at < 100; at += 1)
-      story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1, position: 2 + at }));
-    story.enter('/query n0').type('a draft').press('M-1');
-    story.hear(message({ room: '@more', nick: 'more', index: 1 }));
-    const names = story.rooms.map(({ name }) => name);
-    expect(names).toHaveLength(101);
-    expect(names).toContain('@n0');
-    expect(names).not.toContain('@n1');
-  });
-
   test('fetch their history once, when they are first shown while online', () => {
     const query = { type: 'history', room: '@bob', before: 0, limit: 100 } as const;
     const requested = { type: 'query', query, id: '', purpose: expect.objectContaining({ type: 'earlier' }) };
@@ -566,13 +430,5 @@ describe('direct conversations', () => {
     const away = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' }).enter('/query bob');
     expect(away.effects()).not.toContainEqual(requested);
     expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(requested);
-  });
-
-  test('have missing messages fetched, as rooms have', () => {
-    const story = Story.online().hear(message({ room: '@bob', index: 1 }), message({ room: '@bob', index: 9 }));
-    const query = { type: 'history', room: '@bob', before: 9, limit: 7 };
-    expect(story.effects().slice(1)).toEqual([
-      { type: 'query', query, id: '', purpose: expect.objectContaining({ type: 'gap' }) },
-    ]);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Text that does something to a terminal when it is printed as it is: one of each kind. All of it is harmless: it draws,
+ * Text that controls a terminal if it is printed unescaped, one sample of each kind. All of it is harmless: it draws,
  * colours, moves the cursor, or sets a title.
  */
 

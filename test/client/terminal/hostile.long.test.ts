@@ -1,8 +1,10 @@
 /** Wherever the window shows untrusted text, it changes only its own cells, and no state of the terminal. */
+
 import type { Size } from '../../../src/client/terminal/state';
+import { message, roomEvent, TIME } from '../events';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';
-import { message, roomEvent, Story, TIME } from './window-model';
+import { Story } from './window-model';
 
 afterEach(disposeShown);
 

@@ -4,7 +4,8 @@ import { view } from '../../../src/client/terminal/view/view';
 import { shownText } from '../../../src/client/text/events';
 import { linksIn, markLinks } from '../../../src/client/text/links';
 import { sanitizeLine } from '../../../src/client/text/sanitize';
-import { message, roomEvent, Story } from './window-model';
+import { message, roomEvent } from '../events';
+import { Story } from './window-model';
 
 test.each([
   ['see https://example.org/a?b=c#d, and http://b.org.', ['https://example.org/a?b=c#d', 'http://b.org']],

@@ -1,5 +1,6 @@
 import type { Mouse } from '../../../src/client/terminal/input/keys';
-import { message, roomEvent, Story, TIME } from './window-model';
+import { message, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 const LINK = `https://example.org/${'x'.repeat(80)}`;
 

@@ -1,4 +1,5 @@
 /** Getting around by keys alone: the thread pane, the switcher and the inbox. */
+
 import { type ClientEvent, idOf, type MessageEvent } from '../../../src/client/session/events';
 import { needsTick } from '../../../src/client/terminal/update';
 import { cellsOf } from '../../../src/client/terminal/view/cells';
@@ -6,8 +7,9 @@ import { CODES } from '../../../src/client/terminal/view/links';
 import { ACCENT_STYLES, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { fuzzyFilter } from '../../../src/client/text/fuzzy';
+import { message, OWN, sidebar, TIME } from '../events';
 import { personRow } from '../rows';
-import { message, OWN, Story, sidebar, TIME } from './window-model';
+import { Story } from './window-model';
 
 const ROOT = message({ index: 2, text: 'which **day**?' });
 const reply = (index: number, fields: Partial<MessageEvent> = {}) =>
@@ -58,7 +60,7 @@ test.each([
 });
 
 describe('a thread', () => {
-  test('shows new replies live, beside its room in a wide window and instead of it in a narrow one', () => {
+  test('shows new replies, and is drawn beside its room in a wide window but replaces it in a narrow one', () => {
     const story = inThread(120).hear(reply(4), message({ index: 5, text: 'lunch' }));
     expect(text(story, 'thread')).toMatch(/which day.*reply 3.*reply 4$/s);
     expect(text(story)).toMatch(/└ .*lunch$/s);

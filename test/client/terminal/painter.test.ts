@@ -5,8 +5,9 @@ import { notificationSequence, Painter, takesLinks } from '../../../src/client/t
 import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { message, OWN, roomEvent } from '../events';
 import { disposeShown, Shown } from './shown';
-import { message, OWN, roomEvent, Story } from './window-model';
+import { Story } from './window-model';
 
 afterEach(disposeShown);
 
@@ -275,7 +276,7 @@ test('a wide character that does not fit at the edge is left out, and nothing be
   expect(await shown.screen.lines()).toEqual(['x'.repeat(19), ...below]);
 });
 
-test('text that is gone leaves no cells behind', async () => {
+test('the cells of text that is no longer shown are cleared', async () => {
   const shown = new Shown(evening({ columns: 80, rows: 24 }));
   await shown.lines();
   shown.story.press('C-u').press('M-2');
@@ -291,7 +292,7 @@ test('text that is gone leaves no cells behind', async () => {
   ]);
 });
 
-describe('F3', () => {
+describe('the copy view (F3)', () => {
   const TEXTS = [`https://example.org/${'x'.repeat(100)}`, 'if (a) {\n    b();\n}', `${'漢'.repeat(60)} 👍🏽`];
 
   /** The text copied by selecting the whole screen. The terminal joins the rows that it wrapped itself. */
@@ -304,7 +305,7 @@ describe('F3', () => {
       .join('');
   }
 
-  test('shows the messages so that they are copied as they were written, until it is pressed again', async () => {
+  test('shows the messages so that they are copied as they were written, until F3 is pressed again', async () => {
     const story = Story.online({ columns: 80, rows: 16 });
     story.hear(...TEXTS.map((text, at) => message({ index: 2 + at, text })));
     const shown = new Shown(story);

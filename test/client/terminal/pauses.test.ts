@@ -1,4 +1,4 @@
-/** Keys are handled however much comes from the cluster. */
+/** The window yields to the event loop, so that a flood of events cannot block the keyboard. */
 import { Pauses } from '../../../src/client/terminal/window';
 
 test('after 8 ms of events the next one waits for another turn of the event loop', async () => {

@@ -1,7 +1,8 @@
 import type { RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, roomEvent, Story } from './window-model';
+import { message, roomEvent } from '../events';
+import { Story } from './window-model';
 
 const screen = (story: Story) =>
   view(story.state, UNICODE_GLYPHS)

@@ -1,13 +1,16 @@
 /** Display names in the window, with the real lookup of profiles. */
 
+import { stripVTControlCharacters } from 'node:util';
 import type { Profile } from '../../../src/chat/features/profiles';
 import type { QueryCall } from '../../../src/chat/queries';
 import { DrawnPeople, MAX_PEOPLE } from '../../../src/client/session/profiles';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { logLine } from '../../../src/client/text/events';
 import { sanitize } from '../../../src/client/text/sanitize';
+import { members, message } from '../events';
 import { personRow, whoisRow } from '../rows';
-import { members, message, Story } from './window-model';
+import { Story } from './window-model';
 
 const UNSET = { title: '', timeZone: '', photo: '', guest: false, mayInvite: false };
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
@@ -98,4 +101,12 @@ test('/names shows the name, the title and the guest mark', () => {
   const rows = [{ ...BOB, title: 'Auditor', guest: true }];
   story.hear({ type: 'answer', what: 'profiles', args, rows, id: queries[0]?.id } as never);
   expect(screen()).toContain('bob (guest): Bob Okafor · Auditor');
+});
+
+test('an old message has the present nick of its author', () => {
+  const chatMessage = message({ nickNow: 'rob', index: 2 });
+  expect(
+    stripVTControlCharacters(view(Story.online().hear(chatMessage).state, UNICODE_GLYPHS).conversation.join()),
+  ).toContain(' rob: hello');
+  expect(logLine(chatMessage)).toContain('<rob> hello');
 });

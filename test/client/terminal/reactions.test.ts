@@ -1,7 +1,8 @@
 import type { RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, roomEvent, Story } from './window-model';
+import { message, roomEvent } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();

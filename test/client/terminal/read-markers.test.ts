@@ -4,8 +4,8 @@ import { linkTo } from '../../../src/client/commands/history-location';
 import { idOf } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { idOfRoom } from '../rows';
-import { message, OWN, roomEvent, Story, sidebar } from './window-model';
+import { message, OWN, roomEvent, sidebar } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -50,51 +50,6 @@ test.each(['before', 'behind'])(
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 9 });
   },
 );
-
-test('read markers are sent for visible messages, but only after the stored ones have arrived', () => {
-  const story = coming().hear(join, message({ index: 10 }));
-  expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
-  markers(story, 10);
-  story.effects();
-  story.hear(message({ index: 11 }), message({ index: 12 }), message({ room: '@bob', index: 1 }));
-  expect(story.effects().filter(({ type }) => type === 'read')).toEqual([
-    { type: 'read', room: 'lobby', index: 11 },
-    { type: 'read', room: 'lobby', index: 12 },
-  ]);
-  story.press('M-2');
-  expect(story.effects()).toEqual([{ type: 'read', room: '@bob', index: 1 }]);
-  story.press('M-1', 'pageup').hear(...Array.from({ length: 40 }, (_, at) => message({ index: 13 + at })));
-  story.effects();
-  story.press('pageup').hear(message({ index: 53 }));
-  expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
-});
-
-test('what was read on another machine is not unread here, until it is marked unread there', () => {
-  const story = coming().hear(join);
-  markers(story, 9);
-  story.hear(...[1, 2, 3].map((index) => message({ room: '@bob', index })));
-  expect(story.rooms[1]).toMatchObject({ unread: 3, mentions: 3 });
-  markers(story, 2, '@bob');
-  expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
-  markers(story, 1, '@bob');
-  expect(story.rooms[1]).toMatchObject({ unread: 2 });
-  markers(story, 3, '@bob');
-  expect(story.rooms[1]).toMatchObject({ unread: 0, mentions: 0 });
-});
-
-test('a window that loses focus sends its read marker immediately, once', () => {
-  const story = Story.online().hear(sidebar({}), message({ index: 2 }));
-  story.effects();
-  const leave = () => story.happen({ type: 'focus', focused: false }).effects();
-  expect(leave()).toEqual([{ type: 'post', command: { type: 'read', room: 'lobby', index: 2 }, id: '' }]);
-  expect(leave()).toEqual([]);
-});
-
-test('messages read before the sidebar arrived are reported as read, even without a stored marker', () => {
-  const story = Story.online().hear(message({ index: 2 }));
-  story.effects();
-  expect(story.hear(sidebar({})).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
-});
 
 describe('a room with 300 unread messages', () => {
   const all = Array.from({ length: 400 }, (_, at) => message({ index: at + 1, text: `line ${at + 1}` }));
@@ -188,38 +143,6 @@ describe('a room with 300 unread messages', () => {
     story.hear(...all.slice(100), { ...status, state: 'online' });
     expect(shown(story)[0]).toBe(101);
   });
-});
-
-test('an unloaded room counts new messages as unread, and refetches the count if an unread one is deleted', () => {
-  const story = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev', read: 2, messages: 9, unread: 4 }));
-  const live = [{ index: 9 }, { index: 10 }, { index: 11, session: OWN }, { index: 12, target: 1, threadOnly: true }];
-  story.hear(...live.map((fields) => message({ room: 'dev', ...fields }))).effects();
-  expect(story.rooms[1]?.unread).toBe(5);
-  const afterDeleting = (target: number) => story.hear(roomEvent({ room: 'dev', event: 'delete', target })).effects();
-  expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([
-    [],
-    [{ query: { type: 'sidebar', room: `dev#${idOfRoom('dev')}` } }],
-  ]);
-});
-
-test('direct messages are listed by recency, and renamed and closed on all devices', () => {
-  const [bob, eve] = [
-    { room: '@bob', roomId: 7, latest: 5, read: 1 },
-    { room: '@eve', latest: 6, read: 1 },
-  ];
-  const story = coming(['lobby']).hear(sidebar(bob, eve));
-  const names = () => story.rooms.map(({ name }) => name).join(' ');
-  expect(names()).toBe('lobby @eve @bob');
-  story.hear(message({ room: '@rob', roomId: 7, index: 2, position: 9 }));
-  expect(names()).toBe('lobby @rob @eve');
-  story
-    .hear(sidebar({ ...eve, closed: true }))
-    .press('M-2')
-    .effects();
-  expect(story.enter('/leave').effects()).toMatchObject([
-    { command: { type: 'close-conversation', room: '@rob', index: 2 } },
-  ]);
-  expect(names()).toBe('lobby');
 });
 
 test('the notice that the shown room was deleted is visible, even if the next room has many unread messages', () => {

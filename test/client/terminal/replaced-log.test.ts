@@ -1,8 +1,10 @@
-/** A log that was begun anew or restored from a backup while a window was open. */
+/** A cluster that was recreated or restored from a backup while a window was open. */
+
 import type { RoomModel } from '../../../src/client/model/room-model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();

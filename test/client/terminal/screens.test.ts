@@ -1,12 +1,14 @@
 /**
- * What a person sees, in every size that counts: `__snapshots__/screens.test.ts.snap` is to be read when it changes. A new
+ * Snapshots of the screen in several sizes. Review `__snapshots__/screens.test.ts.snap` when it changes. A new
  * pane or state is one more story in stories.ts.
  */
+
 import fc from 'fast-check';
 import type { Size } from '../../../src/client/terminal/state';
+import { message } from '../events';
 import { disposeShown, Shown } from './shown';
 import { outage, STORIES } from './stories';
-import { message, Story } from './window-model';
+import { Story } from './window-model';
 
 afterEach(disposeShown);
 
@@ -59,7 +61,7 @@ test.each(Object.keys(STORIES))(
   },
 );
 
-/** How each character of a text looks that is on the screen: colours, bold, reverse, dim. */
+/** The style of each character of a text on the screen: colours, bold, reverse, dim. */
 async function looksOf(shown: Shown, text: string): Promise<ReadonlySet<string>> {
   const row = (await shown.lines()).findIndex((line) => line.includes(text));
   const cells = (await shown.screen.cells(row)).map((cell) => cell.split(' '));

@@ -5,7 +5,8 @@ import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/mes
 import type { RoomModel } from '../../../src/client/model/room-model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, sidebar } from './window-model';
+import { message, OWN, roomEvent, sidebar } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
 const SGR = /\u001b\[[\d;]*m/g;
@@ -155,7 +156,7 @@ describe('a notice while the pane is scrolled up', () => {
   });
 });
 
-test('a message is read exactly when it was visible', () => {
+test('a message counts as read if and only if it has been on screen', () => {
   const happenings = fc.array(
     fc.oneof(fc.constantFrom('hear', 'hear', 'hear', 'own', 'pageup', 'pagedown', 'blur', 'focus', 'away', 'back')),
     { maxLength: 60 },
@@ -200,14 +201,9 @@ describe('a room whose join is confirmed late', () => {
     const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
     expect(typing.current).toBe('lobby');
   });
-
-  test('is switched to if it was the later of two joins', () => {
-    const story = Story.online().enter('/join dev').enter('/join ops').hear(joinOf('dev'), joinOf('ops'));
-    expect(story.current).toBe('ops');
-  });
 });
 
-test('a new message in a full room does not make the window look through all messages', () => {
+test('a new message in a full room does not cause a scan of all loaded messages', () => {
   let looks = 0;
   const counted = (index: number) => {
     const chatMessage = message({ index });

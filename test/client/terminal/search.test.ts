@@ -1,8 +1,10 @@
 /** The search and files in the window. */
+
 import type { FoundEvent } from '../../../src/client/session/events';
 import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, Story, TIME } from './window-model';
+import { message, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles and links
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();

@@ -1,8 +1,10 @@
 /** The servers on F2, and the alarms about the history. */
+
 import type { ClusterEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, Story, TIME } from './window-model';
+import { message, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;

@@ -1,12 +1,10 @@
 /** Settings, ignored people, and notifications. */
 
-import { foundItems } from '../../../src/client/model/search';
 import { colourOf, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { localTimeZone } from '../../../src/client/text/dates';
-import { NOTIFY_PAUSE_MS } from '../../../src/client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../../src/config/preferences';
-import { ignoring, message, OWN, roomEvent, Story, settingsNews, TIME } from './window-model';
+import { ignoring, message, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -40,22 +38,6 @@ function notifications(story: Story): readonly string[] {
 }
 
 describe('/set', () => {
-  test('lists all settings, or shows one', () => {
-    expect(lastNotice(Story.online().enter('/set'))).toBe(
-      'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: on\n  mouse: off\n  notify: bell',
-    );
-    expect(lastNotice(Story.online().enter('/set notify'))).toBe('notify: bell');
-    expect(lastNotice(Story.online().enter('/theme'))).toBe('theme: dark');
-  });
-
-  test.each([
-    ['/set timestamps seconds', { type: 'set-preference', key: 'timestamps', text: 'seconds' }],
-    ['/set colour', { type: 'set-preference', key: 'colour', text: '' }],
-    ['/theme light', { type: 'set-preference', key: 'theme', text: 'light' }],
-  ])('requests a change of the preferences file for the input %s', (line, effect) => {
-    expect(Story.online().enter(line).effects()).toEqual([effect]);
-  });
-
   test('takes effect once the file is written, or says what is wrong', () => {
     const result = { ...DEFAULT_PREFERENCES, timestamps: 'off' as const };
     const story = Story.online().happen({ type: 'preference-set', key: 'timestamps', result, time: TIME });
@@ -84,43 +66,6 @@ test('with joins=off, join and leave events are hidden', () => {
     '09:10          -- bob has left',
   ]);
   expect(said(preferring({ joins: 'off' }))).toEqual(rest.slice(0, -1));
-});
-
-test.each([{ pausedUntil: TIME + 1 }, { quietHours: { from: '09:10', to: '09:11' }, timeZone: localTimeZone() }])(
-  'the notification pause %j silences the bell until it ends, but mentions are still counted',
-  (pause) => {
-    const story = Story.online().hear(settingsNews(pause), message({ room: '@bob', index: 1, position: 5 }));
-    expect(notifications(story)).toEqual([]);
-    expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
-    story.happen({ type: 'client', event: message({ room: '@bob', index: 2, position: 6 }), time: TIME + 60_000 });
-    expect(notifications(story)).toHaveLength(1);
-  },
-);
-
-test.each([
-  ['/ignore @bob', { type: 'ignore', nick: 'bob', on: true }],
-  ['/unignore bob', { type: 'ignore', nick: 'bob', on: false }],
-  ['/keyword c++ off', { type: 'keyword', text: 'c++', on: false }],
-  ['/keyword two words', undefined],
-  ['/favourite', { type: 'favourite', room: 'lobby', on: true }],
-  ['/pause', { type: 'pause', minutes: 60 }],
-  ['/pause 2d', { type: 'pause', minutes: 2880 }],
-  ['/pause off', { type: 'pause', minutes: 0 }],
-  ['/pause 91d', undefined],
-  ['/pause soon', undefined],
-  ['/quiet-hours 22:00-7:00', { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: localTimeZone() }],
-])('typing %s sends the settings command %j', (line, command) => {
-  expect(
-    Story.online()
-      .enter(line)
-      .effects()
-      .find((effect) => effect.type === 'post')?.command,
-  ).toEqual(command);
-});
-
-test('a change of the settings is announced, but not those that the person already had', () => {
-  expect(lastNotice(new Story().hear(ignoring('bob')))).toBeUndefined();
-  expect(lastNotice(Story.online().hear(ignoring('bob')))).toBe('ignored: bob');
 });
 
 test('with each kind of timestamp, wrapped rows stay aligned with their text', () => {
@@ -175,14 +120,6 @@ describe('themes', () => {
 });
 
 describe('/ignore', () => {
-  test('a search leaves out ignored people', () => {
-    const story = ignoringBob();
-    const messages = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
-    const found = messages.map((message) => ({ ...message, matches: [] }));
-    story.enter('/search spam').answer('search', { type: 'found', room: '', text: 'spam', before: 0, messages: found });
-    expect(foundItems(story.chat)).toMatchObject([{ nick: 'carla' }]);
-  });
-
   test('messages of ignored people are neither shown nor counted, and cause no notification', () => {
     const story = ignoringBob();
     story.effects();
@@ -197,16 +134,6 @@ describe('/ignore', () => {
     expect(notifications(story)).toEqual([]);
     story.hear(ignoring());
     expect(conversation(story).join('\n')).toMatch(/bob: alice: spam/);
-  });
-
-  test('unread counts change with the list of ignored people', () => {
-    const story = Story.online().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
-    story
-      .press('M-2')
-      .hear(message({ index: 2, position: 5, text: '@alice!' }), message({ index: 3, position: 6, nick: 'zoe' }));
-    const prefer = (nicks: readonly string[]) => story.hear(ignoring(...nicks)).rooms[0];
-    expect(prefer(['bob'])).toMatchObject({ unread: 1, mentions: 0 });
-    expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });
   });
 
   test('scrolling skips ignored messages', () => {
@@ -242,47 +169,6 @@ test('/clear keeps failed posts only, and PgUp loads the other messages again', 
   expect(story.effects()).toMatchObject([{ type: 'query', query: { type: 'history', room: 'lobby', before: 0 } }]);
   story.hear({ type: 'history', room: 'lobby', messages: [message({ text: 'old', index: 2 })], more: false });
   expect(conversation(story).join('\n')).toMatch(/bob: old/);
-});
-
-describe('a notification', () => {
-  test('comes for a mention that the person does not see', () => {
-    const story = Story.online().hear(message({ text: 'alice: here', index: 2 }));
-    expect(notifications(story)).toEqual([]);
-    story.happen({ type: 'focus', focused: false }).hear(message({ text: 'alice: there', index: 3 }));
-    expect(notifications(story)).toEqual(['bell synod #lobby: bob: alice: there']);
-  });
-
-  test('comes for mentions in other rooms and for private messages, not for other, own or old messages', () => {
-    const story = preferring({ notify: 'desktop' });
-    story.effects();
-    const hear = (fields: Parameters<typeof message>[0], time: number) =>
-      story.happen({ type: 'client', event: message(fields), time });
-    hear({ room: 'dev', text: 'nobody', index: 1 }, TIME + NOTIFY_PAUSE_MS);
-    hear({ room: 'dev', text: '@alice', session: OWN, index: 2 }, TIME + 2 * NOTIFY_PAUSE_MS);
-    hear({ room: 'dev', text: '@alice', earlier: true, index: 3 }, TIME + 3 * NOTIFY_PAUSE_MS);
-    expect(notifications(story)).toEqual([]);
-    hear({ room: 'dev', text: '@Alice?', index: 4 }, TIME + 4 * NOTIFY_PAUSE_MS);
-    hear({ room: '@bob', text: 'psst\u001b]0;x\u0007\n!', index: 1 }, TIME + 5 * NOTIFY_PAUSE_MS);
-    expect(notifications(story)).toEqual(['desktop synod #dev: bob: @Alice?', 'desktop synod: bob: psst ⏎ !']);
-  });
-
-  test("still comes after the machine's clock was set back", () => {
-    const story = Story.online().happen({ type: 'focus', focused: false });
-    const hear = (index: number, time: number) =>
-      story.happen({ type: 'client', event: message({ text: '@alice?', index }), time });
-    hear(2, TIME + 24 * 3600 * 1000);
-    expect(notifications(story)).toHaveLength(1);
-    hear(3, TIME);
-    expect(notifications(story)).toHaveLength(1);
-  });
-
-  test('comes once for a flood of messages, is short, and can be switched off', () => {
-    const flood = Array.from({ length: 50 }, (_, at) => message({ room: '@bob', text: 'x'.repeat(5000), index: at }));
-    const [notification, ...more] = notifications(Story.online().hear(...flood));
-    expect(more).toEqual([]);
-    expect(notification).toBe(`bell synod: bob: ${'x'.repeat(115)}`);
-    expect(notifications(preferring({ notify: 'off' }).hear(...flood))).toEqual([]);
-  });
 });
 
 describe("the title of the terminal's window", () => {

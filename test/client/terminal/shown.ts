@@ -9,7 +9,7 @@ import type { Story } from './window-model';
 
 const painters: Painter[] = [];
 
-/** After each test: blessed keeps every screen that is not destroyed. */
+/** Call after each test, because blessed keeps every screen that is not destroyed. */
 export function disposeShown(): void {
   for (const painter of painters.splice(0)) painter.destroy();
 }

@@ -1,5 +1,5 @@
 /**
- * What stands out on the screen, and how: below each row, a mark for every cell that does not look as text does. The
+ * Snapshots of colours and styles: below each row is a mark for every cell that is not plain text. The
  * screens of screens.test.ts are text without colours.
  */
 

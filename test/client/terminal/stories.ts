@@ -1,6 +1,8 @@
 /** Scenarios ("stories") for the screen snapshots: one for each pane and state. */
+
 import type { ClusterEvent, OutageEvent, StatusEvent } from '../../../src/client/session/events';
-import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 const LONG_WORD = 'Donaudampfschifffahrtselektrizitätenhauptbetriebswerkbauunterbeamtengesellschaft';
 

@@ -5,7 +5,8 @@ import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
 import { draftInFile } from '../../../src/client/terminal/input/editor';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 const SIX = 'one\ntwo\n\n/quit\nfive\nsix\n';
 

@@ -6,7 +6,8 @@ import type { RoomModel } from '../../../src/client/model/room-model';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OTHER, OWN, roomEvent, Story, sidebar } from './window-model';
+import { message, OTHER, OWN, roomEvent, sidebar } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;

@@ -8,7 +8,8 @@ import { cellsOf } from '../../../src/client/terminal/view/cells';
 import { layoutOf } from '../../../src/client/terminal/view/layout';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { type View, view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, TIME } from '../events';
+import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -51,7 +52,7 @@ test('the member list is hidden in a one-to-one conversation, and when no room i
   expect(layoutOf(story.change({ current: newRoom(NO_ROOM, 0) }).state)).toMatchObject({ people: 0, conversation: 83 });
 });
 
-test('nothing is ever wider or higher than its pane', () => {
+test('at any window size, the content of each pane fits into it', () => {
   const text = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 200 }), fc.string({ unit: 'binary', maxLength: 40 }));
   const step = fc.oneof(
     text.map((said) => ({ what: 'say', said })),
@@ -111,7 +112,7 @@ test('nothing is ever wider or higher than its pane', () => {
 });
 
 describe('the input', () => {
-  test('takes as many rows as it needs, and scrolls when there are no more', () => {
+  test('takes as many rows as it needs, and scrolls when it has reached its maximum height', () => {
     const story = Story.online({ columns: 20, rows: 24 }).type('abcdefghijklmnopqrstuvwxyz');
     expect(shownOf(story.state)).toMatchObject({
       input: ['> abcdefghijklmnopq', '  rstuvwxyz'],
@@ -220,7 +221,7 @@ describe('the banner', () => {
   };
   const RECONNECTING = ' Reconnecting. Your messages will be sent. F2 shows details.';
 
-  test('is absent when all is well', () => {
+  test('is absent while the connection works', () => {
     expect(bannerOf(Story.online())).toEqual([]);
   });
 
@@ -237,7 +238,7 @@ describe('the banner', () => {
     expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby +F1 help$/);
   });
 
-  test('is calm during the first connection, and becomes an alarm when that takes too long', () => {
+  test('is a plain notice during the first connection, and becomes an alarm when that takes too long', () => {
     const { model } = openWindow({ nick: 'alice', room: 'lobby', greeting: [] }, { columns: 80, rows: 24 }, TIME);
     const at = (time: number) => update(model, { type: 'tick', time }).model;
     expect(
@@ -249,7 +250,7 @@ describe('the banner', () => {
     expect(shownOf(at(TIME + 5000)).banner[0]).toContain(`${RED} Cannot connect: looking for the cluster`);
   });
 
-  test('shows "starting the cluster" at startup, and turns red only for a later connection problem', () => {
+  test('says that the cluster is starting; a later connection problem is an alarm', () => {
     const how = { nick: 'alice', room: 'lobby', greeting: [], startsCluster: true };
     const story = Story.online();
     story.state = openWindow(how, { columns: 80, rows: 24 }, TIME).model;
@@ -296,7 +297,7 @@ describe('the banner', () => {
     expect(detailsOf(story)).toBe(`no server available for ${expected}: x`);
   });
 
-  test('gives a connection problem priority over a warning about missing messages', () => {
+  test('shows a connection problem in preference to missing messages', () => {
     const story = Story.online().hear({
       type: 'discontinuity',
       room: 'lob\u202e\nby',
@@ -413,7 +414,7 @@ describe('the panes', () => {
   });
 });
 
-test('a date stands before the first message of each day, unless that is today', () => {
+test('a date heading precedes the first message of each day, unless that is today', () => {
   const dayMs = 86_400_000;
   const story = new Story({ columns: 49, rows: 13 });
   story.hear(

@@ -5,8 +5,9 @@ import { plainFormat } from '../../../src/client/headless/formats';
 import type { ClusterEvent } from '../../../src/client/session/events';
 import { clusterHealth, clusterLines } from '../../../src/client/text/cluster';
 import type { ServerSummary, SummaryState } from '../../../src/protocol/wire/client';
+import { TIME } from '../events';
 import { eventsIn, requestsIn, Script } from '../session/script';
-import { Story, TIME } from '../terminal/window-model';
+import { Story } from '../terminal/window-model';
 
 function servers(...states: readonly SummaryState[]): readonly ServerSummary[] {
   return states.map((state, at) => ({ id: at + 1, state, committed: 20, lag: 0, clients: at, silentMs: 0, erased: 0 }));

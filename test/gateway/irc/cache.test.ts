@@ -1,6 +1,7 @@
 /** What a gateway remembers about people. */
+
 import { GatewayCache, hostOf } from '../../../src/gateway/irc/cache';
-import { roomEvent } from '../../client/terminal/window-model';
+import { roomEvent } from '../../client/events';
 
 test('a user who is not on this gateway has an account name only while known not to be anonymous', () => {
   const cache = new GatewayCache();

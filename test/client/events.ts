@@ -1,0 +1,85 @@
+/** Session events for tests. The user is Alice, and by default an event is Bob's, in the lobby. */
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../src/chat/features/settings';
+import { findMentions } from '../../src/chat/notifications/mentions';
+import { usualLevel } from '../../src/chat/notifications/notification-levels';
+import type { RowOf } from '../../src/chat/queries';
+import type { SidebarRow } from '../../src/chat/rooms/sidebar-row';
+import type { ClientEvent, MessageEvent, RoomEvent } from '../../src/client/session/events';
+import { personRow } from './rows';
+
+/** 09:10 in the time zone of the tests. */
+export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
+export const OWN = '00000000000000aa';
+export const OTHER = '00000000000000bb';
+
+export function message(fields: Partial<MessageEvent>): MessageEvent {
+  const index = fields.index ?? 1;
+  // A server marks the messages that notify Alice.
+  const { mentions, everyone } = findMentions(fields.text ?? '', (nick) => (/^alice$/i.test(nick) ? 1 : undefined));
+  return {
+    type: 'message',
+    ...(mentions.length > 0 && { notifies: everyone ? 'everyone' : 'mention' }),
+    position: index,
+    room: 'lobby',
+    index,
+    round: index,
+    nick: 'bob',
+    text: 'hello',
+    time: TIME,
+    session: OTHER,
+    seq: index,
+    ...fields,
+  };
+}
+
+/** What the server sends after a change of the person's settings. */
+export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
+  return { type: 'answer', what: 'own-settings', args: {}, rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
+}
+
+/** What the server sends when the members of a room have changed. */
+export function members(people: readonly (string | RowOf<'names'>)[], room = 'lobby'): ClientEvent {
+  const rows = people.map((one) => (typeof one === 'string' ? personRow(one) : one));
+  return { type: 'answer', what: 'names', args: { room }, rows, isNews: true };
+}
+
+export const ignoring = (...nicks: string[]) => settingsNews({ ignored: nicks.map((nick) => ({ nick, person: 2 })) });
+
+export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
+  const index = fields.index ?? 1;
+  return {
+    type: 'room-event',
+    position: index,
+    room: 'lobby',
+    nick: 'bob',
+    event: 'join',
+    text: '',
+    time: TIME,
+    session: OTHER,
+    index,
+    ...fields,
+  } as RoomEvent;
+}
+
+/** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
+export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
+  const facts = { conversation: 0, topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
+  const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0, otherMentions: 0 };
+  return {
+    type: 'sidebar',
+    rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...fields }) => {
+      const level = usualLevel(room);
+      return {
+        ...facts,
+        ...counts,
+        room,
+        level,
+        read,
+        messages,
+        firstUnread: read + 1,
+        unread: messages - read,
+        ...fields,
+      };
+    }),
+  };
+}

@@ -1,0 +1,83 @@
+/** Edits, deletions and other changes of loaded messages. */
+
+import type { RoomEvent } from '../../../src/client/library/chat';
+import { List } from '../../../src/client/model/list';
+import { messageAt } from '../../../src/client/model/messages';
+import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import { message, roomEvent, sidebar } from '../events';
+import { TestClient } from './driver';
+
+test('s/old/new/ that corrects nothing stays in the input', () => {
+  const client = TestClient.online().enter('s/other/else/');
+  expect([client.effects(), client.chat.current.draft]).toEqual([[], 's/other/else/']);
+});
+
+const SECRET = message({ index: 2, author: 7, text: 'secret' });
+const about = (event: string, target: number, fields = {}) =>
+  roomEvent({ event, target, position: 9000, ...fields } as RoomEvent);
+const erasures = (position: number): ClientEvent => ({
+  type: 'answer',
+  what: 'erasures',
+  args: {},
+  rows: [{ person: 7, position }],
+  isNews: true,
+});
+const page = (...messages: MessageEvent[]): ClientEvent => ({ type: 'history', room: 'lobby', more: true, messages });
+const fetched = ({ purposes }: TestClient) => purposes.flatMap((one) => (one.type === 'message' ? one.index : []));
+
+function dump({ chat }: TestClient): string {
+  return JSON.stringify(chat, (_, value) => (value instanceof Map || value instanceof List ? [...value] : value));
+}
+
+/** Has the secret as a quotation, in the room, in a printed list, in the search results, twice in the inbox, and in a thread. */
+function withSecretEverywhere(): TestClient {
+  return TestClient.online()
+    .hear(message({ index: 5000, target: 2 }))
+    .answer('message', page(SECRET))
+    .hear(page(SECRET), {
+      type: 'answer',
+      what: 'pins',
+      args: { room: 'lobby' },
+      rows: [{ index: 2 }],
+      messages: [SECRET],
+    })
+    .enter('/search s')
+    .answer('search', { type: 'found', room: '', text: 's', before: 0, messages: [{ ...SECRET, matches: [] }] })
+    .hear({
+      type: 'inbox',
+      conversations: [],
+      messages: [SECRET],
+      threads: [{ room: 'lobby', root: SECRET, unread: 1 }],
+    })
+    .enter('/thread #2');
+}
+
+test.each<[string, ClientEvent[]]>([
+  ['an edit', [about('edit', 2, { text: 'harmless' })]],
+  ['a deletion', [about('delete', 2)]],
+  [
+    'a deletion in a renamed room',
+    [roomEvent({ event: 'renamed', text: 'hall', position: 8000 }), about('delete', 2, { room: 'hall' })],
+  ],
+  ['the erasure of its author', [erasures(9000)]],
+  ['retention', [sidebar({ floor: 2, read: 5000 })]],
+])("after %s, a message's old text is nowhere in the model", (_, events) => {
+  const client = withSecretEverywhere();
+  expect(dump(client).match(/secret/g)?.length).toBeGreaterThanOrEqual(7);
+  expect(dump(client.hear(...events))).not.toContain('secret');
+});
+
+test('an erasure spares what the person wrote after their account was recovered', () => {
+  expect(dump(TestClient.online().hear(SECRET, erasures(1)))).toContain('secret');
+});
+
+test('after an erasure, messages with reactions are fetched again, once, and four at a time', () => {
+  const client = TestClient.online();
+  for (let index = 2; index <= 6; index += 1)
+    client.hear(message({ index }), about('reaction', index, { emoji: '🎉', on: true, author: 7 }));
+  expect(fetched(client.hear(message({ index: 7 }), erasures(9000)))).toEqual([6, 5, 4, 3]);
+  client.answer('message', page(message({ index: 3 })));
+  expect(messageAt(client.chat.current, 3)?.reactions).toEqual([]);
+  client.hear(erasures(9000)).answer('message', { type: 'error', code: 'x', message: 'no' });
+  expect(fetched(client)).toEqual([6, 5, 4, 3, 2]);
+});

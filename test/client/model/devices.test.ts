@@ -1,0 +1,171 @@
+/** Starting a client, and what the user does on another device. */
+
+import type { RoomModel } from '../../../src/client/model/room-model';
+import type { MessageEvent } from '../../../src/client/session/events';
+import { ignoring, message, OTHER, OWN, roomEvent, sidebar } from '../events';
+import { TestClient } from './driver';
+
+const names = (client: TestClient) => client.rooms.map(({ name }) => name);
+const roomOf = (client: TestClient, name: string) => client.rooms.find((room) => room.name === name) as RoomModel;
+const messages = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
+  Array.from({ length: to - from + 1 }, (_, at) =>
+    message({ room, index: from + at, text: `${from + at}`, ...fields }),
+  );
+/** The fields of an event that the user caused on another device. */
+const elsewhere = { nick: 'alice', session: OTHER };
+
+describe('a new client', () => {
+  test('shows a room for which /join was typed before the session opened', () => {
+    const client = new TestClient().enter('/join dev');
+    client.hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 20,
+      rooms: ['lobby', 'dev'],
+    });
+    const again = { nick: 'alice', session: OWN, again: true } as const;
+    client.hear(roomEvent(again), roomEvent({ ...again, room: 'dev' }));
+    expect(client.current).toBe('dev');
+  });
+
+  test('has the rooms in the order in which they were joined, then the conversations', () => {
+    const client = new TestClient().enter('/query carol');
+    client.hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 20,
+      rooms: ['dev', 'lobby', '@bob'],
+    });
+    client.hear(sidebar({ room: '@bob', messages: 1, latest: 9 }));
+    expect(names(client)).toEqual(['dev', 'lobby', '@bob', '@carol']);
+    expect(client.current).toBe('@carol');
+  });
+
+  test('joins several rooms in the given order, so that all clients number them alike, and shows the first', () => {
+    const client = new TestClient({ otherRooms: ['dev'] });
+    expect(client.effects()).toMatchObject([{ command: { room: 'lobby' } }, { command: { room: 'dev' } }]);
+    client.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
+    client.hear(...['lobby', 'dev'].map((room) => roomEvent({ room, nick: 'alice', session: OWN })));
+    expect([client.current, names(client)]).toEqual(['lobby', ['lobby', 'dev']]);
+  });
+
+  test('does not open conversations with ignored people', () => {
+    const client = new TestClient();
+    client.hear(ignoring('Troll'));
+    client.hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 20,
+      rooms: ['@troll', '@bob'],
+    });
+    client.hear(sidebar({ room: '@troll', messages: 1, unread: 0 }, { room: '@bob', messages: 1 }));
+    expect(names(client)).toEqual(['lobby', '@bob']);
+  });
+});
+
+describe("the user's activity on another device", () => {
+  test('does not count as unread, and does not confirm a pending post with the same text', () => {
+    const client = TestClient.online().hear(message({ room: 'dev', text: 'alice: hi', ...elsewhere }));
+    expect(roomOf(client, 'dev')).toMatchObject({ unread: 0, mentions: 0 });
+    client.enter('same').hear(message({ text: 'same', index: 2, ...elsewhere }));
+    expect(roomOf(client, 'lobby').echoes).toHaveLength(1);
+  });
+
+  test('opens and closes rooms, but does not bring them to the front', () => {
+    const client = TestClient.online().hear(roomEvent({ room: 'dev', ...elsewhere }));
+    expect(names(client)).toEqual(['lobby', 'dev']);
+    expect(client.current).toBe('lobby');
+    expect(client.notices.at(-1)).toBe('you joined #dev: /join dev shows it');
+    client.hear(roomEvent({ room: 'dev', event: 'leave', index: 1, position: 2, ...elsewhere }));
+    expect(names(client)).toEqual(['lobby']);
+  });
+
+  test('changes the nick here too, even if the event arrives only in a direct conversation', () => {
+    const nick = { event: 'nick', text: 'alicia', ...elsewhere } as const;
+    expect(TestClient.online().hear(roomEvent(nick)).chat.nick).toBe('alicia');
+    const client = TestClient.online().hear(roomEvent({ room: '@bob', ...nick }));
+    expect(client.chat.nick).toBe('alicia');
+    expect(names(client)).toEqual(['lobby']);
+  });
+});
+
+describe('a direct conversation', () => {
+  const renamed = roomEvent({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
+
+  test('keeps both drafts if it was opened under the new nick before the nick change arrived', () => {
+    const client = TestClient.online().hear(...messages('@bob', 1, 2));
+    client.show(2).type('one').show(1).enter('/query rob').type('two').hear(renamed);
+    expect([client.current, names(client)]).toEqual(['@rob', ['lobby', '@rob']]);
+    expect(roomOf(client, '@rob').draft).toBe('one\ntwo');
+  });
+
+  test.each(['/join lobby', '/close'])(
+    'starts again with an unread first message when the next anonymous user has the same nick, after %s',
+    (typed) => {
+      const client = TestClient.online().hear(sidebar({ room: '@gus', read: 2 }), ...messages('@gus', 1, 2));
+      client
+        .show(2)
+        .enter(typed)
+        .hear(message({ room: '@gus', index: 1, position: 9 }));
+      expect(roomOf(client, '@gus')).toMatchObject({ unread: 1, mentions: 1 });
+      expect(client.show(2).effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
+    },
+  );
+
+  test('is merged if messages under the new nick arrived before the nick change', () => {
+    const client = TestClient.online().hear(
+      ...messages('@bob', 1, 1),
+      message({ room: '@rob', index: 2, position: 2 }),
+      renamed,
+    );
+    expect(names(client)).toEqual(['lobby', '@rob']);
+    expect(roomOf(client, '@rob').unread).toBe(2);
+    expect([...roomOf(client, '@rob').entries].map(({ type }) => type)).toEqual(['message', 'message', 'room-event']);
+  });
+});
+
+describe('a client that was not told which room to open', () => {
+  const opened = () => {
+    const client = new TestClient({ isDefaultRoom: true });
+    expect(client.effects()).toEqual([]);
+    return client;
+  };
+  const welcome = (rooms: readonly string[]) =>
+    ({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms }) as const;
+  const joins = (client: TestClient) =>
+    client
+      .effects()
+      .flatMap((effect) => (effect.type === 'post' && effect.command.type === 'join' ? [effect.command.room] : []));
+
+  test('shows the first room that the person is in, and joins none', () => {
+    const client = opened().hear(welcome(['dev', 'ops']));
+    expect([client.current, client.rooms.map(({ name }) => name), joins(client)]).toEqual(['dev', ['dev', 'ops'], []]);
+  });
+
+  test('joins the default room, once, if the user is in no room', () => {
+    const client = opened().hear(welcome([]), welcome([]));
+    expect([client.current, joins(client)]).toEqual(['lobby', ['lobby']]);
+  });
+
+  test('joins the default room if the user posts before it is connected', () => {
+    const client = opened();
+    client.enter('hello');
+    expect(client.notices.join()).not.toContain('hello waits');
+    client.hear(welcome(['dev']));
+    expect([client.current, joins(client)]).toEqual(['lobby', ['lobby']]);
+  });
+});
+
+test('an empty query result is printed as "none"', () => {
+  const client = TestClient.online().hear({ type: 'answer', what: 'invited', args: { room: 'lobby' }, rows: [] });
+  expect(client.notices.at(-1)).toBe('invited into #lobby: none');
+});
