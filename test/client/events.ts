@@ -5,7 +5,7 @@ import { usualLevel } from '../../src/chat/notifications/notification-levels';
 import type { RowOf } from '../../src/chat/queries';
 import type { SidebarRow } from '../../src/chat/rooms/sidebar-row';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../src/client/session/events';
-import { personRow } from './rows';
+import { idOfRoom, personRow } from './rows';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
@@ -21,6 +21,7 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
     ...(mentions.length > 0 && { notifies: everyone ? 'everyone' : 'mention' }),
     position: index,
     room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
     index,
     round: index,
     nick: 'bob',
@@ -51,6 +52,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
     type: 'room-event',
     position: index,
     room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
     nick: 'bob',
     event: 'join',
     text: '',
@@ -63,7 +65,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
 
 /** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
 export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
-  const facts = { conversation: 0, topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
+  const facts = { topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
   const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0, otherMentions: 0 };
   return {
     type: 'sidebar',
@@ -73,6 +75,7 @@ export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
         ...facts,
         ...counts,
         room,
+        roomId: idOfRoom(room),
         level,
         read,
         messages,

@@ -34,9 +34,8 @@ export interface Change {
 export function changesOf(model: ChatModel, event: ClientEvent): readonly Change[] {
   if (event.type === 'sidebar')
     return event.rows.filter((row) => row.floor > (roomOf(model, row)?.counted?.floor ?? 0)).map(retention);
-  if (event.type === 'answer' && event.what === 'erasures')
-    return event.rows.filter(({ position }) => position > (model.erasedThrough ?? 0)).map(erasure);
-  if (event.type === 'room-event' && event.event === 'erased') return [erasure(event)];
+  if (event.type === 'answer' && event.what === 'erasures') return event.rows.length > 0 ? [erasure(event.rows)] : [];
+  if (event.type === 'room-event' && event.event === 'erased') return [erasure([event])];
   if ((event.type !== 'message' && event.type !== 'room-event') || !event.target) return [];
   const index = rootOf(event) as number;
   const change: Change = { place: event, index, apply: (message) => afterLater(message, event) };
@@ -48,10 +47,11 @@ function retention(row: SidebarRow): Change {
   return { place: row, removesText: true, apply: (message) => (message.index > row.floor ? message : undefined) };
 }
 
-function erasure({ person, position }: RowOf<'erasures'>): Change {
+function erasure(rows: readonly RowOf<'erasures'>[]): Change {
+  const through = new Map(rows.map(({ person, position }) => [person, position]));
   return {
     removesText: true,
-    apply: (one) => (one.author === person && one.position <= position ? amended(one, 'delete', one) : one),
+    apply: (one) => (one.position <= (through.get(one.author ?? 0) ?? 0) ? amended(one, 'delete', one) : one),
     // The person's reactions, pins and replies go too.
     outdates: (one) => Boolean(one.reactions || one.thread) || 'pinnedBy' in one,
   };

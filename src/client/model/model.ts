@@ -66,8 +66,6 @@ export interface ChatModel {
   readonly time: number;
   /** The highest position of the log that was seen. */
   readonly position: number;
-  /** The position of the latest erasure of a person that was applied. */
-  readonly erasedThrough?: number;
   /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
   readonly newlyRead: readonly RoomModel[];
 

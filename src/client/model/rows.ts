@@ -46,8 +46,6 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
       return onLevels(model, event);
     case 'threads':
       return { ...model, followed: event.rows };
-    case 'erasures':
-      return { ...model, erasedThrough: event.rows.at(-1)?.position ?? 0 };
     case 'names':
       return inRoom(event.args.room, { people: event.rows.map(personOf), wasEntered: true });
     case 'pins':

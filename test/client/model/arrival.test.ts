@@ -5,7 +5,7 @@ import { andThen, type Updated } from '../../../src/client/model/effects';
 import { findMessage, replaceMessage } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
-import { changeCurrent, findRoom, notice } from '../../../src/client/model/rooms';
+import { findRoom, notice } from '../../../src/client/model/rooms';
 import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, sidebar, TIME } from '../events';

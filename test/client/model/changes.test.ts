@@ -1,9 +1,8 @@
 /** Edits, deletions and other changes of loaded messages. */
 
-import type { RoomEvent } from '../../../src/client/library/chat';
 import { List } from '../../../src/client/model/list';
 import { messageAt } from '../../../src/client/model/messages';
-import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { message, roomEvent, sidebar } from '../events';
 import { TestClient } from './driver';
 
@@ -57,7 +56,10 @@ test.each<[string, ClientEvent[]]>([
   ['a deletion', [about('delete', 2)]],
   [
     'a deletion in a renamed room',
-    [roomEvent({ event: 'renamed', text: 'hall', position: 8000 }), about('delete', 2, { room: 'hall' })],
+    [
+      roomEvent({ event: 'renamed', text: 'hall', position: 8000 }),
+      about('delete', 2, { room: 'hall', roomId: SECRET.roomId }),
+    ],
   ],
   ['the erasure of its author', [erasures(9000)]],
   ['retention', [sidebar({ floor: 2, read: 5000 })]],
@@ -78,6 +80,6 @@ test('after an erasure, messages with reactions are fetched again, once, and fou
   expect(fetched(client.hear(message({ index: 7 }), erasures(9000)))).toEqual([6, 5, 4, 3]);
   client.answer('message', page(message({ index: 3 })));
   expect(messageAt(client.chat.current, 3)?.reactions).toEqual([]);
-  client.hear(erasures(9000)).answer('message', { type: 'error', code: 'x', message: 'no' });
+  client.answer('message', { type: 'error', code: 'x', message: 'no' });
   expect(fetched(client)).toEqual([6, 5, 4, 3, 2]);
 });

@@ -39,12 +39,15 @@ describe('a group direct message', () => {
   test('is the same for any order of its participants, and follows a nick change', () => {
     const client = TestClient.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
     expect(ofType(client, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
-    client.hear(roomEvent({ event: 'nick', room: '@carol,rob', nick: 'bob', text: 'rob', index: 0, position: 5 }));
+    client.hear(message({ room: '@bob,carol', roomId: 7, nick: 'alice', text: 'hi' }));
+    client.hear(
+      roomEvent({ event: 'nick', room: '@carol,rob', roomId: 7, nick: 'bob', text: 'rob', index: 0, position: 5 }),
+    );
     expect([client.current, client.rooms.length]).toEqual(['@carol,rob', 2]);
   });
 
   test('is not duplicated when several participants change their nicks at once', () => {
-    const said = { conversation: 7, nick: 'max' };
+    const said = { roomId: 7, nick: 'max' };
     const client = TestClient.online().hear(message({ ...said, room: '@lou,max', position: 2 }));
     client.hear(message({ ...said, room: '@lou2,max2', index: 2, position: 5 }));
     expect(client.rooms.map(({ name }) => name)).toEqual(['lobby', '@lou2,max2']);

@@ -3,6 +3,7 @@
 import type { RoomModel } from '../../../src/client/model/room-model';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { ignoring, message, OTHER, OWN, roomEvent, sidebar } from '../events';
+import { idOfRoom } from '../rows';
 import { TestClient } from './driver';
 
 const names = (client: TestClient) => client.rooms.map(({ name }) => name);
@@ -99,7 +100,15 @@ describe("the user's activity on another device", () => {
 });
 
 describe('a direct conversation', () => {
-  const renamed = roomEvent({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
+  const renamed = roomEvent({
+    room: '@rob',
+    roomId: idOfRoom('@bob'),
+    nick: 'bob',
+    event: 'nick',
+    text: 'rob',
+    index: 2,
+    position: 3,
+  });
 
   test('keeps both drafts if it was opened under the new nick before the nick change arrived', () => {
     const client = TestClient.online().hear(...messages('@bob', 1, 2));
@@ -115,16 +124,25 @@ describe('a direct conversation', () => {
       client
         .show(2)
         .enter(typed)
-        .hear(message({ room: '@gus', index: 1, position: 9 }));
+        .hear(message({ room: '@gus', roomId: 7, index: 1, position: 9 }));
       expect(roomOf(client, '@gus')).toMatchObject({ unread: 1, mentions: 1 });
       expect(client.show(2).effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
     },
   );
 
-  test('is merged if messages under the new nick arrived before the nick change', () => {
+  test('gives up its name when a post is refused because the nick has a new owner', () => {
+    const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
+    client.show(2).enter('secret').hear({ type: 'error', code: 'nick-reassigned', message: '', id: '1' });
+    expect(client.enter('/msg gus').rooms.slice(1)).toMatchObject([
+      { name: '@gus#7', id: 7, failed: [{ text: 'secret' }] },
+      { name: '@gus', id: 0, failed: [] },
+    ]);
+  });
+
+  test('stays one conversation if messages under the new nick arrived before the nick change', () => {
     const client = TestClient.online().hear(
       ...messages('@bob', 1, 1),
-      message({ room: '@rob', index: 2, position: 2 }),
+      message({ room: '@rob', roomId: idOfRoom('@bob'), index: 2, position: 2 }),
       renamed,
     );
     expect(names(client)).toEqual(['lobby', '@rob']);

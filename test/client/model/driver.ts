@@ -1,7 +1,6 @@
 /** Drives the shared model as a view does, and collects its effects. */
 
 import type { QueryCall, RowOf } from '../../../src/chat/queries';
-import type { RoomEvent } from '../../../src/client/library/chat';
 import { setDraft } from '../../../src/client/model/drafts';
 import { andThen, type Effect, noEffects, type Purpose, type Updated } from '../../../src/client/model/effects';
 import { scrollTo } from '../../../src/client/model/fetch-messages';
@@ -14,9 +13,9 @@ import { roomsOf, showRoom } from '../../../src/client/model/rooms';
 import { enter } from '../../../src/client/model/run-command';
 import { roomsBySection } from '../../../src/client/model/settings';
 import { afterChange, type Opening, onFocus, opening } from '../../../src/client/model/update';
-import type { ClientEvent } from '../../../src/client/session/events';
+import type { ClientEvent, RoomEvent } from '../../../src/client/session/events';
 import { members, OWN, roomEvent, TIME } from '../events';
-import { personRow } from '../rows';
+import { idOfRoom, personRow } from '../rows';
 
 /** What the tests of the model and of the terminal share. */
 export abstract class Driver<Wanted> {
@@ -48,7 +47,8 @@ export abstract class Driver<Wanted> {
   }
 
   hear(...events: readonly ClientEvent[]): this {
-    for (const event of events) {
+    for (const one of events) {
+      const event = one.type === 'welcome' ? { roomIds: one.rooms.map(idOfRoom), ...one } : one;
       this.hearAt(TIME, event);
       if (event.type === 'room-event') this.sendMembers(event);
     }

@@ -3,6 +3,7 @@
 import { newRoom } from '../../../src/client/model/room';
 import type { RoomModel } from '../../../src/client/model/room-model';
 import { message, OWN, roomEvent, sidebar } from '../events';
+import { idOfRoom } from '../rows';
 import { TestClient } from './driver';
 
 function room(client: TestClient, name = client.current): RoomModel {
@@ -119,18 +120,21 @@ test('an unloaded room counts new messages as unread, and refetches the count if
   client.hear(...live.map((fields) => message({ room: 'dev', ...fields }))).effects();
   expect(client.rooms[1]?.unread).toBe(5);
   const afterDeleting = (target: number) => client.hear(roomEvent({ room: 'dev', event: 'delete', target })).effects();
-  expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([[], [{ query: { type: 'sidebar', room: 'dev' } }]]);
+  expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([
+    [],
+    [{ query: { type: 'sidebar', room: `dev#${idOfRoom('dev')}` } }],
+  ]);
 });
 
 test('direct messages are listed by recency, and renamed and closed on all devices', () => {
   const [bob, eve] = [
-    { room: '@bob', conversation: 7, latest: 5, read: 1 },
+    { room: '@bob', roomId: 7, latest: 5, read: 1 },
     { room: '@eve', latest: 6, read: 1 },
   ];
   const client = coming(['lobby']).hear(sidebar(bob, eve));
   const names = () => client.rooms.map(({ name }) => name).join(' ');
   expect(names()).toBe('lobby @eve @bob');
-  client.hear(message({ room: '@rob', conversation: 7, index: 2, position: 9 }));
+  client.hear(message({ room: '@rob', roomId: 7, index: 2, position: 9 }));
   expect(names()).toBe('lobby @rob @eve');
   client
     .hear(sidebar({ ...eve, closed: true }))

@@ -4,6 +4,7 @@ import type { ClientEvent, MessageEvent } from '../../../src/client/session/even
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
+import { idOfRoom } from '../rows';
 import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
@@ -53,14 +54,22 @@ describe('a new window', () => {
 });
 
 describe('a direct conversation', () => {
-  const renamed = roomEvent({ room: '@rob', nick: 'bob', event: 'nick', text: 'rob', index: 2, position: 3 });
+  const renamed = roomEvent({
+    room: '@rob',
+    roomId: idOfRoom('@bob'),
+    nick: 'bob',
+    event: 'nick',
+    text: 'rob',
+    index: 2,
+    position: 3,
+  });
 
   test('keeps its list position, messages and draft when the partner changes nick', () => {
     const story = Story.online().hear(...messages('@bob', 1, 2), message({ room: '@carol' }));
     story
       .press('M-2')
       .type('a draft')
-      .hear(renamed, message({ room: '@rob', nick: 'rob', index: 3, position: 4 }));
+      .hear(renamed, message({ room: '@rob', roomId: idOfRoom('@bob'), nick: 'rob', index: 3, position: 4 }));
     expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
     expect(story.current).toBe('@rob');
     const said = [
