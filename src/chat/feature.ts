@@ -3,10 +3,12 @@
  * values are derived from the declaration. CONTRIBUTING.md shows how to add a feature.
  */
 import { invariant } from '../lib/assert';
-import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
+import { type Fields, type Schema, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
+import { notInRoom, roomOrConversation } from './access/preconditions';
 import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
 import { type Refusal, refuse } from './refusals';
+import type { Room } from './rooms/rooms';
 import type { ChatState } from './state/state';
 import type { TableDeclaration } from './state/table';
 import type { Triggers } from './state/triggers';
@@ -67,6 +69,19 @@ export function command<const Type extends string, const Described extends Field
 ): CommandDescription<Type, Described> {
   const described = { ...typed(type, fields), type, fields, apply };
   return { ...described, publish: (summary) => ({ ...described, summary }) };
+}
+
+/** Declares a command about one of the sender's rooms or conversations, which its field `room` names. */
+export function roomCommand<const Type extends string, const Described extends Fields & { room: Schema<string> }>(
+  type: Type,
+  fields: Described,
+  apply: (request: Request, command: ValuesOf<Described>, room: Room) => Result,
+): CommandDescription<Type, Described> {
+  return command(type, fields, (request, given): Result => {
+    const name = Reflect.get(given, 'room') as string;
+    const room = roomOrConversation(request.state, request.person, name);
+    return room ? apply(request, given, room) : notInRoom(name);
+  });
 }
 
 /** Declares a command that only a gateway may send, in a session that it has opened with `people.gatewayKey`. */

@@ -2,7 +2,6 @@
 
 import { excerpt } from '../../lib/format';
 import type { Request } from '../application';
-import type { QueryContext } from '../feature';
 import { CODE_HASH, type PersonKey } from '../ids';
 import type { CheckedMessage } from '../messages/events';
 import { fold, isConversation } from '../names';
@@ -48,12 +47,18 @@ export function checkedMessage(
   if (typeof kept !== 'number') return kept;
   const found = checked.find((one) => one.room === room.key && one.index === index);
   if (!found) return refuse('message-unreadable', index, name);
-  const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
+  const isGone =
+    found.isDeleted ||
+    state.unerased.hasMessage(room.key, index) ||
+    found.position <= state.unerased.erasedThrough(found.author);
   return isGone ? refuse('message-deleted', index, name) : found;
 }
 
 /** The room that a query names, if the sender may read it. */
-export function readableRoom({ state, person }: QueryContext, name: string): Room | undefined {
+export function readableRoom(
+  { state, person }: { state: ChatState; person: PersonKey },
+  name: string,
+): Room | undefined {
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }

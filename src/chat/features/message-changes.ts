@@ -1,16 +1,10 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
 import { count, text } from '../../lib/schema';
-import {
-  checkedMessage,
-  notInRoom,
-  refuseResponse,
-  requireStrictModerator,
-  roomOrConversation,
-} from '../access/preconditions';
+import { checkedMessage, notInRoom, refuseResponse, requireStrictModerator } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
-import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
+import { aboutMessage, command, event, feature, messageKind, type Result, roomCommand } from '../feature';
 import type { PersonKey } from '../ids';
 import {
   MAX_EDIT_BYTES,
@@ -31,32 +25,36 @@ import { refuse } from '../refusals';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
-  const { application, state, person } = request;
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
-  const found = checkedMessage(request, room, name, index);
-  if ('code' in found) {
-    // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
-    if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
-    return found;
-  }
-  if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
-  const refusal =
-    refuseText(text, state.limits) ?? refuseResponse(state, room, person.key) ?? refuseCostlyEdit(request, found, text);
-  if (refusal) return refusal;
-  request.emit(room, { kind: 'edit', target: found.index, text });
-  const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
-  state.unerased.addReplaced({
-    room: room.key,
-    index,
-    position: found.position,
-    latest,
-    by: person.number,
-    text,
-    details,
-  });
-}).publish('replace the text of your own message, and erase the earlier text');
+const edit = roomCommand(
+  'edit',
+  { room: text, index: count, text },
+  (request, { room: name, index, text }, room): Result => {
+    const { application, state, person } = request;
+    const found = checkedMessage(request, room, name, index);
+    if ('code' in found) {
+      // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
+      if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
+      return found;
+    }
+    if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
+    const refusal =
+      refuseText(text, state.limits) ??
+      refuseResponse(state, room, person.key) ??
+      refuseCostlyEdit(request, found, text);
+    if (refusal) return refusal;
+    request.emit(room, { kind: 'edit', target: found.index, text });
+    const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
+    state.unerased.addReplaced({
+      room: room.key,
+      index,
+      position: found.position,
+      latest,
+      by: person.number,
+      text,
+      details,
+    });
+  },
+).publish('replace the text of your own message, and erase the earlier text');
 
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {

@@ -1,9 +1,9 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
 
 import { flag, listOf, oneOf, text } from '../../lib/schema';
-import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../access/preconditions';
+import { noSuchRoom, readableRoom } from '../access/preconditions';
 import { visiblePerson } from '../access/visibility';
-import { command, feature, listed, query, type Result } from '../feature';
+import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { Name } from '../ids';
 import { MAX_MENTIONS } from '../limits';
 import { withReason } from '../messages/text';
@@ -14,10 +14,8 @@ import { refuse } from '../refusals';
 import { listenersOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 
-const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
+const setLevel = roomCommand('level', { room: text, level: Level }, (request, { level }, room): Result => {
   const { application, state, person } = request;
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
   const others = levelsOf(state, person).filter((one) => one.room !== room.key);
   const isUsual = level === usualLevel(room.key);
   if (!isUsual && others.length >= MAX_LEVELS) return refuse('too-many-levels', MAX_LEVELS);

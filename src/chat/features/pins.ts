@@ -7,18 +7,9 @@
 
 import { counted } from '../../lib/format';
 import { count, countFrom, record, text } from '../../lib/schema';
-import {
-  budgetOf,
-  checkedMessage,
-  messageIn,
-  noSuchRoom,
-  notInRoom,
-  readableRoom,
-  refuseInRoom,
-  roomOrConversation,
-} from '../access/preconditions';
+import { budgetOf, checkedMessage, messageIn, noSuchRoom, readableRoom, refuseInRoom } from '../access/preconditions';
 import type { Request } from '../application';
-import { aboutMessage, command, event, feature, query, type Result } from '../feature';
+import { aboutMessage, event, feature, query, type Result, roomCommand } from '../feature';
 import { isConversation, roomLabel } from '../names';
 import { isExempt, usedByBudget } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
@@ -44,13 +35,12 @@ export const Pins = table('pins', {
   deleteOn: { personErased: ['author', 'by'] },
 });
 
-const pin = command('pin', { room: text, index: count }, (request, { room: name, index }): Result => {
+const MESSAGE = { room: text, index: count };
+
+const pin = roomCommand('pin', MESSAGE, (request, { room: name, index }, room): Result => {
   const { state, person } = request;
-  const room = roomToPinIn(request, name);
-  if ('code' in room) return room;
-  const message = checkedMessage(request, room, name, index);
+  const message = refusePinner(request, room) ?? checkedMessage(request, room, name, index);
   if ('code' in message) return message;
-  if (message.position <= state.unerased.erasedThrough(message.author)) return refuse('message-deleted', index, name);
   if (state.table(Pins).has(messageKey(message))) return undefined;
   const refusal = refuseOneMore(request, room);
   if (refusal) return refusal;
@@ -59,21 +49,16 @@ const pin = command('pin', { room: text, index: count }, (request, { room: name,
 }).publish('pin a message in its room; pinning it again has no effect');
 
 /** The event is emitted even without a pin: erasing a person erases their `unpin` events, which can leave a message marked as pinned. */
-const unpin = command('unpin', { room: text, index: count }, (request, { room: name, index }): Result => {
-  const room = roomToPinIn(request, name);
-  if ('code' in room) return room;
-  const target = messageIn(room, name, index);
+const unpin = roomCommand('unpin', MESSAGE, (request, { room: name, index }, room): Result => {
+  const target = refusePinner(request, room) ?? messageIn(room, name, index);
   if (typeof target !== 'number') return target;
   request.state.table(Pins).delete(messageKey({ room: room.key, index: target }));
   return request.emit(room, { kind: 'unpin', target });
 }).publish('unpin a message, whoever pinned it');
 
-/** The room that a command names, if the sender may change its pins. Anonymous users may not: they could evade the quota by reconnecting. */
-function roomToPinIn({ state, person }: Request, name: string): Room | Refusal {
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
-  if (person.role === 'anonymous') return refuse('anonymous-pin');
-  return refuseInRoom(state, room, person.key) ?? room;
+/** Anonymous users may not change pins: they could evade the quota by reconnecting. */
+function refusePinner({ state, person }: Request, room: Room): Refusal | undefined {
+  return person.role === 'anonymous' ? refuse('anonymous-pin') : refuseInRoom(state, room, person.key);
 }
 
 /** Refuses another pin if the room, the sender's budget or the cluster has too many. */

@@ -1,8 +1,8 @@
 /** Reactions: an emoji or a short word below a message. */
 import { counted } from '../../lib/format';
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
-import { messageIn, notInRoom, refuseResponse, roomOrConversation } from '../access/preconditions';
-import { command, event, feature, type Happened, type Result } from '../feature';
+import { messageIn, refuseResponse } from '../access/preconditions';
+import { event, feature, type Happened, type Result, roomCommand } from '../feature';
 import { refuseText } from '../messages/text';
 import { refuse } from '../refusals';
 
@@ -25,13 +25,11 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
-const react = command(
+const react = roomCommand(
   'react',
   { room: text, index: count, ...REACTION },
-  (request, { room: name, index, emoji, on }): Result => {
+  (request, { room: name, index, emoji, on }, room): Result => {
     const { state, person } = request;
-    const room = roomOrConversation(state, person, name);
-    if (!room) return notInRoom(name);
     const target = messageIn(room, name, index);
     if (typeof target !== 'number') return target;
     if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');

@@ -16,10 +16,9 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
-import { notInRoom, roomOrConversation } from '../access/preconditions';
 import { visibleAuthor, visiblePerson } from '../access/visibility';
 import type { Request } from '../application';
-import { command, type DateOf, feature, query, type Result } from '../feature';
+import { command, type DateOf, feature, query, type Result, roomCommand } from '../feature';
 import { PersonKey } from '../ids';
 import { refuseNote } from '../messages/text';
 import { fold, isConversation, roomLabel } from '../names';
@@ -107,10 +106,8 @@ function save({ application, state, person }: Request, change: Partial<PersonalS
 
 const on = withDefault(flag, true);
 
-const favourite = command('favourite', { room: text, on }, (request, { room: name, on }): Result => {
+const favourite = roomCommand('favourite', { room: text, on }, (request, { on }, room): Result => {
   const { state, person } = request;
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
   const { favourites } = state.table(Settings).of(person.key);
   const others = favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return refuse('own-list-full', MAX_FAVOURITES, 'favourites');

@@ -2,9 +2,8 @@
 
 import { lowest } from '../../lib/binary-search';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
-import { notInRoom, roomOrConversation } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import { command, feature, listed, query, type Result } from '../feature';
+import { command, feature, listed, query, type Result, roomCommand } from '../feature';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
@@ -134,13 +133,11 @@ export function unreadReplies(state: ChatState, reader: Reader, ignored: readonl
   return replies.filter(({ index, author }) => index > reader.read && !skipped.has(author)).length;
 }
 
-const follow = command(
+const follow = roomCommand(
   'follow',
   { room: text, index: count, on: withDefault(flag, true) },
-  (request, { room: name, index, on }): Result => {
+  (request, { room: name, index, on }, room): Result => {
     const { application, state, person, resolved } = request;
-    const room = roomOrConversation(state, person, name);
-    if (!room) return notInRoom(name);
     if (index === 0 || index > room.messages) return refuse('no-such-message', name, room.messages, index);
     const thread = { room: room.key, root: resolved[0]?.thread?.root ?? index };
     touchThread(state, thread);
