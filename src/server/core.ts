@@ -83,7 +83,7 @@ export class ServerCore {
   readonly members: Members;
   private readonly replica: Replica;
   private readonly context: ServerContext;
-  private readonly clients = new AssignedClients();
+  private readonly clients = new AssignedClients((client) => this.sync.onClosed(client));
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;

@@ -358,14 +358,22 @@ test('a profile is erased with its person', async () => {
 test('a guest is sent changes only of the profiles of people in their rooms', () => {
   const scene = new Scene().does(ANN, { type: 'make-guest', who: 'bob', until: 0 });
   scene.request(BOB, { type: 'query', id: 1, what: 'profiles', args: {} });
+  scene.request(BOB, {
+    type: 'sync',
+    id: 3,
+    subscriptions: [{ call: queryOf('profile', { nick: 'ann' }), digest: 0 }],
+  });
   scene.does(ANN, { type: 'set-profile', who: '', name: 'Ann Lee' }).pass(1000);
   scene
     .does(ANN, { type: 'leave', room: 'lobby', text: '' }, { type: 'set-profile', who: '', name: SECRET })
     .pass(1000);
   for (const query of [queryOf('profiles', { nicks: ['ann'] }), queryOf('find-profiles', { text: 'ann' })])
     scene.request(BOB, { ...query, id: 2 });
-  expect(JSON.stringify(scene.toldTo(BOB, 'presence'))).toContain('Ann Lee');
-  expect(JSON.stringify([scene.toldTo(BOB, 'answer'), scene.toldTo(BOB, 'presence')])).not.toContain(SECRET);
+  for (const type of ['presence', 'sync'] as const)
+    expect(JSON.stringify(scene.toldTo(BOB, type))).toContain('Ann Lee');
+  expect(
+    JSON.stringify([scene.toldTo(BOB, 'answer'), scene.toldTo(BOB, 'presence'), scene.toldTo(BOB, 'sync')]),
+  ).not.toContain(SECRET);
 });
 
 describe('threads', () => {

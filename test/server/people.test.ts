@@ -34,11 +34,12 @@ describe.each([
     expect(server.toldTo(2, 'refused')).toMatchObject([{ code }]);
     server.request(2, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 10 });
     server.request(2, { type: 'query', id: 2, what: 'names', args: { room: 'lobby' } });
+    server.request(2, { type: 'sync', id: 3, subscriptions: [] });
     server.request(2, { type: 'read', after: 0 });
     server.submit(2, 2, 2, [say('more')]);
     const told = [server.toldTo(2, 'history'), server.toldTo(2, 'answer'), server.toldTo(2, 'page').slice(1)];
     expect(told).toEqual([[], [], []]);
-    expect(server.toldTo(2, 'error').map((error) => error.code)).toEqual(new Array(4).fill('not-open'));
+    expect(server.toldTo(2, 'error').map((error) => error.code)).toEqual(new Array(5).fill('not-open'));
   });
 
   test.each<[string, Command]>([

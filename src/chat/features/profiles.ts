@@ -21,6 +21,7 @@ import { visibleNumbered, visiblePerson } from '../access/visibility';
 import { command, feature, type QueryContext, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';
 import { MAX_PROFILE_NICKS } from '../limits';
+import { fold } from '../names';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../people/display-names';
 import { findPresent } from '../people/nicks';
 import type { Person } from '../people/people';
@@ -215,7 +216,12 @@ const single = query('profile', {
   summary: 'the profile of the person with a number or a username, if there is one',
   args: WHO,
   row: PROFILE_ROW,
-  scope: (context, who) => personIn(context, who)?.number ?? '',
+  scope: (context, who) => {
+    const found = personIn(context, who);
+    // Nobody pays for a shared answer, so only two calls have one: by number, and by case-folded nick.
+    const nick = found && who.person === undefined ? fold(found.nick) : undefined;
+    return who.nick === nick ? found?.number : undefined;
+  },
   answer: (context, who) => [personIn(context, who) ?? []].flat().map((person) => profileRow(context.state, person)),
   format: formatProfiles,
 });

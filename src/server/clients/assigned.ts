@@ -62,6 +62,8 @@ export class AssignedClients {
   private readonly bySession = new Map<SessionId, AssignedClient>();
   private readonly byPerson = new Map<PersonKey, Set<AssignedClient>>();
 
+  constructor(private readonly onClosed: (client: AssignedClient) => void) {}
+
   get size(): number {
     return this.byAssignment.size;
   }
@@ -153,7 +155,7 @@ export class AssignedClients {
     client.live = false;
     client.watched = [];
     client.watchesSidebar = false;
-    client.scopes.clear();
+    this.onClosed(client);
   }
 
   all(): IterableIterator<AssignedClient> {

@@ -18,7 +18,7 @@ import { digestOf, keyOfCall, type Subscription } from '../../chat/subscriptions
 import type { SyncRequest, Update } from '../../protocol/wire/sync';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-import { MATCHING_COST, SCAN_BYTES } from './query-queue';
+import { MATCHING_COST, SCAN_BYTES, type Start } from './query-queue';
 
 const BATCH_INTERVAL_MS = 100;
 /** The minimum time between the starts of two sweeps. */
@@ -27,6 +27,8 @@ const SWEEP_INTERVAL_MS = 400;
 const BATCH_BYTES = 256 * 1024;
 /** The fixed cost of answering a query. */
 const FEED_BYTES = 512;
+/** The work that one payer's commands may cause between two batches. */
+const SENDER_BYTES = 32 * 1024;
 
 /** The subscribers of one query in one scope. They get the same rows, so each change is computed and encoded once. */
 interface Feed {
@@ -42,8 +44,6 @@ interface Feed {
 /** Scopes whose feeds wait to be answered again. */
 class Backlog {
   scopes = new Set<Scope>();
-  /** The rest of the scope that was begun last. */
-  feeds: Feed[] = [];
   /** By how much the last batch has exceeded its budget. */
   debt = 0;
 }
@@ -52,6 +52,10 @@ export class Sync {
   private readonly feeds = new Map<Scope, Map<string, Feed>>();
   private readonly touched = new Backlog();
   private readonly sweep = new Backlog();
+  /** Each session's own feeds that wait in the query queue. */
+  private readonly queued = new Map<Scope, Set<Feed>>();
+  /** How much of `SENDER_BYTES` each payer has used. */
+  private readonly spent = new Map<PersonKey, number>();
   private needsSweep = false;
   private sweepDueMs = 0;
   private dueMs = 0;
@@ -71,17 +75,21 @@ export class Sync {
   }
 
   /** Adds subscriptions, and sends the rows that the client lacks. @returns the cost in bytes */
-  subscribe(client: AssignedClient, subscriptions: readonly Subscription[], id = 0): number {
+  subscribe(client: AssignedClient, subscriptions: readonly Subscription[], id?: number): number {
     const start = this.cost;
-    const isFull = () => id > 0 && this.cost - start > BATCH_BYTES;
+    const isFull = () => id !== undefined && this.cost - start > BATCH_BYTES;
     const updates = subscriptions.flatMap(({ call, digest }) => {
       if (isFull() || QUERIES.get(call.what)?.isForGateways) return [];
       const feed = this.join(client, call);
       const update = digest > 0 && digest === feed.digest ? undefined : this.publish(feed, client, true);
       return update && update.digest !== digest ? update : [];
     });
-    if (id > 0 || updates.length > 0) this.context.sendTo(client, { type: 'sync', id, updates, more: isFull() });
+    if (id || updates.length > 0) this.context.sendTo(client, { type: 'sync', id: id ?? 0, updates, more: isFull() });
     return this.cost - start;
+  }
+
+  onClosed(client: AssignedClient): void {
+    for (const key of client.scopes.keys()) this.leave(client, key);
   }
 
   onApplied(entries: readonly Entry[], { changed }: Applied): void {
@@ -92,48 +100,72 @@ export class Sync {
     for (const scope of touchedScopes(chat, changed.keys())) if (this.feeds.has(scope)) this.touched.scopes.add(scope);
     // People see the effects of their own commands at once.
     const senders = causes.flatMap((one) => (one.type === 'group' && chat.sessions.get(one.session)) || []);
-    for (const scope of new Set(senders.flatMap(({ id, person }) => [id, person])))
-      for (const feed of this.feeds.get(scope)?.values() ?? []) this.refresh(feed);
+    for (const { id, person } of new Set(senders)) {
+      const [payer, start] = [payerOf(chat, person), this.cost];
+      const spent = this.spent.get(payer) ?? 0;
+      for (const scope of [id, person]) {
+        if (spent < SENDER_BYTES) this.refreshScope(scope);
+        else this.touched.scopes.add(scope);
+      }
+      this.spent.set(payer, spent + this.cost - start);
+    }
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.dueMs) return;
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
+    this.spent.clear();
     if (this.needsSweep && this.sweep.scopes.size === 0 && nowMs >= this.sweepDueMs) {
       this.sweep.scopes = new Set(this.feeds.keys());
       this.needsSweep = false;
       this.sweepDueMs = nowMs + SWEEP_INTERVAL_MS;
     }
     for (const backlog of [this.touched, this.sweep]) {
-      const [limit, scopes] = [this.cost + BATCH_BYTES - backlog.debt, backlog.scopes.values()];
-      while (this.cost < limit && backlog.feeds.length + backlog.scopes.size > 0) {
-        const feed = backlog.feeds.pop();
-        if (feed) this.refresh(feed);
-        else backlog.feeds = this.takeFeeds(scopes.next().value as Scope);
+      const limit = this.cost + BATCH_BYTES - backlog.debt;
+      for (const scope of backlog.scopes) {
+        if (this.cost >= limit) break;
+        this.refreshScope(scope);
       }
       backlog.debt = Math.max(0, this.cost - limit);
     }
   }
 
-  private takeFeeds(scope: Scope): Feed[] {
+  private refreshScope(scope: Scope): void {
     for (const { scopes } of [this.touched, this.sweep]) scopes.delete(scope);
-    return [...(this.feeds.get(scope)?.values() ?? [])];
+    const feeds = [...(this.feeds.get(scope)?.values() ?? [])];
+    const owner = this.context.clients.ofSession(String(scope));
+    if (!owner) for (const feed of feeds) this.refresh(feed);
+    else if (feeds.length > 0) this.enqueue(owner, feeds);
+  }
+
+  /** A session's own feeds may be any queries, so they are answered from its person's budget, and not from that of a batch. */
+  private enqueue(owner: AssignedClient, feeds: readonly Feed[]): void {
+    const [{ chat, queries }, { session, person }] = [this.context, owner];
+    this.cost += FEED_BYTES;
+    const waiting = this.queued.get(session) ?? new Set();
+    for (const feed of feeds) waiting.add(feed);
+    if (this.queued.has(session)) return;
+    this.queued.set(session, waiting);
+    const next = () => queries.enqueue(`sync ${session}`, run, payerOf(chat, person));
+    const run: Start = (done) => {
+      const start = this.cost;
+      for (const feed of waiting) {
+        waiting.delete(feed);
+        this.refresh(feed);
+        this.cost += MATCHING_COST * feed.key.length;
+        if (this.cost - start > BATCH_BYTES) break;
+      }
+      const bytes = this.cost - start;
+      this.cost = start;
+      if (waiting.size === 0 || !next()) this.queued.delete(session);
+      done(bytes);
+    };
+    if (!next()) this.queued.delete(session);
   }
 
   private refresh(feed: Feed): void {
-    const { chat, queries } = this.context;
-    const run = () => {
-      const start = this.cost;
-      const [reader] = this.readersOf(feed);
-      if (reader) this.publish(feed, reader);
-      return this.cost - start;
-    };
-    const session = chat.sessions.get(String(feed.scope));
-    if (!session) return void run();
-    // A session's own feed may be any query, so its person pays for it.
-    const cost = MATCHING_COST * feed.key.length;
-    this.cost += FEED_BYTES;
-    queries.enqueue(session.id + feed.key, (done) => done(run()), payerOf(chat, session.person), { cost });
+    const [reader] = this.readersOf(feed);
+    if (reader) this.publish(feed, reader);
   }
 
   /** Answers a feed's query as `reader`, and sends any change to its subscribers. @returns all rows, for a new subscriber */
@@ -149,12 +181,8 @@ export class Sync {
     this.cost += texts.reduce((sum, { length }) => sum + length, FEED_BYTES + SCAN_BYTES * scanned);
     if (digest !== base) {
       const { kept, added } = difference(before, texts);
-      const updates = [
-        updateOf(
-          kept,
-          added.map((at) => rows[at]),
-        ),
-      ];
+      const newRows = added.map((at) => rows[at]);
+      const updates = [updateOf(kept, newRows)];
       const readers = isNew ? this.readersOf(feed).filter((one) => one !== reader) : [...feed.clients];
       this.context.sendToAll(readers, { type: 'sync', id: 0, updates, more: false });
       Object.assign(feed, { digest, rows: feed.scope === reader.session ? [] : texts });
@@ -163,11 +191,13 @@ export class Sync {
   }
 
   /** The subscribers who may read a feed now. Whoever has lost or gained access moves to another feed, and gets its rows. */
-  private readersOf({ call, key, scope, clients, digest }: Feed): readonly AssignedClient[] {
+  private readersOf({ call, scope, clients, digest }: Feed): readonly AssignedClient[] {
     this.cost += SCAN_BYTES * clients.size;
     for (const client of clients) {
-      if (client.scopes.get(key) !== scope) this.leave(client, key, scope);
-      else if (this.scopeOf(client, call) !== scope) this.subscribe(client, [{ call, digest }]);
+      const current = this.scopeOf(client, call);
+      if (current === scope) continue;
+      if (current === client.session) this.enqueue(client, [this.join(client, call)]);
+      else this.subscribe(client, [{ call, digest }]);
     }
     return [...clients];
   }
@@ -183,11 +213,13 @@ export class Sync {
     return feed;
   }
 
-  private leave(client: AssignedClient, key: string, scope = client.scopes.get(key) ?? ''): void {
-    if (client.scopes.get(key) === scope) client.scopes.delete(key);
+  private leave(client: AssignedClient, key: string): void {
+    const scope = client.scopes.get(key) ?? '';
+    client.scopes.delete(key);
     const feeds = this.feeds.get(scope);
-    const clients = feeds?.get(key)?.clients;
-    if (clients?.delete(client) && clients.size === 0) feeds?.delete(key);
+    const feed = feeds?.get(key);
+    if (feed) this.queued.get(scope)?.delete(feed);
+    if (feed?.clients.delete(client) && feed.clients.size === 0) feeds?.delete(key);
     if (feeds?.size === 0) this.feeds.delete(scope);
   }
 

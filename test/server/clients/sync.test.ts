@@ -8,8 +8,10 @@ import type { Queries } from '../../../src/client/session/queries';
 import { RowStore } from '../../../src/client/session/row-store';
 import { createClientCodec } from '../../../src/protocol/wire/client';
 import { MAX_SUBSCRIBED } from '../../../src/protocol/wire/limits';
+import { QueryQueue } from '../../../src/server/clients/query-queue';
+import { Sync } from '../../../src/server/clients/sync';
 import { code } from '../../chat/world';
-import { personKey } from '../../people';
+import { personKey, salt } from '../../people';
 import { ServerHarness, say } from '../harness';
 
 const [ANN, BOB, CAT] = [1, 2, 3];
@@ -206,14 +208,93 @@ test('a client with the maximum number of subscriptions gets all their results w
   expect(ann.requests).toBe(2);
 });
 
-test('many subscriptions in one scope are answered again over several batches', () => {
+test("many subscriptions of one person are answered again at the rate of the person's query budget", () => {
   const scene = new Scene();
-  for (const who of [ANN, BOB, CAT])
-    new Subscriber(scene, who, ...Array.from({ length: 400 }, (_, at) => profileOf(`nobody${who}-${at}`)));
-  const answers = spyOnAnswers('profile');
+  for (const who of openSessions(scene, 3)) {
+    subscribeAll(scene, who, (at) => queryOf('pins', { room: `${at}`.padEnd(120, 'x') }));
+    scene.pass(2000);
+  }
+  const answers = spyOnAnswers('pins');
   scene.submit(BOB, BOB, 2, [away('lunch')]);
   scene.pass(100);
   expect(answers.mock.calls.length).toBeLessThan(600);
   scene.pass(1000);
   expect(answers).toHaveBeenCalledTimes(1200);
+});
+
+test("in a burst of one person's commands, their queries are answered again only for the first ones, and after the last", () => {
+  const scene = new Scene();
+  const bob = new Subscriber(scene, BOB, queryOf('threads'));
+  const answers = spyOnAnswers('threads');
+  for (let seq = 2; seq <= 60; seq += 1)
+    scene.submit(BOB, BOB, seq, [{ type: 'keyword', text: `w${seq >> 1}`, on: seq % 2 === 0 }]);
+  expect(answers.mock.calls.length).toBeLessThan(30);
+  scene.pass(100);
+  expect(bob.rows(queryOf('own-settings'))).toMatchObject([{ keywords: ['w30'] }]);
+});
+
+/** Opens more sessions for Bob. @returns their assignments */
+function openSessions(scene: Scene, length: number): readonly number[] {
+  const assignments = Array.from({ length }, (_, at) => 10 + at);
+  for (const who of assignments) {
+    scene.assign(who);
+    scene.open(who, BOB, 'bob', { salt: salt(who) });
+  }
+  scene.pass(1000);
+  return assignments;
+}
+
+/** Subscribes without a row store, as a hostile client would. */
+function subscribeAll(scene: Scene, who: number, callAt: (at: number) => QueryCall, id = 1): void {
+  const subscriptions = Array.from({ length: 400 }, (_, at) => ({ call: callAt(at), digest: 0 }));
+  scene.request(who, { type: 'sync', id, subscriptions });
+}
+
+test('the response to a request with ID 0 is limited in size like any other', () => {
+  const scene = new Scene();
+  subscribeAll(scene, BOB, () => NAMES, 0);
+  expect(scene.toldTo(BOB, 'sync').map(({ more }) => more)).toEqual([true]);
+});
+
+test.each<[string, (text: string, person?: number) => QueryCall]>([
+  ['unknown usernames', profileOf],
+  ['one profile with redundant arguments', (nick, person) => queryOf('profile', { person, nick })],
+  ['unshared queries', (room) => queryOf('pins', { room })],
+])("one member's many subscriptions to %s do not delay the updates of others", (_, callOf) => {
+  const scene = new Scene();
+  const person = scene.toldTo(ANN, 'welcome')[0]?.person;
+  for (const who of openSessions(scene, 20)) {
+    subscribeAll(scene, who, (at) => callOf(`x${who}-${at}`, person));
+    scene.pass(100);
+    expect(scene.toldTo(who, 'sync')).toHaveLength(1);
+  }
+  const whois = queryOf('whois', { nick: 'cat' });
+  const ann = new Subscriber(scene, ANN, whois);
+  for (const text of ['lunch', 'tea']) {
+    scene.does(CAT, away(text));
+    expect(ann.rows(whois)).toMatchObject([{ away: text }]);
+  }
+});
+
+test("a client's feeds are freed when it disconnects, without waiting for a sweep", () => {
+  const requests = jest.spyOn(Sync.prototype, 'onRequest');
+  const scene = new Scene();
+  new Subscriber(scene, BOB, NAMES, queryOf('devices'));
+  for (const who of [ANN, BOB, CAT]) scene.gone(who);
+  expect(requests.mock.contexts[0]).toHaveProperty('feeds.size', 0);
+});
+
+test("after a room is renamed, its members are listed under the old name only within each subscriber's query budget", () => {
+  const scene = new Scene();
+  scene.does(ANN, { type: 'join', room: 'dev' });
+  for (const who of [BOB, CAT]) new Subscriber(scene, who, queryOf('names', { room: 'dev' }));
+  const answers = spyOnAnswers('names');
+  const isSaturated = jest.spyOn(QueryQueue.prototype, 'isSaturated', 'get');
+  scene.submit(ANN, ANN, 3, [{ type: 'rename-room', room: 'dev', name: 'ops' }]);
+  isSaturated.mockReturnValue(true);
+  scene.pass(600);
+  expect(answers.mock.results).toEqual([]);
+  isSaturated.mockRestore();
+  scene.pass(100);
+  expect(answers).toHaveBeenCalledTimes(2);
 });
