@@ -1,6 +1,5 @@
 /** What the terminal and the web app display of a model, by aspect. Only this file of the test reads the model's contents. */
 
-import { repliersOf } from '../../src/chat/messages/replies';
 import { countsOf } from '../../src/client/model/attention';
 import { answeredBy } from '../../src/client/model/message-changes';
 import { isHidden, messagesIn } from '../../src/client/model/messages';
@@ -53,7 +52,7 @@ export function shownOfRoom(model: ChatModel) {
     authors: byMessage(drawn),
     'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),
     'thread summaries': byMessage(({ thread }) => thread && [thread.count, thread.lastTime]),
-    'thread participants': byMessage(({ thread }) => repliersOf(thread).map(drawn)),
+    'thread participants': byMessage(({ thread }) => thread?.repliers.map(drawn)),
     quotes: onScreen(current)
       .flatMap((one) => answeredBy(current, one) ?? [])
       .map((one) => shownText(one)),

@@ -151,8 +151,8 @@ export const messageChanges = feature({
     event('thread', {
       details: THREAD_SUMMARY,
       format: ({ target, count }) => `message ${target} has ${formatReplyCount(count)}`,
-      onTarget: (_: Summarized, { count, nicks, authors, lastTime, lastIndex }): Summarized => ({
-        thread: { count, nicks, authors, lastTime, lastIndex },
+      onTarget: (_: Summarized, { count, nicks, repliers, lastTime, lastIndex }): Summarized => ({
+        thread: { count, nicks, repliers, lastTime, lastIndex },
       }),
       badges: ({ thread }: Summarized) => {
         const label = thread && formatReplyCount(thread.count);

@@ -1,6 +1,6 @@
 /** How a command says that it posts a reply, and what a message records about its thread (ADR 52). */
 
-import { count, countFrom, flag, listOf, optional, text, type ValuesOf } from '../../lib/schema';
+import { count, countFrom, flag, listOf, nested, optional, text, type ValuesOf } from '../../lib/schema';
 
 /** The fields of a command that may post a reply. */
 export const REPLY_FIELDS = {
@@ -31,8 +31,8 @@ export const THREAD_SUMMARY = {
   count,
   /** The people who replied last, the latest first. */
   nicks: listOf(text),
-  /** Their numbers, in the same order; 0 for somebody without an account. */
-  authors: listOf(count),
+  /** The same people, with their numbers and the nicks that they had when they replied. */
+  repliers: listOf(nested({ nick: text, author: optional(count) })),
   /** The time and the index of the last reply. */
   lastTime: count,
   lastIndex: count,
@@ -46,22 +46,16 @@ const MAX_SUMMARY_NICKS = 5;
 /** Adds a reply to a summary, unless the summary already includes it. */
 export function withReply(
   summary: ThreadSummary | undefined,
-  { index, nick, author = 0, time }: { index: number; nick: string; author?: number | undefined; time: number },
+  { index, nick, author, time }: { index: number; nick: string; author?: number | undefined; time: number },
+  nickNow = nick,
 ): ThreadSummary {
   if (summary && summary.lastIndex >= index) return summary;
-  const others = repliersOf(summary).filter((one) => (one.author || one.nick) !== (author || nick));
-  const latest = [{ nick, author }, ...others].slice(0, MAX_SUMMARY_NICKS);
-  const people = { nicks: latest.map((one) => one.nick), authors: latest.map((one) => one.author ?? 0) };
-  return {
-    count: Math.min((summary?.count ?? 0) + 1, MAX_COUNTED_REPLIES),
-    ...people,
-    lastTime: time,
-    lastIndex: index,
-  };
-}
-
-export function repliersOf(summary: ThreadSummary | undefined) {
-  return summary?.nicks.map((nick, at) => ({ nick, author: summary.authors[at] || undefined })) ?? [];
+  const earlier = summary?.repliers.findIndex((one) => (one.author ?? one.nick) === (author || nick));
+  const toFront = <Item>(first: Item, items: readonly Item[] = []) =>
+    [first, ...items.filter((_, at) => at !== earlier)].slice(0, MAX_SUMMARY_NICKS);
+  const repliers = toFront<ThreadSummary['repliers'][0]>({ nick, author: author || undefined }, summary?.repliers);
+  const count = Math.min((summary?.count ?? 0) + 1, MAX_COUNTED_REPLIES);
+  return { count, nicks: toFront(nickNow, summary?.nicks), repliers, lastTime: time, lastIndex: index };
 }
 
 export function formatReplyCount(count: number, max = MAX_COUNTED_REPLIES): string {

@@ -6,8 +6,7 @@
 import type { AckEvent, CancelledEvent, MessageEvent, SentEvent } from '../session/events';
 import { marksOf } from '../session/log-events';
 import type { PostCommand } from '../session/posts';
-import { List } from './list';
-import { appendNotice, entryAt, scrollToEnd } from './messages';
+import { appendNotice, entryAt, mapEntries, scrollToEnd } from './messages';
 import type { Echo, EchoState, FailedEntry, RoomEntry, RoomModel } from './room-model';
 
 /** Max failed posts that a room keeps for `/retry`. */
@@ -62,11 +61,8 @@ export function failEcho(room: RoomModel, echo: Echo, reason: string, time: numb
 /** Removes failed posts that are being retried, and scrolls to the end of the room, where they reappear as pending. */
 export function withoutFailed(room: RoomModel, retried: readonly FailedEntry[]): RoomModel {
   const isLeft = (entry: RoomEntry) => entry.type !== 'failed' || !retried.includes(entry);
-  return {
-    ...scrollToEnd(room),
-    entries: List.of([...room.entries].filter(isLeft)),
-    failed: room.failed.filter(isLeft),
-  };
+  const next = mapEntries(scrollToEnd(room), (entry) => (isLeft(entry) ? entry : undefined));
+  return { ...next, failed: room.failed.filter(isLeft) };
 }
 
 function withoutEcho(room: RoomModel, id: string): RoomModel {

@@ -59,12 +59,12 @@ export function goToPlace(before: ChatModel, typed: string): Updated {
   const room = roomOfPlace(model, place);
   if (room === undefined) return noEffects(notice(model, 'this link points to a direct message between other people'));
   if (room === NO_ROOM) return noEffects(errorNotice(model, JOIN_FIRST));
-  if (place.type === 'index') return goToIndex(startJump(model), room, place.index);
-  if (place.type === 'time' || place.room === undefined || isConversation(room)) return goToPlaceIn(model, room, place);
+  const going = startJump(model, place.type === 'position' ? place.position : undefined);
+  if (place.type === 'index') return goToIndex(going, room, place.index);
+  if (place.type === 'time' || place.room === undefined || isConversation(room)) return goToPlaceIn(going, room, place);
   const open = findRoom(model, room);
-  if (!open || !isJoined(open)) return findLinkedRoom(startJump(model, place.position), room);
-  const going = goToPlaceIn(model, room, place);
-  return { ...going, model: changeDestination(going.model, { isNameUnchecked: true }) };
+  if (!open || !isJoined(open)) return findLinkedRoom(going, room);
+  return goToPlaceIn(changeDestination(going, { isNameUnchecked: true }), room, place);
 }
 
 /** Queries the present name of a link's room, which may have been renamed since the link was made. */
@@ -79,25 +79,24 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
   const room = findRoom(model, purpose.room);
   // If the room is not open, its join has failed, and that error is shown already.
   if (event.type === 'error') return noEffects(room ? errorNotice(model, event.message, 'error') : model);
-  if (purpose !== model.destination?.pending) return noEffects(model);
-  if (event.type === 'place') return onPlace(model, event);
-  if (event.type === 'answer' && event.what === 'rooms')
-    return onLinkedRoom(model, event.rows[0]?.name ?? purpose.room);
-  return room && event.type === 'history' ? finishJump(model, room, event) : noEffects(model);
+  if (purpose !== before.destination?.pending) return noEffects(model);
+  // A duplicate answer must not scroll the view again.
+  const next = changeDestination(model, { pending: undefined });
+  if (event.type === 'place') return onPlace(next, event);
+  if (event.type === 'answer' && event.what === 'rooms') return onLinkedRoom(next, event.rows[0]?.name ?? purpose.room);
+  return room && event.type === 'history' ? finishJump(next, room, event) : noEffects(model);
 }
 
 /** Continues a jump to a link once its room is known. */
 function onLinkedRoom(model: ChatModel, room: string): Updated {
   const { position = 0, from } = model.destination as Destination;
-  const going = goToPlaceIn(model, room, { type: 'position', position });
-  return model.rooms.has(from) ? { ...going, model: changeDestination(going.model, { from }) } : going;
+  const going = changeDestination(startJump(model, position), model.rooms.has(from) ? { from } : {});
+  return goToPlaceIn(going, room, { type: 'position', position });
 }
 
 function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocation, { type: 'index' }>): Updated {
-  const isTime = place.type === 'time';
-  const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
-  const started = startJump(model, isTime ? undefined : place.position);
-  const { model: going, effects } = continueWith(started, room, { type: 'place', room, ...target });
+  const target = place.type === 'time' ? { time: place.time, position: 0 } : { time: 0, position: place.position };
+  const { model: going, effects } = continueWith(model, room, { type: 'place', room, ...target });
   if (findRoom(model, room)) return { model: going, effects };
   if (isConversation(room)) {
     const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
@@ -156,11 +155,6 @@ function continueWith(model: ChatModel, room: string, query: Query): Updated {
   return { model: changeDestination(model, { pending }), effects: [queryFor(pending, query)] };
 }
 
-function showRemark(model: ChatModel): ChatModel {
-  const remark = model.destination?.remark;
-  return remark ? notice(changeDestination(model, { remark: '' }), remark) : model;
-}
-
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
@@ -189,23 +183,21 @@ export function resumeAfterJoin(model: ChatModel, name: string): Updated {
 function finishJump(model: ChatModel, room: RoomModel, event: HistoryEvent): Updated {
   const { name } = room;
   const { index = 0 } = model.destination ?? {};
-  // A duplicate answer must not scroll the view again.
-  const arrived = changeDestination(model, { pending: undefined });
   const at = findAfter(room.entries, index - 1);
   const entry = at === undefined ? undefined : room.entries.at(at);
   if (at === undefined || entry?.type !== 'message') {
     const last = lastLoggedEntry(room)?.index ?? 0;
     const what = last > 0 ? `message #${index} yet: the last one is #${last}` : 'messages yet';
-    return noEffects(notice(arrived, `${roomLabel(name)} has no ${what}`));
+    return noEffects(notice(model, `${roomLabel(name)} has no ${what}`));
   }
-  if (entry.index === index) return reveal(arrived, room, at);
+  if (entry.index === index) return reveal(model, room, at);
   // A page of history has a size limit, so large messages may have crowded out the one that the user wants.
   const isCut = event.more && event.messages.some((one) => one.index > index);
   if (isCut)
     return continueWith(model, name, { type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE });
   const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
   if (event.messages.length > 0)
-    return reveal(changeDestination(arrived, { remark: `${remark} #${entry.index}` }), room, at);
+    return reveal(changeDestination(model, { remark: `${remark} #${entry.index}` }), room, at);
   const oldestMessage = { type: 'place', room: name, time: 0, position: 0 } as const;
   return continueWith(changeDestination(model, { remark }), name, oldestMessage);
 }
@@ -223,10 +215,8 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
   if (isWanted && highlighted && isThreadOnly(entry))
     return noEffects({ ...model, wantedThread: { room: name, index: highlighted } });
-  return {
-    model: isWanted
-      ? showRemark(showRoom(moved, key))
-      : notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`),
-    effects,
-  };
+  if (!isWanted)
+    return { model: notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`), effects };
+  const remark = model.destination?.remark;
+  return { model: remark ? notice(showRoom(moved, key), remark) : showRoom(moved, key), effects };
 }

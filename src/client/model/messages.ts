@@ -29,6 +29,8 @@ export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntr
   return entry?.type === 'message' || entry?.type === 'room-event';
 }
 
+const isMessage = (entry: RoomEntry) => entry.type === 'message';
+
 export function isThreadOnly(entry: RoomEntry | undefined): boolean {
   return entry?.type === 'message' && entry.threadOnly === true;
 }
@@ -60,7 +62,7 @@ export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: n
 }
 
 export function messagesIn(entries: List<RoomEntry>): MessageEvent[] {
-  return [...entries].filter((entry) => entry.type === 'message');
+  return [...entries].filter(isMessage);
 }
 
 export function firstLoggedEntry(entries: List<RoomEntry>): LoggedEntry | undefined {
@@ -80,11 +82,12 @@ export function findAfter(entries: List<RoomEntry>, index: number): number | und
   let [low, high] = [0, entries.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    const next = messageFrom(entries, middle);
-    if (next !== undefined && (entries.at(next) as MessageEvent).index <= index) low = next + 1;
+    const next = entries.seek(isMessage, middle);
+    if (next < entries.length && (entries.at(next) as MessageEvent).index <= index) low = next + 1;
     else high = middle;
   }
-  return messageFrom(entries, low);
+  const found = entries.seek(isMessage, low);
+  return found < entries.length ? found : undefined;
 }
 
 /** The list offset of the message with this index; undefined if it is not loaded. */
@@ -125,11 +128,6 @@ export function mapEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEn
   const below = Math.min(kept.length - 1, all.slice(viewEnd(room)).filter(Boolean).length);
   const scrolled = room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined;
   return { ...room, entries: List.of(kept), scrolled };
-}
-
-function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {
-  for (let at = from; at < entries.length; at += 1) if (entries.at(at)?.type === 'message') return at;
-  return undefined;
 }
 
 function maxAtEnd({ isSparse }: RoomModel): number {

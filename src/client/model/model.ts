@@ -69,7 +69,7 @@ export interface ChatModel {
   /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
   readonly newlyRead: readonly RoomModel[];
 
-  // The connection (connection.ts)
+  // The connection (on-event.ts)
   readonly connection: StatusEvent;
   /** When the status last stopped being `online`, in milliseconds since the epoch; undefined while it is online. */
   readonly troubleSince?: number | undefined;

@@ -11,6 +11,7 @@ import {
   type ErrorEvent,
   isOtherLog,
   type RestoredEvent,
+  type StatusEvent,
   UNCONFIRMED,
 } from '../session/events';
 import { clusterLines } from '../text/cluster';
@@ -18,7 +19,6 @@ import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { onAbsent, onInbox, onTyping } from './attention';
 import { onFoundRooms } from './completion';
-import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
@@ -48,7 +48,7 @@ import {
 } from './rooms';
 import { onRows } from './rows';
 import { onFound } from './search';
-import { onSidebar } from './sidebar';
+import { onSidebar, querySidebar } from './sidebar';
 import { closeThread, inThread, onReply, onThreadResponse, THREAD_MARKER } from './thread';
 import { onUpload } from './uploads';
 
@@ -74,7 +74,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'welcome':
       return onWelcome(model, event);
     case 'status':
-      return onStatus(event.state === 'online' ? closeStaleRooms(model) : model, event);
+      return onStatus(model, event);
     case 'restored':
       return noEffects(onRestored(model, event));
     case 'error':
@@ -126,6 +126,14 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
     case 'search':
       return noEffects(onFound(model, purpose, event));
   }
+}
+
+function onStatus(model: ChatModel, connection: StatusEvent): Updated {
+  const { troubleSince = model.time, connecting, current } = model;
+  if (connection.state !== 'online') return noEffects({ ...model, connection, troubleSince });
+  // The row of the room on screen comes first, so that opening it does not wait until all rooms are counted.
+  const effects = connecting ? [querySidebar(current.name), querySidebar('')] : [];
+  return { model: { ...closeStaleRooms(model), connection, troubleSince: undefined, connecting: undefined }, effects };
 }
 
 /** Shows as pending the posts that were still unconfirmed when the client last exited. They are sent before any new post. */

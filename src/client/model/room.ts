@@ -98,11 +98,9 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   const isOwn = event.nick === viewer.nick;
   const isReplaced = (entry: RoomEntry) =>
     entry.type === 'room-event' && entry.event === 'topic' && entry.text !== '' && entry.position < event.position;
+  const kept = event.event === 'topic' ? mapEntries(room, (one) => (isReplaced(one) ? undefined : one)) : room;
   const next = {
-    ...addNewEntry(
-      event.event === 'topic' ? mapEntries(room, (one) => (isReplaced(one) ? undefined : one)) : room,
-      event,
-    ),
+    ...addNewEntry(kept, event),
     wasEntered: room.wasEntered && !(isOwn && event.event === 'kick'),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
     topic: event.event === 'topic' ? event.text : room.topic,
@@ -171,11 +169,7 @@ export function withoutOldDivider(room: RoomModel): RoomModel {
  * sorted together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
-  return {
-    ...room,
-    ...INITIAL_LOG_STATE,
-    entries: List.of([...room.entries].filter((entry) => !isThreadOnly(entry)).map(asPast)),
-  };
+  return mapEntries({ ...room, ...INITIAL_LOG_STATE }, (entry) => (isThreadOnly(entry) ? undefined : asPast(entry)));
 }
 
 /** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */

@@ -217,12 +217,8 @@ function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, part: 
     ...(part === 'first' && { scrolled: firstScrolled(merged, page) }),
     readThrough: before.readThrough ?? page.root,
   };
-  return noEffects(
-    changeThread(
-      model,
-      part === 'earlier' ? withoutNewest(thread) : { ...thread, ...dropOldest(thread, MAX_ENTRIES_SCROLLED) },
-    ),
-  );
+  const trimmed = part === 'earlier' ? withoutNewest(thread) : dropOldest(thread, MAX_ENTRIES_SCROLLED);
+  return noEffects(changeThread(model, trimmed));
 }
 
 /** Where a thread opens: at the requested reply, or else at the first unread one, or else at the end. */
@@ -252,8 +248,7 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
   if (!thread || !event.target || event.roomId !== model.current.id) return noEffects(model);
   const echoes = withoutEchoOf(thread.echoes, event, event.session === model.session);
   const [reply] = messagesOf([event], thread.root);
-  if (!reply) return noEffects(changeThread(model, { echoes }));
-  const longer = thread.later === 'none' || thread.hasFailed ? addNewEntry(thread, reply) : thread;
+  const longer = reply && (thread.later === 'none' || thread.hasFailed) ? addNewEntry(thread, reply) : thread;
   return noEffects(changeThread(model, { ...longer, echoes }));
 }
 

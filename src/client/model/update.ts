@@ -10,7 +10,6 @@ import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
 import { tellTyping } from './attention';
-import { firstConnection } from './connection';
 import { andThen, joinFirstRoom, noEffects, sendCommand, type Updated } from './effects';
 import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
 import { goToPlace } from './goto';
@@ -21,6 +20,11 @@ import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { subscribe } from './rows';
 import { updateThread } from './thread';
+
+/** How long the first connection may take before an alarm is shown, milliseconds. */
+const CONNECT_MS = 5000;
+/** The longer time allowed for the first connection if this command also starts the cluster, as `synod demo` does. */
+const START_MS = 30_000;
 
 /** Options for the initial model. */
 export interface Opening {
@@ -63,7 +67,11 @@ export function opening(options: Opening, time: number): Updated {
 function emptyModel(options: Opening, time: number): ChatModel {
   const { nick, room, preferences = DEFAULT_PREFERENCES, drafts = [], otherRooms = [] } = options;
   return {
-    ...firstConnection(time, options.startsCluster),
+    connection: { type: 'status', state: 'connecting', server: 0, reason: 'looking for the cluster' },
+    troubleSince: time,
+    connecting: options.startsCluster
+      ? { what: 'starting the cluster', until: time + START_MS }
+      : { what: 'connecting', until: time + CONNECT_MS },
     posts: 0,
     quitting: false,
     newlyRead: [],
@@ -122,10 +130,8 @@ export function afterChange(
   const quoted = andThen(filled, fetchSingleMessages);
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
-  return andThen(
-    andThen(read, (model) => fetchUnreadAhead(before, model)),
-    sendReadMarkers,
-  );
+  const ahead = andThen(read, (model) => fetchUnreadAhead(before, model));
+  return andThen(ahead, sendReadMarkers);
 }
 
 /** Sends read markers when the view loses the focus, because the user may go on reading on another device. */

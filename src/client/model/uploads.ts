@@ -10,7 +10,7 @@ export function onUpload(model: ChatModel, step: UploadEvent): ChatModel {
   if (step.isOver) {
     const next = { ...model, uploads: uploads.filter(({ id }) => id !== step.id) };
     // Uploading a photo or an icon posts no message, so confirm it with a notice.
-    return step.id.startsWith('picture ') && step.sent > 0 ? notice(next, `the web app now shows ${step.name}`) : next;
+    return step.isPicture && step.sent > 0 ? notice(next, `the web app now shows ${step.name}`) : next;
   }
   const at = uploads.findIndex(({ id }) => id === step.id);
   return { ...model, uploads: at < 0 ? [...uploads, step] : uploads.with(at, step) };

@@ -272,6 +272,8 @@ export interface UploadEvent {
   readonly sent: number;
   /** The size of the file. */
   readonly bytes: number;
+  /** Set on the last event of a photo or an icon. */
+  readonly isPicture?: true;
   /** Marks the last progress event. The `ack` or `error` follows. */
   readonly isOver?: true;
 }

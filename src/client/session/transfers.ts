@@ -195,9 +195,9 @@ export class Transfers {
     }
   }
 
-  private emitProgress({ id, secret, file: { name, bytes } }: Upload, sent: number, isOver?: true): void {
+  private emitProgress({ id, secret, file: { name, bytes, use } }: Upload, sent: number, isOver?: true): void {
     const event: UploadEvent = { type: 'upload', id, file: idOfSecret(secret), name, sent, bytes };
-    this.client.emit(isOver ? { ...event, isOver } : event);
+    this.client.emit(isOver ? { ...event, isOver, ...(use && { isPicture: true }) } : event);
   }
 
   private end(upload: Upload, outcome: AckEvent | ErrorEvent): void {

@@ -91,7 +91,7 @@ export function* readPageWithThreads(view: RoomView, before: number, limit: numb
     const replies = (yield* unlessDamaged(listReplies(view, sources, root, COUNTED))) ?? [];
     const summary = replies.reduceRight<ThreadSummary | undefined>((sum, run) => {
       const { nick, author, time } = run;
-      return withReply(sum, { index: replyIndexOf(run), nick: view.nickNow(run) ?? nick, author, time });
+      return withReply(sum, { index: replyIndexOf(run), nick, author, time }, view.nickNow(run));
     }, undefined);
     if (summary)
       later.push({

@@ -2,7 +2,6 @@
 
 import { useContext } from 'preact/hooks';
 import type { Command } from '../../chat/commands';
-import { repliersOf } from '../../chat/messages/replies';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
@@ -52,7 +51,7 @@ export function Badges({ chat, message, pane }: Props) {
     chat.post({ ...command, room: chat.model.current.name, index: message.index } as Command);
   const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
   const { thread } = message;
-  const repliers = withoutIgnored(settings.ignored, repliersOf(thread));
+  const repliers = withoutIgnored(settings.ignored, thread?.repliers ?? []);
   const labels = badges.filter(({ command, opensThread }) => !command && !opensThread);
   return (
     <div class="badges">

@@ -156,7 +156,7 @@ test('the thread summary counts each reply once, and is fetched again when one i
   const client = TestClient.online().hear(ROOT, reply(3), nested, nested);
   expect(messageAt(client.chat.current, 2)?.thread).toMatchObject({ count: 2, nicks: ['carol', 'bob'] });
   client.hear(roomEvent({ event: 'delete', position: 9, index: 4, target: 4 } as RoomEvent));
-  const thread = { count: 1, nicks: ['bob'], authors: [0], lastTime: TIME, lastIndex: 3 };
+  const thread = { count: 1, nicks: ['bob'], repliers: [{ nick: 'bob' }], lastTime: TIME, lastIndex: 3 };
   client.answer('message', { type: 'history', room: 'lobby', more: true, messages: [{ ...ROOT, thread }] });
   expect(messageAt(client.chat.current, 2)?.thread).toEqual(thread);
 });

@@ -3,7 +3,7 @@
  * as many as the pane can show. Pure.
  */
 
-import { formatReplyCount, formatUnreadReplies, repliersOf } from '../../../chat/messages/replies';
+import { formatReplyCount, formatUnreadReplies } from '../../../chat/messages/replies';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import { formatUnread } from '../../model/attention';
@@ -364,7 +364,7 @@ function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane
   if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
   const when = clockOrDateOf(thread.lastTime, pane.now);
-  const names = withoutIgnored(pane.ignored, repliersOf(thread)).map((one) => nameOf(pane.profiles, one));
+  const names = withoutIgnored(pane.ignored, thread.repliers).map((one) => nameOf(pane.profiles, one));
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, names.join(', ')]
     .filter(Boolean)
     .join(' · ');
