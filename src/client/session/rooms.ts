@@ -104,11 +104,12 @@ export class Rooms {
 
   /** Whether this is the name or address of a room that the user is not in. A former name counts as such. */
   isOutside(room: string): boolean {
-    return room !== '' && !isConversation(room) && !this.joined.has(parseAddress(room).roomId ?? this.idOf(room) ?? 0);
+    return room !== '' && !isConversation(room) && !this.joined.has(this.idOf(room) ?? 0);
   }
 
-  private idOf(room: string): number | undefined {
-    return [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
+  /** The ID in an address, or that of the user's room with this name. */
+  idOf(room: string): number | undefined {
+    return parseAddress(room).roomId ?? [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
   }
 
   /** Restores the names of the user's rooms from a saved session. Negative numbers stand in for their IDs until the welcome. */

@@ -273,7 +273,7 @@ export class ClientSession {
 
   /** Records that the user has read a room up to this index. A later `tick` sends the marker to the servers. */
   markRead(room: string, index: number): void {
-    this.markers.mark(room, index);
+    this.markers.mark(addressOf({ room, roomId: this.rooms.idOf(room) }), index);
   }
 
   /** Subscribes to the presence of these people, even if they share no room with the user. */

@@ -273,10 +273,10 @@ export class Delivery {
   }
 
   /** Handles a join by this user, whether from this client or from another device. */
-  private onOwnJoin({ room, roomId, index, time, session }: RoomEvent): void {
+  private onOwnJoin({ room, index, time, session }: RoomEvent): void {
     const { connection } = this;
     // Mark the messages from before the join as read, so that they are not replayed as missed.
-    if (!this.setsOwnReadMarkers && index > 0) connection.session.markRead(addressOf({ room, roomId }), index);
+    if (!this.setsOwnReadMarkers && index > 0) connection.session.markRead(room, index);
     if (connection.rooms.has(fold(room))) return;
     const isAwaited = connection.joining.has(fold(room));
     connection.enterRoom(room, time, isAwaited || session === connection.session.id);

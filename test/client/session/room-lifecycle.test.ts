@@ -2,7 +2,6 @@
 
 import { type Command, toGroupCommands } from '../../../src/chat/commands';
 import { type Effect, passToSession } from '../../../src/client/model/effects';
-import { addressIn } from '../../../src/client/model/rooms';
 import { Client } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { thisMachine } from '../../../src/lib/machine';
@@ -96,7 +95,7 @@ describe.each([
     ['renamed', rename('old', 'new'), ['new']],
   ] as const)('a new room that reuses the name of a %s room starts empty', async (_, end, left) => {
     const { story, joins, bobDoes, meanwhile, untilTold, troubles, reads } = await withBob(onlyJoined);
-    client.markRead(addressIn(story.chat, 'old'), 2);
+    client.markRead('old', 2);
     meanwhile(alice, say('old', 'two'), end, { type: 'join', room: 'old', create: true });
     await until('it is closed', () => story.rooms.every(({ name }) => name !== 'old'));
     expect(client.state.roomNames).toEqual(['lobby', ...left]);
@@ -106,7 +105,7 @@ describe.each([
     await untilTold('old anew');
     expect([textsIn(story), troubles()]).toEqual([['anew'], []]);
     expect(story.rooms.at(-1)).toMatchObject({ name: 'old', draft: '', unread: 1 });
-    client.markRead(addressIn(story.chat, 'old'), 1);
+    client.markRead('old', 1);
     client.close();
     await until('it is read', () => reads().at(-1) === `##${story.rooms.at(-1)?.id} 1`);
   });
