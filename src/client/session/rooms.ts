@@ -178,7 +178,9 @@ export class Rooms {
     this.messages.set(roomId, index);
     const isJoin = isOwn && kind === 'join';
     if (isJoin) this.joined.set(roomId, room);
-    if (isJoin && this.requested.has(keyOf(room))) this.entered.add(roomId);
+    // The rename of another room may have taken the name out of `requested` while this session's join was on its way.
+    if (isJoin && (this.requested.has(keyOf(room)) || event.session === this.identity.session))
+      this.entered.add(roomId);
     if (this.entered.has(roomId) || !this.options.onlyJoined) {
       this.showInOrder(event, isJoin ? this.historyToFetch(event) : 0);
     }

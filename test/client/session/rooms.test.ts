@@ -5,7 +5,7 @@ import type { SessionEffect } from '../../../src/client/session/effects';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import { sessionId } from '../../people';
 import { idOfRoom } from '../rows';
-import { message, ownJoin, requestsIn, Script } from './script';
+import { eventsIn, message, ownJoin, requestsIn, Script } from './script';
 
 const ROOMS = [
   { id: idOfRoom('lobby'), name: 'lobby', messages: 5, read: 0 },
@@ -96,4 +96,16 @@ test('after a kick and a rejoin, the client emits only the earlier messages that
   script.welcome({ position: 10, rooms: ROOMS }).page({ after: 10, through: 10, live: true });
   script.deliver(message(11, 6), { ...ownJoin(13, 7), kind: 'kick', details: '{"by":"bob"}' }, ownJoin(14, 7));
   expect(answer(script, message(11, 6), message(12, 7))).toEqual(['earlier lobby 7', 'join lobby 7']);
+});
+
+test('a room is shown if it is joined by a name whose earlier room is renamed before the join is committed', () => {
+  const script = new Script({ onlyJoined: true }).online();
+  script.command({ type: 'join', room: 'lobby' }).deliver(ownJoin(1, 0));
+  script.command({ type: 'join', room: 'lobby' });
+  script.deliver(
+    message(2, 0, { kind: 'renamed', text: 'hall' }),
+    { ...ownJoin(3, 0), roomId: 7 },
+    message(4, 1, { roomId: 7 }),
+  );
+  expect(eventsIn(script.look(), 'message')).toMatchObject([{ roomId: 7 }]);
 });
