@@ -74,7 +74,7 @@ test("one person's pending edits can force only a limited part of the history to
   const { world, edit } = withMessage();
   const refused = Array.from({ length: MAX_EDITED_STRETCHES + 1 }, (_, at) => {
     world.say(ALICE, 'lobby', 'more');
-    return verdicts(world.apply(edit('new', at + 1, at * STRETCH_EVENTS)))[0] === 'list-full';
+    return verdicts(world.apply(edit('new', at + 1, 1 + at * STRETCH_EVENTS)))[0] === 'list-full';
   });
   expect(refused.indexOf(true)).toBe(MAX_EDITED_STRETCHES);
 });
