@@ -132,7 +132,8 @@ export class Scene {
     } else if (incident === 'look') {
       const window = pick(random, this.windows);
       const [room, index] = [pick(random, listedRooms(window.model))?.name, pick(random, [0, 1, 2])];
-      if (room) window.process.guard(() => window.show(room, index))();
+      if (!room || window.process.isPaused) return 'nothing';
+      window.show(room, index);
       return `${window.model.nick} looks at ${room}, thread ${index}`;
     } else {
       const killed = incident === 'restart' ? cluster.servers : [pick(random, cluster.servers)];

@@ -1,7 +1,7 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
 import { rootOf } from '../../chat/messages/replies';
-import { isConversation, roomLabel } from '../../chat/names';
+import { isConversation, nicksIn, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
@@ -46,6 +46,9 @@ export function onMessage(before: ChatModel, event: MessageEvent): Updated {
   const isDirect = isConversation(event.room);
   // Somebody who is ignored cannot start a conversation.
   if (isDirect && isIgnored(model.settings.ignored, event)) return noEffects(model);
+  // Nor does the sidebar list a conversation with ignored people in which another device has written.
+  const isUnwanted = isDirect && nicksIn(event.room).every((nick) => isIgnored(model.settings.ignored, { nick }));
+  if (isUnwanted && event.session !== model.session) return noEffects(model);
   const open = isDirect ? closeIdleConversation(model) : model;
   return addMessage(open, roomToOpen(open, event.room, event.roomId), event);
 }

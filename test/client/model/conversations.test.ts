@@ -60,3 +60,8 @@ describe('a group direct message', () => {
     expect([client.rooms.length, client.chat.current.draft]).toEqual([1, '/msg bob,nobody hi']);
   });
 });
+
+test('writing to an ignored person on another device opens no conversation here', () => {
+  const client = TestClient.online().hear(ignoring('troll'), message({ room: '@troll', nick: 'alice', author: 1 }));
+  expect(client.rooms.map(({ name }) => name)).toEqual(['lobby']);
+});
