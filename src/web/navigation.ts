@@ -22,7 +22,7 @@ export type Overlay =
   | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete'; readonly message: MessageEvent }
   | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }
-  | { readonly type: 'menu'; readonly title: string; readonly choices: readonly Choice[]; readonly near: DOMRect }
+  | { readonly type: 'menu'; readonly title: string; choices(): readonly Choice[]; readonly near: DOMRect }
   | { readonly type: 'emoji'; readonly choose: (emoji: string) => void; readonly near: DOMRect }
   | { readonly type: 'text'; readonly text: string };
 

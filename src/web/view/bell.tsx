@@ -42,7 +42,7 @@ export function Bell({ chat }: { chat: Chat }) {
           type: 'menu',
           title: 'Notification level',
           near: boundsOf(event),
-          choices: choicesOf(chat),
+          choices: () => choicesOf(chat),
         })
       }
     />

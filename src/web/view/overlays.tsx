@@ -46,7 +46,7 @@ export function Overlays({ chat }: { chat: Chat }) {
     case 'delete':
       return <DeleteMessage chat={chat} message={overlay.message} />;
     case 'menu':
-      return <Menu chat={chat} {...overlay} />;
+      return <Menu chat={chat} {...overlay} choices={overlay.choices()} />;
     case 'emoji': {
       const onChoose = (emoji: string) => {
         chat.navigation.close();

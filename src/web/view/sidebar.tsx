@@ -61,7 +61,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
   const itemOf = (room: RoomModel) => <RoomItem key={room.name} {...itemProps(chat, room)} />;
   const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
   const showSettings = (event: Event) =>
-    navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: settingsOf(chat) });
+    navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: () => settingsOf(chat) });
   const pauseEnd = formatPauseEnd(model);
   const begin = () => navigation.open({ type: 'new-conversation' });
   return (
