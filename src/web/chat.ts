@@ -90,7 +90,11 @@ export class Chat {
   );
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
-  readonly requests: Requests = new Requests(() => this.client, 'dialog ');
+  readonly requests: Requests = new Requests(
+    () => this.client,
+    'dialog ',
+    (room) => addressIn(this.model, room),
+  );
   readonly client: Client;
   /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
   private readonly orphanedOutboxes: readonly Outbox[];

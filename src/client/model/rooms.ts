@@ -1,7 +1,7 @@
 /** Operations on the set of open rooms: find, update, open, close and show. Pure. */
 
 import { fold, isConversation } from '../../chat/names';
-import { addressOf, type RoomRef } from '../../chat/rooms/address';
+import { addressOf, labelOf, type RoomRef } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, entryAt } from './messages';
 import type { ChatModel } from './model';
@@ -185,7 +185,8 @@ export function hint({ hidesHints }: ChatModel, text: string): string {
   return hidesHints ? '' : text;
 }
 
-export function notIn(model: ChatModel, room: string): string {
+export function notIn(model: ChatModel, address: string): string {
+  const room = labelOf(address);
   return `you are not in ${room}${hint(model, `; /join ${room}`)}`;
 }
 

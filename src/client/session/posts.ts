@@ -281,12 +281,13 @@ export class Posts {
 
   /**
    * Starts a new session when the outcome of sent commands can never be determined, because the log was replaced or another
-   * client uses the old session. Unsent commands are kept, but without room IDs, which another log may not have.
+   * client uses the old session. Unsent commands are kept.
+   * @param sameLog if false, they lose their room IDs, which another log may not have
    * @param sameCluster false if the commands restored from an earlier process were meant for another cluster; they are dropped
    * @param rooms the rooms to rejoin first
    * @returns how many posts have an unknown outcome
    */
-  restartDroppingSent(sameCluster: boolean, rooms: readonly string[]): number {
+  restartDroppingSent(sameLog: boolean, sameCluster: boolean, rooms: readonly string[]): number {
     const { sent, neverSent } = this.outstanding.clear();
     this.unconfirmed = 0;
     this.lastChange = 0;
@@ -298,7 +299,8 @@ export class Posts {
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isIntended && open.command.type !== 'read') this.enqueue(mapRoom(open.command, labelOf), open, open.postedMs);
+      if (isIntended && open.command.type !== 'read')
+        this.enqueue(sameLog ? open.command : mapRoom(open.command, labelOf), open, open.postedMs);
       else this.out.emitError(NOT_POSTED, isPost(open) ? CLUSTER_REPLACED : formatDropped(open.command), open);
     }
     return unknown;

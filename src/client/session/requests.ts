@@ -5,6 +5,7 @@ import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';
 import { PendingReplies } from './pending-replies';
+import { mapRoom } from './posts';
 import type { Query } from './queries';
 import type { FileToSend } from './transfers';
 
@@ -15,12 +16,14 @@ export class Requests extends PendingReplies<ClientEvent> {
   constructor(
     private readonly client: () => Client,
     prefix = '',
+    /** Adds the ID to the name of a room that the user has open. */
+    private readonly address = (room: string) => room,
   ) {
     super(prefix);
   }
 
   post(command: Command): Promise<AckEvent | ErrorEvent> {
-    return this.withId((id) => this.client().post(command, id));
+    return this.withId((id) => this.client().post(mapRoom(command, this.address), id));
   }
 
   /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */

@@ -6,7 +6,7 @@
 import type { Command } from '../../chat/commands';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { fold, isConversation } from '../../chat/names';
-import { addressOf, parseAddress } from '../../chat/rooms/address';
+import { addressOf, labelOf, parseAddress } from '../../chat/rooms/address';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -123,7 +123,7 @@ export class Rooms {
       this.presentNames.delete(keyOf(command.room));
       this.requested.add(keyOf(command.room));
     }
-    if (command.type === 'leave') this.requested.delete(keyOf(command.room));
+    if (command.type === 'leave') this.requested.delete(keyOf(labelOf(command.room)));
   }
 
   /** Takes the user's list of rooms from the server's `welcome`. @param position where this client starts reading the log */

@@ -566,7 +566,7 @@ export class ClientSession {
     else {
       if (code === SESSION_SHARED) this.outstanding.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();
-      this.outages.onPostsLost(posts.restartDroppingSent(code !== OTHER_LOG || !this.isRestored, rooms));
+      this.outages.onPostsLost(posts.restartDroppingSent(sameLog, code !== OTHER_LOG || !this.isRestored, rooms));
       this.out.emitError(code, `${message}; starting a new session`);
       this.markers.restart(sameLog);
     }

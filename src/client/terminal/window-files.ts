@@ -14,6 +14,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { labelOf } from '../../chat/rooms/address';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
@@ -161,7 +162,7 @@ export function openWindowFiles(
 
 function unsentTexts({ commands, settled, done }: SavedSession): Drafts {
   const posts = commands.filter((_, at) => !done.includes(settled + at + 1)).filter(isPostCommand);
-  return posts.map((post) => ({ name: roomOfPost(post), text: post.text }));
+  return posts.map((post) => ({ name: labelOf(roomOfPost(post)), text: post.text }));
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
+import { labelOf } from '../../chat/rooms/address';
 import { addOutsiders, countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
@@ -223,11 +224,13 @@ function Kicked({ chat }: { chat: Chat }) {
   return (
     <div class="banner prompt">
       <p>
-        You are no longer in <bdi>{sanitize(roomLabel(name))}</bdi>.
+        You are no longer in <bdi>{sanitize(roomLabel(labelOf(name)))}</bdi>.
       </p>
-      <button type="button" onClick={() => chat.post({ type: 'join', room: name, create: false })}>
-        Join again
-      </button>
+      {name === labelOf(name) && (
+        <button type="button" onClick={() => chat.post({ type: 'join', room: name, create: false })}>
+          Join again
+        </button>
+      )}
       <button type="button" onClick={() => chat.act((model) => leaveRoom(model, name))}>
         Close the room
       </button>

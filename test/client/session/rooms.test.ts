@@ -98,7 +98,7 @@ test('after a kick and a rejoin, the client emits only the earlier messages that
   expect(answer(script, message(11, 6), message(12, 7))).toEqual(['earlier lobby 7', 'join lobby 7']);
 });
 
-test('a room is shown if it is joined by a name whose earlier room is renamed before the join is committed', () => {
+test('a new room is shown although the previous room of that name was renamed during the join', () => {
   const script = new Script({ onlyJoined: true }).online();
   script.command({ type: 'join', room: 'lobby' }).deliver(ownJoin(1, 0));
   script.command({ type: 'join', room: 'lobby' });

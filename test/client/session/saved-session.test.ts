@@ -240,6 +240,14 @@ describe('a restarted client', () => {
     },
   );
 
+  test('keeps the room ID of an unsent post if another client has used the saved session', () => {
+    const script = reopened(left()).command({ type: 'say', room: 'dev#17', text: 'new', kind: 'message' });
+    script.assigned(1).welcome({ lastSeq: 9 }).look();
+    script.salts = 2;
+    const sent = requestsIn(script.welcome().look(), 'submit').map(({ group }) => Buffer.from(group).toString());
+    expect(sent.join()).toContain('dev#17');
+  });
+
   test('opens a new session if the saved one was never accepted by a server', () => {
     const saved = lastSaved(new Script({ outbox: NOTHING }).post('a'));
     const script = reopened(saved);

@@ -39,7 +39,7 @@ const KEPT: SavedSession = {
   sent: 4,
   done: [4],
   commands: [
-    { type: 'say', room: 'lobby', text: 'one\u0007 “two” 👍', kind: 'message' },
+    { type: 'say', room: 'lobby#7', text: 'one\u0007 “two” 👍', kind: 'message' },
     { type: 'role', who: 'bob', role: 'member' },
     { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true },
   ],
