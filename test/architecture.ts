@@ -215,6 +215,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
       'people/display-names',
       'notifications/quiet-hours',
       'features/profiles',
+      'rooms/address',
     ],
     config: ['preferences', 'client-limits'],
     'lib/generated': ['emoji-names', 'emoji-groups'],

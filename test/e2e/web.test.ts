@@ -274,6 +274,8 @@ testPage(
     await sees(page, 'a proxy blocks WebSockets', 'main');
     await inspect(page, 'no-websockets');
     net.set('up');
+    // Rooms are listed in the order of joining, so the lobby must be joined first.
+    await page.locator('header .members').waitFor();
     await say(page, '/create plans');
     await sees(page, '#plans', 'h1');
     await say(page, 'the **plan**');

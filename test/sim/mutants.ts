@@ -30,7 +30,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('rooms-without-a-share', {
     path: 'src/chat/access/preconditions.ts',
-    from: 'totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson',
+    from: 'usedByBudget(state, Rooms, share) >= limits.foundedPerPerson',
     to: 'false',
   }),
   mutant('accepted-not-durable', {

@@ -195,7 +195,7 @@ test.each([
   [KEPT_TEXT.replace('"version":5', '"version":1'), 'written by an older version of synod'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers are inconsistent'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, logId: 'x'.repeat(16) }), 'logId: not a log ID'],
-  [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
+  [KEPT_TEXT.replace('[0,"lobby', '[99,"lobby'), 'commands: unknown kind'],
   [KEPT_TEXT.replace('"bob",1', '"bob",9'), 'role: unknown kind'],
   [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],
 ])('a damaged file is put aside: %.30s', (content, why) => {
