@@ -54,6 +54,7 @@ function connect(onEvent) {
       });
     },
     sendQuery() {},
+    subscribe() {},
     markRead() {},
     typing() {},
     close() {
