@@ -84,7 +84,7 @@ export class JsonClient {
         () =>
           reject(
             new Error(
-              `${this.nick} never saw: ${what}; its last: ${JSON.stringify(this.events.slice(-5)).slice(0, 2000)}`,
+              `${this.nick} never saw: ${what}; its last: ${this.lastEvents()}; standard error: ${this.stderr.slice(-2000)}`,
             ),
           ),
         PATIENCE_MS,
@@ -95,6 +95,14 @@ export class JsonClient {
       };
       this.waiters.push({ wanted, resolve: found });
     });
+  }
+
+  /** Each event is shortened by itself, so that a long message does not hide those after it. */
+  private lastEvents(): string {
+    return this.events
+      .slice(-5)
+      .map((event) => JSON.stringify(event).slice(0, 400))
+      .join('\n');
   }
 
   online(): Promise<ClientEvent> {
