@@ -52,7 +52,7 @@ export type Of<Described> = Described extends Schema<infer Value> ? Value : neve
 /** A schema's structure as data, from which tests and documentation are generated. */
 export type Holds =
   | { readonly kind: 'count'; readonly min: number; readonly max: number }
-  | { readonly kind: 'text'; readonly pattern?: RegExp; readonly max?: number }
+  | { readonly kind: 'text'; readonly pattern?: RegExp; readonly max?: number; readonly orId?: boolean }
   | { readonly kind: 'flag' }
   | { readonly kind: 'bytes'; readonly length?: number }
   | { readonly kind: 'one of'; readonly names: readonly string[] }
@@ -174,6 +174,12 @@ export function textLike(pattern: RegExp, what: string): Schema<string> {
     throw new SchemaError(`${name}: not ${what}`);
   });
 }
+
+/** Refers to a room or person by its name, which may change, or by its permanent ID. JSON is public, and takes only the name. */
+export const nameOrId: Schema<string | number> = leaf({ kind: 'text', orId: true }, (value, name) => {
+  if (typeof value === 'string' || isCount(value)) return value;
+  throw new SchemaError(`${name}: neither a name nor an ID`);
+});
 
 export const flag: Schema<boolean> = leaf({ kind: 'flag' }, (value, name) => {
   if (typeof value === 'boolean') return value;

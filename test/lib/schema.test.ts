@@ -1,4 +1,4 @@
-import { count, flag, fromJson, oneOf, optional, textTo, withDefault } from '../../src/lib/schema';
+import { count, flag, fromJson, fromRow, nameOrId, oneOf, optional, textTo, withDefault } from '../../src/lib/schema';
 
 const FIELDS = {
   name: textTo(3),
@@ -22,4 +22,10 @@ test.each([
   [{ name: '', mode: 0 }, 'mode has to be one of a, b'],
 ])('the invalid object %j is refused with a reason', (object, message) => {
   expect(() => fromJson(FIELDS, object)).toThrow(message);
+});
+
+test('a row may have an ID in place of a name, and JSON may not', () => {
+  expect([fromRow(nameOrId, ['17'], 'room'), fromRow(nameOrId, [17], 'room')]).toEqual(['17', 17]);
+  expect(() => fromRow(nameOrId, [-1], 'room')).toThrow('room: neither a name nor an ID');
+  expect(() => fromJson({ room: nameOrId }, { room: 17 })).toThrow('room has to be a text');
 });

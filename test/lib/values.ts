@@ -41,7 +41,8 @@ function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
     case 'count':
       return countsFrom(holds.min, holds.max);
     case 'text': {
-      const { pattern, max } = holds;
+      const { pattern, max, orId } = holds;
+      if (orId) return fc.oneof(texts, fc.maxSafeNat());
       if (pattern) return fc.stringMatching(pattern);
       return max === undefined ? texts : texts.map((text) => text.slice(0, max).toWellFormed());
     }
