@@ -69,6 +69,10 @@ test.each<[string, ClientEvent[]]>([
   expect(dump(client.hear(...events))).not.toContain('secret');
 });
 
+test('retention spares the first message after the deleted ones', () => {
+  expect(dump(TestClient.online().hear(SECRET, sidebar({ floor: 1, read: 2 })))).toContain('secret');
+});
+
 test('an erasure spares what the person wrote after their account was recovered', () => {
   expect(dump(TestClient.online().hear(SECRET, erasures(1)))).toContain('secret');
 });

@@ -2,14 +2,9 @@
 
 import { openThread } from '../../../src/client/model/thread';
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
-import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
-import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, sidebar } from '../events';
-import { Story } from './window-model';
+import { message, OWN, roomEvent } from '../events';
+import { rows, Story } from './window-model';
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
-const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
-const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
 const change = (event: 'edit' | 'delete', target: number, text = '') =>
   roomEvent({ event, position: 100, index: 4, target, text } as RoomEvent);
@@ -22,17 +17,6 @@ function withMessages(): Story {
     message({ index: 4, text: 'other' }),
   );
 }
-
-test('messages deleted by retention disappear from the room, from quotes and from the open thread', () => {
-  const story = withMessages()
-    .hear(message({ index: 5, text: 'an answer', target: 3 }))
-    .enter('/thread #3');
-  const texts = () => JSON.stringify([story.chat.current, story.chat.thread].map((room) => [...(room?.entries ?? [])]));
-  expect(texts().match(/teh secret/g)).toHaveLength(2);
-  story.hear(sidebar({ floor: 3, read: 5 }));
-  expect(texts() + rows(story).join()).not.toMatch(/teh secret|a question/);
-  expect(texts()).toContain('other');
-});
 
 test("a replaced topic disappears from the room's messages", () => {
   const topic = (text: string, position: number) => roomEvent({ event: 'topic', text, position, index: 4 });

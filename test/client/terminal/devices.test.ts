@@ -5,11 +5,8 @@ import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
 import { idOfRoom } from '../rows';
-import { Story } from './window-model';
+import { bare, rows, Story } from './window-model';
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
-const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const names = (story: Story) => story.rooms.map(({ name }) => name);
 const messages = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) =>

@@ -107,6 +107,8 @@ describe('a window', () => {
     expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
     story.press('down', 'C-u').enter('/query bob');
     expect(draftsToSave(story.state)).toEqual([]);
+    const edited = Story.online().enter('said').type('unsaid').press('up').type('!');
+    expect(draftsToSave(edited.state)).toEqual([{ name: 'lobby', text: 'unsaid\nsaid!' }]);
   });
 
   test('strips control characters from restored drafts', () => {

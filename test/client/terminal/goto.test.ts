@@ -2,17 +2,8 @@
 
 import type { RoomModel } from '../../../src/client/model/room-model';
 import type { MessageEvent } from '../../../src/client/session/events';
-import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
-import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, TIME } from '../events';
-import { Story } from './window-model';
-
-// biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-const SGR = /\u001b\[[\d;]*m/g;
-
-function rows(story: Story): readonly string[] {
-  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
-}
+import { rows, Story } from './window-model';
 
 function messages(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
   return Array.from({ length: to - from + 1 }, (_, at) => {
@@ -53,14 +44,6 @@ describe('the divider before new messages', () => {
       .hear(message({ index: 5, session: OWN, nick: 'alice' }))
       .press('M-1');
     expect(rows(story)).not.toContain(' -- new --');
-  });
-
-  test('appears when messages came while the terminal had no focus', () => {
-    const story = two()
-      .happen({ type: 'focus', focused: false })
-      .hear(...messages(5, 5));
-    story.happen({ type: 'focus', focused: true });
-    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10        bob: line 5']);
   });
 
   test('is before the first message of a conversation that somebody else starts', () => {

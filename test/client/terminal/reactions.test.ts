@@ -1,12 +1,7 @@
 import type { RoomEvent } from '../../../src/client/session/events';
-import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
-import { view } from '../../../src/client/terminal/view/view';
 import { message, roomEvent } from '../events';
-import { Story } from './window-model';
+import { rows, Story } from './window-model';
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
-const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
-const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
 const reaction = (target: number, emoji: string, more = {}) =>
   roomEvent({ event: 'reaction', position: 100, index: 4, target, emoji, on: true, author: 2, ...more } as RoomEvent);

@@ -2,15 +2,9 @@
 
 import { linkTo } from '../../../src/client/commands/history-location';
 import { idOf } from '../../../src/client/session/events';
-import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
-import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
-import { Story } from './window-model';
+import { rows, Story } from './window-model';
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-const SGR = /\u001b\[[\d;]*m/g;
-const rows = (story: Story) =>
-  view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
 const join = roomEvent({ nick: 'alice', session: OWN, index: 9 });

@@ -4,11 +4,8 @@ import type { RoomModel } from '../../../src/client/model/room-model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, TIME } from '../events';
-import { Story } from './window-model';
+import { bare, rows, Story } from './window-model';
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
-const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 const status = (story: Story) => bare(view(story.state, UNICODE_GLYPHS).status);
 const messages = (from: number, to: number, fields = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}`, ...fields }));

@@ -6,10 +6,7 @@ import type { RoomModel } from '../../../src/client/model/room-model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
-import { Story } from './window-model';
-
-// biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
-const SGR = /\u001b\[[\d;]*m/g;
+import { rows, Story } from './window-model';
 
 function messages(from: number, to: number) {
   return Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}` }));
@@ -27,10 +24,6 @@ function room(story: Story): RoomModel {
   const [only] = story.rooms;
   if (!only) throw new Error('there is a room');
   return only;
-}
-
-function rows(story: Story): readonly string[] {
-  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 }
 
 describe('a message that comes while the pane is scrolled up', () => {

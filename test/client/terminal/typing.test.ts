@@ -1,6 +1,5 @@
 /** Typing, pasting and the external editor. */
 
-import { draftsToSave } from '../../../src/client/terminal/draft-saver';
 import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
 import { draftInFile } from '../../../src/client/terminal/input/editor';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -157,10 +156,4 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
   story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
   expect(input(story)).toEqual(['> precious']);
   expect(input(story.press('C-y'))).toEqual(['> preciousnowhere']);
-});
-
-test('a draft is saved even while an input history entry is shown in its place', () => {
-  const story = Story.online().enter('earlier').type('my draft').press('up');
-  expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'my draft' }]);
-  expect(draftsToSave(story.type('!').state)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!' }]);
 });

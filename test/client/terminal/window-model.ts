@@ -4,8 +4,17 @@ import type { ChatModel } from '../../../src/client/model/model';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { TIME } from '../events';
 import { Driver } from '../model/driver';
+
+/** A row without its styles and trailing blanks. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
+export const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
+
+/** The rows of the message pane, as plain text. */
+export const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 
 export class Story extends Driver<WindowEffect> {
   state: WindowState;
