@@ -64,7 +64,7 @@ test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 wr
 });
 
 /** Steps of a post, which only the window is told. */
-const NOT_PRINTED = ['typing', 'upload', 'sent', 'restored', 'cancelled'];
+const NOT_PRINTED = ['sidebar-rows', 'typing', 'upload', 'sent', 'restored', 'cancelled'];
 
 test('docs/reference/json.md has each type of JSON input', () => {
   const { action } = parseJsonInput('{"type":"?"}', 'lobby');

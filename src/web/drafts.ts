@@ -89,7 +89,7 @@ export class Drafts {
 
   /** Whether the input would start a message in a room where the user may only reply. */
   isBlocked(pane: Pane): boolean {
-    return pane === 'room' && this.chat.model.current.counted?.repliesOnly === true && !this.read(pane).about;
+    return pane === 'room' && this.chat.model.current.row?.repliesOnly === true && !this.read(pane).about;
   }
 
   /** Starts editing a message. The input's draft is kept, and reappears after the edit. */

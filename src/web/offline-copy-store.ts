@@ -11,7 +11,7 @@ const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const REVOKED_CODES = ['removed', 'suspended', 'device-removed', 'not-invited'];
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
-const CHANGES = ['welcome', 'message', 'history', 'sidebar'];
+const CHANGES = ['welcome', 'message', 'history', 'sidebar-rows'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 
 /** Whether the event means that this browser has no access to the chat, for example because its device was removed. */

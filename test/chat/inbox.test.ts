@@ -5,6 +5,7 @@ import { attentionIn, Inbox, MAX_INBOX, setRecipients } from '../../src/chat/fea
 import { MAX_THREADS_OF_ONE, QUIET_MS, ThreadReaders, Threads, threadsOf } from '../../src/chat/features/threads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ReplacedText } from '../../src/chat/messages/erasure';
+import type { Person } from '../../src/chat/people/people';
 import { COMMAND_BYTES } from '../../src/chat/quotas/work-budget';
 import type { TableDeclaration } from '../../src/chat/state/table';
 import { fromRow, toRow } from '../../src/lib/schema';
@@ -75,8 +76,8 @@ test('hundreds of replies in a thread evict no mention from the inbox', () => {
   for (let at = 0; at < 300; at += 1) post(world, ALICE, '@bob');
   post(world, BOB, 'well', 1);
   for (let at = 0; at < 300; at += 1) post(world, EVE, 'no', 1);
-  const { mentions, replyMentions, replies } = attentionIn(world.state, keyFor(BOB), 'lobby');
-  expect([mentions - replyMentions, replies]).toEqual([300, 300]);
+  const { mentions, replies } = attentionIn(world.state, world.state.people.get(keyFor(BOB)) as Person, 'lobby');
+  expect([mentions.length, replies]).toEqual([300, 300]);
 });
 
 test('an inactive thread is dropped from the state, unless it has unread replies', () => {
@@ -96,7 +97,9 @@ test('@channel in a room of 2,000 stays within the work budget of one command', 
     );
   const { work } = post(world, ALICE, '@channel');
   expect([work.total < COMMAND_BYTES, work.fanOut.size]).toEqual([true, 0]);
-  expect(attentionIn(world.state, keyFor(id(0x1000 + 1999)), 'lobby').mentions).toBe(1);
+  expect(
+    attentionIn(world.state, world.state.people.get(keyFor(id(0x1000 + 1999))) as Person, 'lobby').mentions.length,
+  ).toBe(1);
 });
 
 test('a snapshot can store an edit that notifies thousands of people', () => {
@@ -158,7 +161,10 @@ test('a message that mentions 70 people counts once for each, even after one of 
   const sessions = Array.from({ length: 70 }, (_, at) => id(0x1000 + at));
   for (const [at, session] of sessions.entries())
     world.apply(world.opening(session, `n${at}`), world.group(session, { type: 'join', room: 'lobby' }));
-  const mentions = () => sessions.map((session) => attentionIn(world.state, keyFor(session), 'lobby').mentions);
+  const mentions = () =>
+    sessions.map(
+      (session) => attentionIn(world.state, world.state.people.get(keyFor(session)) as Person, 'lobby').mentions.length,
+    );
   post(world, ALICE, `@channel ${sessions.map((_, at) => `@n${at}`).join(' ')}`);
   world.does(id(0x1000), { type: 'leave', room: 'lobby', text: '' });
   expect(mentions()).toEqual([0, ...Array(69).fill(1)]);

@@ -1,10 +1,12 @@
 /** Session events for tests. The user is Alice, and by default an event is Bob's, in the lobby. */
+
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../src/chat/features/settings';
 import { findMentions } from '../../src/chat/notifications/mentions';
 import { usualLevel } from '../../src/chat/notifications/notification-levels';
 import type { RowOf } from '../../src/chat/queries';
-import type { SidebarRow } from '../../src/chat/rooms/sidebar-row';
+import type { SidebarRow, UnreadSet } from '../../src/chat/rooms/sidebar-row';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../src/client/session/events';
+import { withRange } from '../../src/lib/range-set';
 import { idOfRoom, personRow } from './rows';
 
 /** 09:10 in the time zone of the tests. */
@@ -64,25 +66,16 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
 }
 
 /** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
-export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
+export function sidebar(
+  ...rows: Partial<SidebarRow & Pick<UnreadSet, 'ranges' | 'mentions' | 'replies'>>[]
+): ClientEvent {
   const facts = { topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
-  const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0, otherMentions: 0 };
   return {
-    type: 'sidebar',
-    rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...fields }) => {
-      const level = usualLevel(room);
-      return {
-        ...facts,
-        ...counts,
-        room,
-        roomId: idOfRoom(room),
-        level,
-        read,
-        messages,
-        firstUnread: read + 1,
-        unread: messages - read,
-        ...fields,
-      };
+    type: 'sidebar-rows',
+    rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...given }) => {
+      const { ranges = withRange([], read + 1, messages, true), mentions = [], replies = 0, ...fields } = given;
+      const unreadSet = { ranges, uncounted: 0, mentions, replies, replyMentions: 0 };
+      return { ...facts, room, roomId: idOfRoom(room), level: usualLevel(room), read, messages, unreadSet, ...fields };
     }),
   };
 }

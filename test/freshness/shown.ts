@@ -16,7 +16,7 @@ const SCREEN_MESSAGES = 30;
 
 /** A room from which the user was kicked stays open on purpose, and so does a closed conversation that was on screen. */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
-  return roomsBySection(model).filter(({ name, isKicked, counted }) => name && !isKicked && !counted?.closed);
+  return roomsBySection(model).filter(({ name, isKicked, row }) => name && !isKicked && !row?.closed);
 }
 
 export function shownOfChat(model: ChatModel) {
@@ -29,7 +29,7 @@ export function shownOfChat(model: ChatModel) {
     sidebar: rooms.map(({ name }) => namedLabel(model.profiles, name)),
     unread: byRoom(countsOf),
     topics: byRoom(({ topic }) => topic),
-    'room options': byRoom(({ isPrivate, level, counted }) => [isPrivate, level, counted?.repliesOnly === true]),
+    'room options': byRoom(({ isPrivate, level, row }) => [isPrivate, level, row?.repliesOnly === true]),
   };
 }
 

@@ -348,6 +348,7 @@ export class Member {
       case 'cluster':
       case 'place':
       case 'sidebar':
+      case 'sidebar-rows':
       case 'invited':
       case 'upload':
         break;

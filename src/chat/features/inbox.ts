@@ -4,7 +4,6 @@ import { pushTo } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
 import { mayRead } from '../access/visibility';
 import { feature, listed, query } from '../feature';
-import type { PersonKey } from '../ids';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { ONGOING, type Person } from '../people/people';
@@ -151,28 +150,20 @@ export function hasRead(state: ChatState, person: Person, message: MessageId): b
   return item ? isRead(state, person, item) : message.index <= (markerOf(state, person.key, message.room) ?? 0);
 }
 
-/** The counts of a person's `SidebarRow` that come from the inbox and the followed threads. */
-export function attentionIn(
-  state: ChatState,
-  key: PersonKey,
-  room: string,
-): Record<'mentions' | 'replyMentions' | 'otherMentions' | 'replies', number> {
-  const person = state.people.get(key);
-  if (!person) return { mentions: 0, replyMentions: 0, otherMentions: 0, replies: 0 };
-  const { ignored } = state.table(Settings).of(key);
+/** The part of a person's `UnreadSet` that comes from the inbox and the followed threads. */
+export function attentionIn(state: ChatState, person: Person, room: string) {
+  const { ignored } = state.table(Settings).of(person.key);
   const threads = threadsOf(state, person.number, room);
   const followed = new Set(threads.filter(({ on }) => on).map(({ root }) => root));
   const unread = inboxOf(state, person, room).filter(
     (item) => !isRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)),
   );
-  const marker = markerOf(state, key, room) ?? 0;
   const readWithRoom = unread.filter(
     ({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late.includes(person.number),
   );
   return {
-    mentions: unread.length,
+    mentions: readWithRoom.map(({ index }) => index),
     replyMentions: unread.length - readWithRoom.length,
-    otherMentions: readWithRoom.filter(({ threadOnly, index }) => threadOnly || index <= marker).length,
     replies: threads.reduce((sum, thread) => sum + unreadReplies(state, thread, ignored), 0),
   };
 }

@@ -134,6 +134,7 @@ function linesOf(
     case 'restored':
     case 'place': // The line-based client never requests these events.
     case 'sidebar':
+    case 'sidebar-rows':
     case 'typing':
     case 'upload':
     case 'ended':

@@ -2,6 +2,7 @@
 
 import { fold, isConversation } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
+import { countUnread } from '../../chat/rooms/sidebar-row';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
@@ -36,24 +37,16 @@ export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): Cha
   return level === model.current.level || model.session === '' ? next : notice(next, LEVEL_TEXTS[level]);
 }
 
-/** The counts to show in a room list, including followed threads; zero for a muted room. `isCapped`: there may be more. */
-export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> & { readonly isCapped: boolean } {
-  if (room.level === 'muted' || room.isKicked) return { unread: 0, mentions: 0, isCapped: false };
-  const { replies = 0, replyMentions = 0, otherMentions = 0 } = room.counted ?? {};
-  return {
-    unread: room.unread + replies,
-    mentions: room.mentions + replyMentions + otherMentions,
-    isCapped: isCapped(room),
-  };
+/** The counts to show in a room list; zero for a muted room. */
+export function countsOf({ name, level, isKicked, unreadSet }: RoomModel): ReturnType<typeof countUnread> {
+  if (level === 'muted' || isKicked) return { unread: 0, replies: 0, mentions: 0, capped: false };
+  return countUnread(name, unreadSet);
 }
 
 /** A room's number of unread messages outside of threads, with a `+` if there may be more. */
-export function formatUnread(room: RoomModel): string {
-  return `${room.unread}${isCapped(room) ? '+' : ''}`;
-}
-
-function isCapped({ counted, unread, readThrough = 0 }: RoomModel): boolean {
-  return counted?.capped === true && unread > 0 && readThrough < counted.messages;
+export function formatUnread({ name, unreadSet }: RoomModel): string {
+  const { unread, replies, capped } = countUnread(name, unreadSet);
+  return `${unread - replies}${capped ? '+' : ''}`;
 }
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------
@@ -66,12 +59,14 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
   const messages = found.map((one) => {
     const { unread, ...message } = one;
     const room = findRoom(model, one.room);
-    const isReadWithRoom = !one.threadOnly && !(one.edited && room?.counted?.otherMentions);
+    const isReadWithRoom = !one.threadOnly && !room?.unreadSet.mentions.includes(one.index);
     return unread && isReadWithRoom && one.index <= (room?.readThrough ?? 0) ? message : one;
   });
-  const waiting = conversations
-    .map((one) => ({ ...one, unread: findRoom(model, one.room)?.unread ?? one.unread }))
-    .filter(({ unread }) => unread > 0);
+  const waiting = conversations.flatMap((one) => {
+    const room = findRoom(model, one.room);
+    const unread = room ? countsOf(room).unread - countsOf(room).replies : one.unread;
+    return unread > 0 ? { ...one, unread } : [];
+  });
   // A thread that an ignored person began is listed by its replies instead.
   const shown = threads.filter(({ root }) => !isIgnored(model.settings.ignored, root));
   return { ...model, inbox: { conversations: waiting, messages, threads: shown } };

@@ -28,6 +28,7 @@ import {
   roomOf,
   viewerOf,
 } from './rooms';
+import { hasUnread } from './unread';
 
 /** How many messages one query for older history fetches. */
 const HISTORY_MESSAGES = 100;
@@ -65,7 +66,7 @@ export function fetchFirstMessages(model: ChatModel): Updated {
 /** Fetches unread messages that are missing just below the view, so that the user can read on without skipping any. */
 export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel): Updated {
   const room = model.current;
-  if (room.unread === 0 || !room.scrolled || room.readThrough === was.readThrough) return noEffects(model);
+  if (!hasUnread(room) || !room.scrolled || room.readThrough === was.readThrough) return noEffects(model);
   const from = viewEnd(room) - 1;
   for (let at = from; at < Math.min(from + HISTORY_MESSAGES, room.entries.length); at += 1)
     if (gapBefore(room, at) > 0) return fetchGap(model, room, at, 'first');

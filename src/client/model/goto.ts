@@ -27,7 +27,7 @@ import {
   showRoom,
   viewerOf,
 } from './rooms';
-import { firstUnreadAfter, lastIndexOf } from './unread';
+import { firstUnreadOf, hasUnread, lastIndexOf } from './unread';
 
 /** How many messages are fetched when jumping to a message that is not loaded. */
 const MESSAGES_AROUND = 100;
@@ -38,11 +38,11 @@ const MESSAGES_BEFORE = 40;
 export function goToFirstUnread(before: ChatModel): Updated {
   const model = roomAsCurrent(before);
   const room = model.current;
-  const { name, divider, unread, readThrough } = room;
+  const { name, divider } = room;
   if (name === NO_ROOM) return noEffects(model);
-  const after = unread > 0 ? readThrough : divider;
-  if (after === undefined) return noEffects(changeCurrent(notice(model, 'you have read everything here'), scrollToEnd));
-  return goToIndex(startJump(model), name, firstUnreadAfter(room, after, viewerOf(model)));
+  if (!hasUnread(room) && divider === undefined)
+    return noEffects(changeCurrent(notice(model, 'you have read everything here'), scrollToEnd));
+  return goToIndex(startJump(model), name, firstUnreadOf(room, viewerOf(model)));
 }
 
 /** Opens the current room at its first unread message, which has this index. */

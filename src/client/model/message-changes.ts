@@ -16,7 +16,7 @@ import { appendNotice, mapEntries, messageAt, messagesIn, replaceMessage, viewEn
 import type { ChatModel } from './model';
 import type { Listing, LoggedEntry, NoticeEntry, RoomModel } from './room-model';
 import { changeCurrent, changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
-import { recountUnread } from './unread';
+import { hasUnread, updateUnread } from './unread';
 
 export interface Change {
   /** The room and the index of the affected messages; undefined for any. */
@@ -32,8 +32,8 @@ export interface Change {
 
 /** What a reply, edit, deletion, reaction, pin, erasure or retention changes. Messages fetched later come with it applied. */
 export function changesOf(model: ChatModel, event: ClientEvent): readonly Change[] {
-  if (event.type === 'sidebar')
-    return event.rows.filter((row) => row.floor > (roomOf(model, row)?.counted?.floor ?? 0)).map(retention);
+  if (event.type === 'sidebar-rows')
+    return event.rows.filter((row) => row.floor > (roomOf(model, row)?.row?.floor ?? 0)).map(retention);
   if (event.type === 'answer' && event.what === 'erasures') return event.rows.length > 0 ? [erasure(event.rows)] : [];
   if (event.type === 'room-event' && event.event === 'erased') return [erasure([event])];
   if ((event.type !== 'message' && event.type !== 'room-event') || !event.target) return [];
@@ -73,7 +73,7 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
     const listed = changeListings(room, change, before);
     if (place && room.key !== key) return listed;
     const next = changeTimeline(listed, change);
-    return change.removesText && room.unread > 0 ? recountUnread(next, viewerOf(before)) : next;
+    return change.removesText && hasUnread(room) ? updateUnread(next, viewerOf(before)) : next;
   });
   // The matches of a search result refer to the text that was found.
   const whileMatching = only(change, (changed, found) => changed.text === found.text);

@@ -66,8 +66,6 @@ export interface ChatModel {
   readonly time: number;
   /** The highest position of the log that was seen. */
   readonly position: number;
-  /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
-  readonly newlyRead: readonly RoomModel[];
 
   // The connection (on-event.ts)
   readonly connection: StatusEvent;

@@ -84,7 +84,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
       return noEffects(onAnswer(model, event));
-    case 'sidebar':
+    case 'sidebar-rows':
       return noEffects(onSidebar(event.rows.reduce(nameRoom, model), event));
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
@@ -102,6 +102,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       return noEffects(onTyping(model, event));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
+    case 'sidebar':
     case 'place':
     case 'found':
     case 'thread':

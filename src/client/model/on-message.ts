@@ -10,7 +10,7 @@ import { afterLater } from '../session/log-events';
 import { nameOf } from '../text/names';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
-import { onTyping } from './attention';
+import { countsOf, onTyping } from './attention';
 import { leaveRoom } from './drafts';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
@@ -35,6 +35,7 @@ import {
   viewerOf,
 } from './rooms';
 import { isIdle, MAX_CONVERSATIONS, querySidebar, recountOnServer } from './sidebar';
+import { hasUnread } from './unread';
 
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
@@ -80,9 +81,9 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
 function closeIdleConversation(model: ChatModel): ChatModel {
   const all = roomsOf(model).filter((room) => isConversation(room.name));
   const idle = all.filter((room) => isIdle(model, room)).reverse();
-  const oldest = idle.find(({ unread }) => unread === 0) ?? idle[0];
+  const oldest = idle.find((room) => !hasUnread(room)) ?? idle[0];
   if (all.length < MAX_CONVERSATIONS || !oldest) return model;
-  const { unread, name } = oldest;
+  const [{ name }, { unread }] = [oldest, countsOf(oldest)];
   const without = closeRoom(model, name);
   if (unread === 0) return without;
   const many = counted(unread, 'unread message');
@@ -166,7 +167,7 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   // The room that takes its place must not scroll to its first unread message, which would hide the notice.
   const left = leaveRoom(model, room);
   const shown =
-    left.current.unread > 0 && left.current.key !== model.current.key
+    hasUnread(left.current) && left.current.key !== model.current.key
       ? changeCurrent(left, (next) => ({ ...next, opensAtUnread: false }))
       : left;
   return notice(shown, `${nick} deleted ${roomLabel(room)}`);

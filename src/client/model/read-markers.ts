@@ -1,6 +1,7 @@
 /** Decides what the user has read, opens a room at its first unread message, and sends read markers to the servers. Pure. */
 
 import { isConversation } from '../../chat/names';
+import type { ClientEvent } from '../session/events';
 import { type Effect, noEffects, sendCommand, type Updated } from './effects';
 import { showFirstUnread } from './goto';
 import { messageAt, scrollToEnd } from './messages';
@@ -14,10 +15,11 @@ import {
   isLooking,
   isUpToDate,
   roomAsCurrent,
+  roomOf,
   roomsOf,
   viewerOf,
 } from './rooms';
-import { advanceRead, firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo } from './unread';
+import { advanceRead, lastIndexOf, loadedThrough, markAllRead, updateUnread } from './unread';
 
 /**
  * Implemented by the view: the indexes of the current room's first and last visible message. It may return undefined if it cannot
@@ -33,25 +35,21 @@ export const AT_END: Scrolled = { below: 0, hidden: 0, notices: [] };
  */
 export function markVisibleRead(before: ChatModel, model: ChatModel, visible: VisibleMessages): Updated {
   const room = model.current;
-  const { scrolled, readThrough, unread, opensAtUnread } = room;
+  const { scrolled, readThrough, unreadSet, opensAtUnread } = room;
   if (readThrough === undefined || room.awaitsMarker || room.isKeptUnread || !isLooking(model)) return noEffects(model);
-  if (unread === 0 && room.counted?.otherMentions) {
-    const counted = { ...room.counted, mentions: room.counted.mentions - room.counted.otherMentions, otherMentions: 0 };
-    return {
-      model: changeCurrent(model, (same) => markAllRead({ ...same, counted })),
-      effects: readOtherMentions(room),
-    };
+  const [firstUnread] = unreadSet.ranges;
+  if (!firstUnread) {
+    if (unreadSet.mentions.length === 0 && lastIndexOf(room) === readThrough) return noEffects(model);
+    const read = markAllRead({ ...room, unreadSet: { ...unreadSet, mentions: [] } });
+    return { model: changeCurrent(model, () => read), effects: readMentions(room) };
   }
-  if (unread === 0) return noEffects(lastIndexOf(room) > readThrough ? changeCurrent(model, markAllRead) : model);
   // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
   if (!isUpToDate(model) && model.position !== before.position) return noEffects(model);
   if (hasScrolledToEnd(before, model)) return noEffects(changeCurrent(model, markAllRead));
-  const viewer = viewerOf(model);
-  const firstUnread = firstUnreadAfter(room, readThrough, viewer);
   const [top, bottom] = visible(model, scrolled ?? AT_END) ?? [Number.POSITIVE_INFINITY, 0];
   const seen = top <= firstUnread ? loadedThrough(room, firstUnread - 1, ({ index }) => index <= bottom) : 0;
   const placed = opensAtUnread ? changeCurrent(model, (same) => ({ ...same, opensAtUnread: false })) : model;
-  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => advanceRead(same, seen, viewer)));
+  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => advanceRead(same, seen)));
   if (!opensAtUnread || scrolled) return noEffects(placed);
   // The page that is being fetched may have the first unread message.
   const waits = !messageAt(room, firstUnread) && (room.earlier === 'requested' || !isUpToDate(model));
@@ -79,7 +77,7 @@ export function markUnread(before: ChatModel, index: number): Updated {
   const { name, readThrough = index } = model.current;
   const read = Math.min(readThrough, index - 1);
   const next = changeCurrent(model, (room) => ({
-    ...markReadTo(room, read, viewerOf(model)),
+    ...updateUnread({ ...room, readThrough: read, countedThrough: read }, viewerOf(model)),
     divider: read,
     sentMarker: read,
     isKeptUnread: true,
@@ -94,26 +92,26 @@ export function markUnread(before: ChatModel, index: number): Updated {
 export function markEverythingRead(before: ChatModel): Updated {
   const model = roomAsCurrent(before);
   const threads = roomsOf(model)
-    .filter((room) => hasMarker(room) && (room.counted?.replies || room.counted?.replyMentions))
+    .filter((room) => hasMarker(room) && (room.unreadSet.replies || room.unreadSet.replyMentions))
     .map((room) => sendCommand({ type: 'read-thread', room: room.name, root: 0, index: lastIndexOf(room) }));
   const read = changeRooms(model, (room) => (hasMarker(room) ? { ...markAllRead(room), divider: undefined } : room));
   const flushed = flushReadMarkers(read);
   return {
     model: flushed.model,
-    effects: [...flushed.effects, ...threads, ...roomsOf(model).filter(hasMarker).flatMap(readOtherMentions)],
+    effects: [...flushed.effects, ...threads, ...roomsOf(model).filter(hasMarker).flatMap(readMentions)],
   };
 }
 
-/** Queues a read marker for each room in `newlyRead` in which the user has read further than the servers know. */
-export function sendReadMarkers(model: ChatModel): Updated {
-  const { current, rooms } = model;
-  if (model.newlyRead.length === 0) return noEffects(model);
-  const effects = [
-    ...new Set(model.newlyRead.flatMap(({ key }) => (key === current.key ? current : (rooms.get(key) ?? [])))),
-  ]
+/** Queues the current room's read marker if it has moved, and those that new rows show to be missing on the servers. */
+export function sendReadMarkers(before: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
+  const { current } = model;
+  const was = before.current.key === current.key ? before.current : before.rooms.get(current.key);
+  const moved = current.readThrough === was?.readThrough ? [] : [current];
+  const listed = cause?.type === 'sidebar-rows' ? cause.rows.flatMap((row) => roomOf(model, row) ?? []) : [];
+  const effects = [...new Set([...moved, ...listed])]
     .filter(hasUnsentMarker)
     .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
-  return { model: { ...model, newlyRead: [] }, effects };
+  return { model, effects };
 }
 
 /** Posts read markers immediately. The session's periodic batch would be too late for a user who is switching devices. */
@@ -128,9 +126,10 @@ export function flushReadMarkers(model: ChatModel): Updated {
   return { model: next, effects };
 }
 
-/** Mentions that are not among the unread messages need a `read` command even if the marker does not move. */
-function readOtherMentions(room: RoomModel): readonly Effect[] {
-  return room.counted?.otherMentions ? [sendCommand({ type: 'read', room: room.name, index: lastIndexOf(room) })] : [];
+/** A mention that an edit has added to a read message needs a `read` command even if the marker does not move. */
+function readMentions(room: RoomModel): readonly Effect[] {
+  const isNeeded = room.unreadSet.mentions.some((index) => index <= (room.readThrough ?? 0));
+  return isNeeded ? [sendCommand({ type: 'read', room: room.name, index: lastIndexOf(room) })] : [];
 }
 
 function hasMarker(room: RoomModel): boolean {
@@ -139,6 +138,6 @@ function hasMarker(room: RoomModel): boolean {
 
 function hasUnsentMarker(room: RoomModel): boolean {
   // The marker of a room that was just joined is unknown until its row arrives.
-  const isKnown = room.counted !== undefined || isConversation(room.name);
+  const isKnown = room.row !== undefined || isConversation(room.name);
   return isKnown && hasMarker(room) && (room.readThrough ?? 0) > room.sentMarker;
 }

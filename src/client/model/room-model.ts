@@ -1,7 +1,7 @@
 /** The state of one room or direct conversation: its timeline, members, read position and draft. */
 
 import type { Level } from '../../chat/notifications/notification-levels';
-import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import type { SidebarRow, UnreadSet } from '../../chat/rooms/sidebar-row';
 import type { AnswerEvent, MessageEvent, OutageEvent, RoomEvent } from '../session/events';
 import type { List } from './list';
 
@@ -37,8 +37,8 @@ export interface RoomModel {
   readonly wasEntered: boolean;
   /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
   readonly latest: number;
-  /** The server's latest count of the unread messages. */
-  readonly counted: SidebarRow | undefined;
+  /** The server's latest row of the sidebar. */
+  readonly row: SidebarRow | undefined;
   /** Whether the user is a member whose read marker has not arrived yet. Until then nothing is counted or marked as read. */
   readonly awaitsMarker: boolean;
   /** The read marker that the servers have, or that is on its way to them. */
@@ -47,10 +47,9 @@ export interface RoomModel {
   readonly opensAtUnread: boolean;
   /** Set by "Mark unread": looking at the room marks nothing as read until the user has left it. */
   readonly isKeptUnread: boolean;
-  /** How many messages of others are unread outside of threads, including those that are not loaded. */
-  readonly unread: number;
-  /** How many of the unread messages mention the user or are direct messages. */
-  readonly mentions: number;
+  readonly unreadSet: UnreadSet;
+  /** The index of the last message that `unreadSet` covers. */
+  readonly countedThrough: number;
   /** The index of the last message that was read; undefined if it is not known yet. */
   readonly readThrough: number | undefined;
   /** Where the "new messages" divider is drawn: after the message with this index; undefined for no divider. */

@@ -17,13 +17,12 @@ import {
   firstLoggedEntry,
   insertEntries,
   isThreadOnly,
-  lastLoggedEntry,
   MAX_ENTRIES_SCROLLED,
   mapEntries,
   messagesBefore,
 } from './messages';
 import type { Person, RoomEntry, RoomModel } from './room-model';
-import { afterNewMessage, recountUnread } from './unread';
+import { afterNewMessage, hasUnread, updateUnread } from './unread';
 
 /** The information about the user that a room needs to count unread messages and mentions. */
 export interface RoomViewer extends Viewer {
@@ -39,13 +38,13 @@ const INITIAL_LOG_STATE = {
   id: 0,
   isKicked: false,
   latest: 0,
-  counted: undefined,
+  row: undefined,
   awaitsMarker: false,
   sentMarker: 0,
   opensAtUnread: true,
   isKeptUnread: false,
-  unread: 0,
-  mentions: 0,
+  unreadSet: { ranges: [], uncounted: 0, mentions: [], replies: 0, replyMentions: 0 },
+  countedThrough: 0,
   readThrough: undefined,
   divider: undefined,
   deletedThrough: 0,
@@ -85,12 +84,9 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
-  // A late message was already counted as unread from the gap in message numbers. Recount to avoid counting it twice.
-  const isInserted = !event.earlier && lastLoggedEntry(longer) !== event;
-  if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // History from before the join does not count as seen, because the user was not in the room when it was posted.
   const isSeen = viewer.seesEnd && event.earlier !== true;
-  return { ...longer, echoes, ...afterNewMessage(room, event, viewer, isSeen) };
+  return afterNewMessage({ ...longer, echoes }, event, viewer, isSeen);
 }
 
 /** Applies an event other than a message, such as a join, a leave or a new topic. */
@@ -111,7 +107,7 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   const readThrough = next.readThrough || event.index;
   // The session has fetched the latest messages as part of the join.
   const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
-  return recountUnread({ ...next, readThrough, earlier }, viewer);
+  return updateUnread({ ...next, readThrough, earlier }, viewer);
 }
 
 /** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */
@@ -136,7 +132,7 @@ export function afterHistory(
   const echoes = room.echoes.filter(({ position }) => !positions.has(position));
   const hasReplies = room.hasReplies || messages.some(({ target }) => target);
   const longer = { ...insertEntries(room, messages), echoes, earlier, deletedThrough, hasReplies };
-  const counted = recountUnread(longer, viewer);
+  const counted = updateUnread(longer, viewer);
   // If the timeline is too long, evict from the end opposite to the page that was just fetched.
   return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
@@ -161,7 +157,7 @@ export function earlierMessages({ entries, earlier, root }: RoomModel): Exclude<
 
 /** Moves the "new messages" divider, which the user has seen, to the first unread message, or removes it if there is none. */
 export function withoutOldDivider(room: RoomModel): RoomModel {
-  return { ...room, divider: room.unread > 0 ? room.readThrough : undefined };
+  return { ...room, divider: hasUnread(room) ? room.readThrough : undefined };
 }
 
 /**

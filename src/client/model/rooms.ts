@@ -44,8 +44,7 @@ export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, nam
 export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel): ChatModel {
   const rooms = new Map(model.rooms).set(room.key, room);
   const current = room.key === model.current.key ? room : model.current;
-  const newlyRead = room.root || room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
-  const next = { ...model, rooms, current, newlyRead };
+  const next = { ...model, rooms, current };
   if (rooms.size === model.rooms.size && room.id === before.id && room.name === before.name) return next;
   const roomKeys = new Map<number | string, number>();
   for (const { key, id, name } of rooms.values()) roomKeys.set(id, key).set(fold(name), key);

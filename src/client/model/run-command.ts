@@ -107,7 +107,7 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
   // A room whose members are not loaded yet may be large.
   if (
     isConversation(room) ||
-    findRoom(model, room)?.counted?.repliesOnly ||
+    findRoom(model, room)?.row?.repliesOnly ||
     (people > 0 && people < LARGE_ROOM) ||
     findMentions(text, () => undefined).everyone !== 'channel'
   )

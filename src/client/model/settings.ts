@@ -10,11 +10,11 @@ import { settingsLines } from '../text/events';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room-model';
 import { changeRooms, notice, roomsOf, viewerOf } from './rooms';
-import { recountUnread } from './unread';
+import { updateUnread } from './unread';
 
 export function onSettings(model: ChatModel, event: AnswerEvent<'own-settings'>): ChatModel {
   const changed = { ...model, settings: event.rows[0] ?? DEFAULT_SETTINGS };
-  const next = changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
+  const next = changeRooms(changed, (room) => updateUnread(room, viewerOf(changed)));
   const lines = model.session === '' ? [] : settingsLines(event, model.settings);
   return lines.length === 0 ? next : notice(next, lines.join('; '));
 }

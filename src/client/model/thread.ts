@@ -124,7 +124,7 @@ function changeThread(model: ChatModel, change: Partial<ThreadModel>): ChatModel
 
 /** Sets whether the next reply is also sent to the room. */
 export function setInRoom(model: ChatModel, inRoom: boolean): ChatModel {
-  return changeThread(model, { inRoom: inRoom && !model.current.counted?.repliesOnly });
+  return changeThread(model, { inRoom: inRoom && !model.current.row?.repliesOnly });
 }
 
 export function toggleFollow(model: ChatModel): Updated {

@@ -74,7 +74,6 @@ function emptyModel(options: Opening, time: number): ChatModel {
       : { what: 'connecting', until: time + CONNECT_MS },
     posts: 0,
     quitting: false,
-    newlyRead: [],
     foundRooms: [],
     foundFor: '',
     completing: '',
@@ -131,7 +130,7 @@ export function afterChange(
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
   const ahead = andThen(read, (model) => fetchUnreadAhead(before, model));
-  return andThen(ahead, sendReadMarkers);
+  return andThen(ahead, (model) => sendReadMarkers(before, model, cause));
 }
 
 /** Sends read markers when the view loses the focus, because the user may go on reading on another device. */

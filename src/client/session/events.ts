@@ -10,7 +10,7 @@ import type { Range } from '../../chat/messages/search-words';
 import type { MentionDetails } from '../../chat/notifications/notified';
 import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
 import type { RoomRef } from '../../chat/rooms/address';
-import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import type { SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
 
@@ -381,6 +381,12 @@ export interface PlaceEvent extends Reply {
 /** The user's rooms in the order of joining, then their conversations, the latest first; or the one row that was requested. */
 export interface SidebarEvent extends Reply {
   readonly type: 'sidebar';
+  readonly rows: readonly ReturnType<typeof withCounts>[];
+}
+
+/** New rows of a sidebar that is watched. */
+export interface SidebarRowsEvent {
+  readonly type: 'sidebar-rows';
   readonly rows: readonly SidebarRow[];
 }
 
@@ -430,5 +436,6 @@ export type ClientEvent =
   | DiscontinuityEvent
   | PlaceEvent
   | SidebarEvent
+  | SidebarRowsEvent
   | InvitedEvent
   | EndedEvent;

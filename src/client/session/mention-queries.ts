@@ -4,6 +4,7 @@ import { MAX_MENTIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
 import { type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
+import { withCounts } from '../../chat/rooms/sidebar-row';
 import { isSendableName } from '../../config/client-limits';
 import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
@@ -59,6 +60,7 @@ export class Mentions {
     this.sidebar.fetch({ onlyConversations: true }, options, (rows) => {
       // Replies are listed with their threads.
       const conversations = rows
+        .map(withCounts)
         .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
         .map(({ room, unread, replies, capped }) => ({ room, unread: unread - replies, ...(capped && { capped }) }));
       this.completeInbox(conversations, { origin: options.origin });

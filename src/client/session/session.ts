@@ -16,6 +16,7 @@ import { MAX_WATCHED } from '../../chat/limits';
 import { changesTarget } from '../../chat/messages/event-kinds';
 import type { QueryCall } from '../../chat/queries';
 import { addressOf } from '../../chat/rooms/address';
+import { withCounts } from '../../chat/rooms/sidebar-row';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
@@ -162,7 +163,7 @@ export class ClientSession {
       nowMs: () => this.nowMs,
       onRows: (rows) => {
         for (const row of rows) this.markers.forget(addressOf(row), row.read);
-        out.emit({ type: 'sidebar', rows });
+        out.emit({ type: 'sidebar-rows', rows });
       },
     });
     this.rows = new RowStore(queries, out);
@@ -338,7 +339,9 @@ export class ClientSession {
     const after = Math.max(this.posts.lastChange, this.outstanding.everSent);
     if (query.watch) this.sidebar.watch(query.room ?? '', after);
     else
-      this.sidebar.fetch(query, { after, origin }, (rows) => this.out.emit({ type: 'sidebar', rows, ...idOf(origin) }));
+      this.sidebar.fetch(query, { after, origin }, (rows) =>
+        this.out.emit({ type: 'sidebar', rows: rows.map(withCounts), ...idOf(origin) }),
+      );
   }
 
   /** Sends a query whose answer or error goes to a callback, instead of being emitted as an event. */

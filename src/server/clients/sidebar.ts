@@ -18,22 +18,21 @@ import { isReachable } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
 import { addressOf } from '../../chat/rooms/address';
 import type { Room } from '../../chat/rooms/rooms';
-import { canBeUnread, type SidebarRow } from '../../chat/rooms/sidebar-row';
+import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/rooms/sidebar-row';
 import type { ChatState } from '../../chat/state/state';
+import { type RangeSet, withRange } from '../../lib/range-set';
 import type { SidebarRequest } from '../../protocol/wire/sidebar';
 import { runsOf } from '../../store/history/block';
 import { eventAt, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 
-/** Counting stops beyond this many unread messages in a room. */
-export const MAX_COUNTED = 999;
 /** Counting stops after this many bytes of one room's history. A page ends once its rooms have cost as much together. */
 export const MAX_COUNTED_BYTES = 4 * 1024 * 1024;
 /** Decoding a run of events costs about as much as reading this many bytes. */
 const RUN_BYTES = 128;
-/** Upper bound on the encoded size of a row, excluding its name and topic. */
-const ROW_BYTES = 128;
+/** Upper bound on the encoded size of a row, excluding its name, topic and indexes, and on that of an index. */
+const [ROW_BYTES, INDEX_BYTES] = [128, 8];
 
 /** Caches the position of each conversation's last message, so that sorting the sidebar seldom reads the disk. */
 const lastMessages = new WeakMap<Room, { readonly index: number; readonly position: number }>();
@@ -73,7 +72,8 @@ export class SidebarPage {
       const room = this.ownRoom(key);
       if (!room) continue;
       bytes += ROW_BYTES + utf8Length(chat.nameFor(this.person, key) + room.topic);
-      yield* this.count(room);
+      const { ranges, mentions } = yield* this.count(room);
+      bytes += INDEX_BYTES * (ranges.length + mentions.length);
     }
     this.cost += bytes + ROW_BYTES * keys.length;
     return this;
@@ -93,18 +93,15 @@ export class SidebarPage {
     return isReachable(chat, person, key) ? chat.roomsByKey.get(key) : undefined;
   }
 
-  private *count(room: Room): Work<void> {
+  private *count(room: Room): Work<UnreadSet> {
     const { chat } = this.context;
     const { key, messages, floor } = room;
-    const { mentions, replies, replyMentions, otherMentions } = attentionIn(chat, this.person, key);
+    const attention = attentionIn(chat, chat.people.get(this.person) as Person, key);
     const marker = markerOf(chat, this.person, key) ?? (yield* this.messagesAtJoin(room));
     const read = Math.max(marker, floor.index);
-    const found = yield* this.findUnread(key, read, messages);
-    const unread = found.unread + replies;
-    const byKind = isConversation(key)
-      ? { mentions: unread + otherMentions, replyMentions: replies, otherMentions, latest: yield* this.latestIn(room) }
-      : { mentions, replyMentions, otherMentions, latest: 0 };
-    this.counted.set(key, { messages, read, ...found, unread, replies, ...byKind });
+    const unreadSet = { ...attention, ...(yield* this.findUnread(key, read, messages)) };
+    this.counted.set(key, { messages, read, unreadSet, latest: isConversation(key) ? yield* this.latestIn(room) : 0 });
+    return unreadSet;
   }
 
   private *messagesAtJoin({ key, messages, lastPosition }: Room): Work<number> {
@@ -123,31 +120,26 @@ export class SidebarPage {
     return position;
   }
 
-  /** Counts the unread messages with indexes in (read, through], from the newest down. */
-  private *findUnread(
-    room: string,
-    read: number,
-    through: number,
-  ): Work<Pick<SidebarRow, 'unread' | 'firstUnread' | 'capped'>> {
+  /** Finds the unread messages with indexes in (read, through], from the newest down. */
+  private *findUnread(room: string, read: number, through: number): Work<Pick<UnreadSet, 'ranges' | 'uncounted'>> {
     const { chat, history } = this.context;
     const maxCost = this.cost + MAX_COUNTED_BYTES;
-    let [unread, firstUnread, reached] = [0, through + 1, through];
+    let [ranges, unread, uncounted]: [RangeSet, number, number] = [[], 0, through];
     const reading = readBelow(history, room, through, (block) => {
       const runs = withoutErased(runsOf(block), [...history.owed, chat.unerased]);
-      for (const { index, texts } of runs.filter((run) => this.counts(run))) {
-        const [first, last] = [Math.max(index, read + 1), Math.min(index + texts.count - 1, through)];
-        if (first > last) continue;
-        unread += last - first + 1;
-        firstUnread = Math.min(firstUnread, first);
-      }
-      reached = block.messagesBefore;
       this.cost += block.bytes + RUN_BYTES * runs.length;
-      return reached <= read || unread > MAX_COUNTED || this.cost >= maxCost;
+      for (const { index, texts } of runs.filter((run) => this.counts(run)).reverse()) {
+        const [first, last] = [Math.max(index, read + 1), Math.min(index + texts.count - 1, through)];
+        ranges = withRange(ranges, first, last, true);
+        unread += Math.max(0, last - first + 1);
+        uncounted = first;
+        if (unread > MAX_COUNTED) return true;
+      }
+      uncounted = block.messagesBefore;
+      return uncounted <= read || this.cost >= maxCost;
     });
     if (read < through) yield* unlessDamaged(reading);
-    if (reached <= read && unread <= MAX_COUNTED) return { unread, firstUnread, capped: false };
-    // The messages that were not examined may be unread, so the room must not look read.
-    return { unread: Math.max(1, Math.min(unread, MAX_COUNTED)), firstUnread: read + 1, capped: true };
+    return { ranges: withRange(ranges, read + 1, uncounted, true), uncounted: uncounted > read ? uncounted : 0 };
   }
 
   /** Whether these events are unread if they follow the marker. */

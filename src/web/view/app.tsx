@@ -70,7 +70,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   }
   const { name } = model.current;
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
-  const plus = rooms.some((room) => countsOf(room).isCapped) ? '+' : '';
+  const plus = rooms.some((room) => countsOf(room).capped) ? '+' : '';
   const title = `${namedLabel(model.profiles, name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);

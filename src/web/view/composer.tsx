@@ -173,7 +173,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   };
 
   render({ chat, pane }: this['props']) {
-    const { name, counted } = chat.model.current;
+    const { name, row } = chat.model.current;
     const { draft, menu } = this;
     const { text, about, isEdit } = draft;
     const files = isEdit ? [] : chat.attachments.waitingIn(chat.drafts.keyOf(pane));
@@ -230,7 +230,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
             <Icon name={isEdit ? 'check' : 'up'} />
           </button>
         </div>
-        {pane === 'thread' && !isEdit && (!counted?.repliesOnly || chat.model.thread?.inRoom) && (
+        {pane === 'thread' && !isEdit && (!row?.repliesOnly || chat.model.thread?.inRoom) && (
           <label>
             <input
               type="checkbox"

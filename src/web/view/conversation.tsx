@@ -15,7 +15,7 @@ import { earlierMessages } from '../../client/model/room';
 import type { RoomEntry, RoomModel } from '../../client/model/room-model';
 import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';
 import { fetchReplies } from '../../client/model/thread';
-import { isFirstUnread } from '../../client/model/unread';
+import { hasUnread, isFirstUnread } from '../../client/model/unread';
 import { dateOf, isSameDay } from '../../client/text/dates';
 import { badgesFor, isMention } from '../../client/text/relevance';
 import type { Chat } from '../chat';
@@ -107,7 +107,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     const { draft, cursor, people, ...room } = model.current;
     const { nick, preferences, settings, destination, time, profiles } = model;
     const { about } = drafts.read(this.props.pane);
-    const view = [about, toReveal, room.unread > 0 && visible?.range[0], this.lastEntries];
+    const view = [about, toReveal, hasUnread(model.current) && visible?.range[0], this.lastEntries];
     return [...Object.values(room), nick, preferences, settings, profiles, destination, dateOf(time), ...view];
   }
 
@@ -160,7 +160,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     // A resize before the next render must keep the revealed row in place.
     if (found) this.anchor = [found, found.offsetTop - element.scrollTop];
     if (found) this.report();
-    else if ((this.room.unread > 0 || this.room.root) && this.measure()) this.props.chat.act(noEffects);
+    else if ((hasUnread(this.room) || this.room.root) && this.measure()) this.props.chat.act(noEffects);
   }
 
   /** The row to scroll to, once: the target of a jump, or the first unread message. */
@@ -225,7 +225,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
   render({ chat, pane }: this['props']) {
     const { model } = this;
     const room = model.current;
-    const { entries, scrolled, echoes, unread } = room;
+    const { entries, scrolled, echoes } = room;
     const { start, end, drawn } = entriesToDraw(model, this.lastEntries);
     this.room = room;
     this.drawn = drawn;
@@ -267,9 +267,9 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
             ))}
         </MessagePane>
         {scrolled && (
-          <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
+          <button type="button" class={hasUnread(room) ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
             <Icon name="down" />
-            {unread > 0 && `${formatUnread(room)} unread · `}Jump to latest
+            {hasUnread(room) && `${formatUnread(room)} unread · `}Jump to latest
           </button>
         )}
       </div>

@@ -6,7 +6,7 @@ import { rootOf } from '../../chat/messages/replies';
 import { sendQuery } from '../../client/commands/actions';
 import { countsOf } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
-import { findRoom, roomsOf } from '../../client/model/rooms';
+import { roomsOf } from '../../client/model/rooms';
 import type { InboxEvent, MessageEvent } from '../../client/session/events';
 import { formatUnreadMessages } from '../../client/text/events';
 import type { Chat } from '../chat';
@@ -24,7 +24,7 @@ export function Inbox({ chat }: { chat: Chat }) {
   const lastQuery = useRef({ counts: '', time: 0 });
   // Query the inbox again whenever the number of unread mentions or replies has changed.
   useLayoutEffect(() => {
-    const counts = `${rooms.map(({ mentions, counted: row }) => [mentions, row?.mentions, row?.otherMentions, row?.replies])}`;
+    const counts = `${rooms.map(countsOf).map(({ mentions, replies }) => [mentions, replies])}`;
     if (counts === lastQuery.current.counts || Math.abs(model.time - lastQuery.current.time) < QUERY_INTERVAL_MS)
       return;
     lastQuery.current = { counts, time: model.time };
@@ -58,9 +58,7 @@ export function Inbox({ chat }: { chat: Chat }) {
             <li key={item.room}>
               <button type="button" class="card item" onClick={() => open(item.room)}>
                 <RoomName name={item.room} />
-                <small>
-                  {formatUnreadMessages({ ...item, unread: findRoom(model, item.room)?.unread || item.unread })}
-                </small>
+                <small>{formatUnreadMessages(item)}</small>
               </button>
             </li>
           ))}

@@ -115,7 +115,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const [exists, isOwn] = [!message.deleted, message.author === person];
   // The room's moderators may also delete other people's messages.
   const mayDelete = isOwn || current.people.some((one) => one.moderator && one.nick === nick);
-  const mayPin = !current.counted?.repliesOnly;
+  const mayPin = !current.row?.repliesOnly;
   // The room's read marker does not cover the replies that stay in a thread.
   const isInRoom = answeredBy(current, { target: message.index }) && !message.threadOnly;
   const post = (type: 'pin' | 'unpin' | 'mark-unread') => chat.post({ type, room: current.name, index: message.index });

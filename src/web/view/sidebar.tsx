@@ -176,7 +176,7 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
 }
 
 /** A red badge counts the mentions and direct messages. Without any, a grey one counts the unread messages. */
-export function Count({ unread, mentions }: Pick<RoomModel, 'unread' | 'mentions'>) {
+export function Count({ unread, mentions }: { unread: number; mentions: number }) {
   const count = mentions || unread;
   if (count === 0) return null;
   return (

@@ -141,8 +141,8 @@ function roomTarget(chat: Chat, room: ComponentProps<typeof RoomName>, note?: Co
 /** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */
 function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string[]): readonly Target[] {
   const { model, navigation } = chat;
-  const rank = ({ key, unread, level }: typeof model.current) =>
-    key === model.current.key ? 3 : unread > 0 && level !== 'muted' ? 0 : key === model.previous ? 1 : 2;
+  const rank = (room: typeof model.current) =>
+    room.key === model.current.key ? 3 : countsOf(room).unread > 0 ? 0 : room.key === model.previous ? 1 : 2;
   const open = listedRooms(model)
     .toSorted((a, b) => rank(a) - rank(b))
     .map((room) => roomTarget(chat, { name: room.name, isPrivate: room.isPrivate }, <Count {...countsOf(room)} />));

@@ -3,18 +3,15 @@
 import { countsOf } from '../../client/model/attention';
 import { goToFirstUnread } from '../../client/model/goto';
 import { jumpToLatest } from '../../client/model/read-markers';
-import { viewerOf } from '../../client/model/rooms';
-import { firstUnreadAfter } from '../../client/model/unread';
 import type { Chat } from '../chat';
 import { Icon } from './icon';
 import { showPanel } from './panel';
 
 export function UnreadBar({ chat }: { chat: Chat }) {
   const { model, visible } = chat;
-  const { current } = model;
-  const { unread, readThrough = 0 } = current;
-  const isAbove = unread > 0 && firstUnreadAfter(current, readThrough, viewerOf(model)) < (visible?.range[0] ?? 0);
-  const inThreads = countsOf(current).unread - unread;
+  const [firstUnread = Number.POSITIVE_INFINITY] = model.current.unreadSet.ranges;
+  const isAbove = firstUnread < (visible?.range[0] ?? 0);
+  const inThreads = countsOf(model.current).replies;
   return (
     <div class="unread-bar">
       {isAbove && (

@@ -21,17 +21,13 @@ describe('mentions:', () => {
 
   test('an edit that adds a mention of the user notifies once, and stays unread until they view the room', () => {
     const edit = roomEvent({ event: 'edit', target: 2, index: 2, position: 3, text: '@alice', notifies: 'mention' });
-    const client = away().hear(
-      said('hi'),
-      edit,
-      sidebar({ room: 'lobby', read: 2, messages: 2, mentions: 1, otherMentions: 1 }),
-    );
+    const client = away().hear(said('hi'), edit, sidebar({ room: 'lobby', read: 2, messages: 2, mentions: [2] }));
     expect([ofType(client, 'notify').length, countsOf(client.chat.current).mentions]).toEqual([1, 1]);
     expect(ofType(client.focus(true), 'post')).toMatchObject([{ command: { type: 'read', index: 2 } }]);
   });
 
   test('@here counts as a mention only if the server marked the user as notified', () => {
-    expect(away().hear({ ...said('@here'), notifies: undefined }).chat.current.mentions).toBe(0);
+    expect(away().hear({ ...said('@here'), notifies: undefined }).room.mentions).toBe(0);
   });
 });
 

@@ -1,13 +1,12 @@
 /** Starting a client, and what the user does on another device. */
 
-import type { RoomModel } from '../../../src/client/model/room-model';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { ignoring, message, OTHER, OWN, roomEvent, sidebar } from '../events';
 import { idOfRoom } from '../rows';
-import { TestClient } from './driver';
+import { type CountedRoom, TestClient } from './driver';
 
 const names = (client: TestClient) => client.rooms.map(({ name }) => name);
-const roomOf = (client: TestClient, name: string) => client.rooms.find((room) => room.name === name) as RoomModel;
+const roomOf = (client: TestClient, name: string) => client.rooms.find((room) => room.name === name) as CountedRoom;
 const messages = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) =>
     message({ room, index: from + at, text: `${from + at}`, ...fields }),
@@ -68,7 +67,7 @@ describe('a new client', () => {
       position: 20,
       rooms: ['@troll', '@bob'],
     });
-    client.hear(sidebar({ room: '@troll', messages: 1, unread: 0 }, { room: '@bob', messages: 1 }));
+    client.hear(sidebar({ room: '@troll', messages: 1, ranges: [] }, { room: '@bob', messages: 1 }));
     expect(names(client)).toEqual(['lobby', '@bob']);
   });
 });

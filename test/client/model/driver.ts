@@ -1,6 +1,7 @@
 /** Drives the shared model as a view does, and collects its effects. */
 
 import type { QueryCall, RowOf } from '../../../src/chat/queries';
+import { countUnread } from '../../../src/chat/rooms/sidebar-row';
 import { setDraft } from '../../../src/client/model/drafts';
 import { andThen, type Effect, noEffects, type Purpose, type Updated } from '../../../src/client/model/effects';
 import { scrollTo } from '../../../src/client/model/fetch-messages';
@@ -17,6 +18,12 @@ import type { ClientEvent, RoomEvent } from '../../../src/client/session/events'
 import { members, OWN, roomEvent, TIME } from '../events';
 import { idOfRoom, personRow } from '../rows';
 
+export type CountedRoom = ReturnType<typeof withCounts>;
+
+function withCounts(room: RoomModel) {
+  return { ...room, ...countUnread(room.name, room.unreadSet) };
+}
+
 /** What the tests of the model and of the terminal share. */
 export abstract class Driver<Wanted> {
   /** Effects that no test has looked at yet. */
@@ -32,8 +39,13 @@ export abstract class Driver<Wanted> {
   abstract hearAt(time: number, event: ClientEvent): this;
   abstract change(fields: Partial<ChatModel>): this;
 
-  get rooms(): readonly RoomModel[] {
-    return roomsOf(this.chat);
+  get rooms(): readonly CountedRoom[] {
+    return roomsOf(this.chat).map(withCounts);
+  }
+
+  /** The room that is shown. */
+  get room(): CountedRoom {
+    return withCounts(this.chat.current);
   }
 
   /** The name of the room that is shown. */

@@ -1,13 +1,9 @@
-/** Unread counts and read markers. */
-
-import { newRoom } from '../../../src/client/model/room';
-import type { RoomModel } from '../../../src/client/model/room-model';
 import { message, OWN, roomEvent, sidebar } from '../events';
 import { idOfRoom } from '../rows';
 import { TestClient } from './driver';
 
-function room(client: TestClient, name = client.current): RoomModel {
-  return client.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
+function room(client: TestClient, name = client.current) {
+  return client.rooms.find((each) => each.name === name);
 }
 const join = roomEvent({ nick: 'alice', session: OWN, index: 9 });
 
@@ -30,7 +26,7 @@ function markers(client: TestClient, index: number, room = 'lobby'): TestClient 
 }
 
 describe('a message from another user', () => {
-  function elsewhere(fields: Parameters<typeof message>[0]): RoomModel {
+  function elsewhere(fields: Parameters<typeof message>[0]) {
     const client = TestClient.online().hear(message({ room: 'dev', index: 1, ...fields }));
     return room(client, 'dev');
   }
@@ -43,14 +39,14 @@ describe('a message from another user', () => {
   test.each(['alice: hi', 'hi @Alice!', '@alice', 'is it @alice?'])(
     'counts as a mention of alice if its text is "%s"',
     (text) => {
-      expect(elsewhere({ text }).mentions).toBe(1);
+      expect(elsewhere({ text })?.mentions).toBe(1);
     },
   );
 
   test.each(['malice', 'alice_2', 'alices', 'al ice', ''])(
     'does not count as a mention of alice if its text is "%s"',
     (text) => {
-      expect(elsewhere({ text }).mentions).toBe(0);
+      expect(elsewhere({ text })?.mentions).toBe(0);
     },
   );
 
@@ -115,7 +111,7 @@ test('messages read before the sidebar arrived are reported as read, even withou
 });
 
 test('an unloaded room counts new messages as unread, and refetches the count if an unread one is deleted', () => {
-  const client = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev', read: 2, messages: 9, unread: 4 }));
+  const client = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev', read: 2, messages: 9, ranges: [3, 5, 8, 10] }));
   const live = [{ index: 9 }, { index: 10 }, { index: 11, session: OWN }, { index: 12, target: 1, threadOnly: true }];
   client.hear(...live.map((fields) => message({ room: 'dev', ...fields }))).effects();
   expect(client.rooms[1]?.unread).toBe(5);
@@ -124,6 +120,15 @@ test('an unloaded room counts new messages as unread, and refetches the count if
     [],
     [{ query: { type: 'sidebar', room: `dev#${idOfRoom('dev')}` } }],
   ]);
+});
+
+test('a room that is never read keeps a bounded set, and its first unread message', () => {
+  const client = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev' }));
+  for (let index = 1; index <= 2100; index += 1)
+    client.hear(message({ room: 'dev', index, text: '@alice', ...(index % 2 === 0 && { session: OWN }) }));
+  expect(client.rooms[1]).toMatchObject({ unread: 999, mentions: 999, capped: true });
+  const ranges = client.rooms[1]?.unreadSet.ranges ?? [];
+  expect([ranges[0], ranges.length]).toEqual([1, 2000]);
 });
 
 test('direct messages are listed by recency, and renamed and closed on all devices', () => {

@@ -1,17 +1,17 @@
 /** How a session fetches the sidebar and keeps it up to date. */
 
-import type { SidebarEvent } from '../../../src/client/session/events';
+import type { SidebarRowsEvent } from '../../../src/client/session/events';
 import { sidebar } from '../events';
 import { eventsIn, requestsIn, Script } from './script';
 
-const rowsOf = (...rows: Parameters<typeof sidebar>) => (sidebar(...rows) as SidebarEvent).rows;
+const rowsOf = (...rows: Parameters<typeof sidebar>) => (sidebar(...rows) as SidebarRowsEvent).rows;
 const watching = () => new Script().online().sendQuery({ type: 'sidebar', room: '', watch: true });
 const answer = (script: Script, rows = rowsOf(), next = 0) =>
   script.says({ type: 'sidebar', id: requestsIn(script.look(), 'sidebar')[0]?.id ?? 0, rows, next });
 
 test('all sidebar pages are merged into one event: rooms first, then conversations by recency', () => {
   const script = answer(watching(), rowsOf({ room: '@old', latest: 1 }, { room: 'dev' }), 5);
-  const events = eventsIn(answer(script, rowsOf({ room: '@new', latest: 2 })).look(), 'sidebar');
+  const events = eventsIn(answer(script, rowsOf({ room: '@new', latest: 2 })).look(), 'sidebar-rows');
   expect(events.map(({ rows }) => rows.map(({ room }) => room))).toEqual([['dev', '@new', '@old']]);
 });
 

@@ -101,9 +101,9 @@ describe('a thread', () => {
       .hear(message({ index: 3 }))
       .press('f1')
       .hear(reply(4));
-    expect(story.chat).toMatchObject({ current: { unread: 1 }, thread: { readThrough: 3 } });
-    expect(story.press('escape').chat).toMatchObject({ current: { unread: 1 }, thread: { readThrough: 4 } });
-    expect(story.press('escape').chat).toMatchObject({ current: { unread: 0 }, thread: undefined });
+    expect(story).toMatchObject({ room: { unread: 1 }, chat: { thread: { readThrough: 3 } } });
+    expect(story.press('escape')).toMatchObject({ room: { unread: 1 }, chat: { thread: { readThrough: 4 } } });
+    expect(story.press('escape')).toMatchObject({ room: { unread: 0 }, chat: { thread: undefined } });
   });
 
   test('sends a read marker that was held back, even if nothing else happens', () => {
@@ -139,7 +139,7 @@ describe('a thread', () => {
   });
 
   test('with unread replies is marked in the room, and Alt-A opens it', () => {
-    const story = serve(Story.online().hear(ROOT, reply(3), following(), sidebar({ read: 3, unread: 1, replies: 1 })));
+    const story = serve(Story.online().hear(ROOT, reply(3), following(), sidebar({ read: 3, replies: 1 })));
     expect(text(story)).toContain('└ 1 reply, 1 new · 09:10 · bob');
     expect(story.press('M-a').chat.thread?.root).toBe(2);
   });

@@ -72,28 +72,28 @@ describe('a room with 300 unread messages', () => {
     }
     return story;
   }
-  const counts = sidebar({ read: 100, messages: 400 }, { room: 'dev', messages: 9, unread: 4, replies: 1 });
+  const counts = sidebar({ read: 100, messages: 400 }, { room: 'dev', messages: 9, ranges: [7, 10], replies: 1 });
   const opened = () => served(coming(['lobby', 'dev']).hear(counts));
 
   test('opens at the first one, and is read page by page without a gap', () => {
     const story = opened();
-    expect([rows(story)[0], shown(story)[0], story.chat.current.highlighted]).toEqual([' -- new --', 101, undefined]);
+    expect([rows(story)[0], shown(story)[0], story.room.highlighted]).toEqual([' -- new --', 101, undefined]);
     for (let read = 100; read < 400; served(story.press('pagedown'))) {
       expect(shown(story)).toContain(read + 1);
       read = shown(story).at(-1) ?? 0;
-      expect(story.chat.current).toMatchObject({ readThrough: read, unread: 400 - read });
+      expect(story.room).toMatchObject({ readThrough: read, unread: 400 - read });
     }
   });
 
   test('stays unread when the user jumps near its end and posts, and is marked read by /latest', () => {
     const story = opened();
-    const { unread } = story.chat.current;
+    const { unread } = story.room;
     story
       .enter('/goto #399')
       .enter('on it')
       .hear(message({ index: 401 }));
-    expect(story.chat.current).toMatchObject({ unread: unread + 1, scrolled: undefined });
-    expect(story.enter('/latest').chat.current).toMatchObject({ unread: 0, readThrough: 401 });
+    expect(story.room).toMatchObject({ unread: unread + 1, scrolled: undefined });
+    expect(story.enter('/latest').room).toMatchObject({ unread: 0, readThrough: 401 });
   });
 
   test.each(['here', 'elsewhere'])(
@@ -119,7 +119,7 @@ describe('a room with 300 unread messages', () => {
       .hear({ type: 'status', state: 'online', server: 1, reason: '' }, counts)
       .enter(`/goto ${linkTo('lobby', 200)}`);
     served(story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 200 }));
-    expect([shown(story)[0], story.chat.current.unread]).toEqual([200, 300]);
+    expect([shown(story)[0], story.room.unread]).toEqual([200, 300]);
     expect(shown(story.enter('/latest')).at(-1)).toBe(400);
   });
 
@@ -146,5 +146,5 @@ test('the notice that the shown room was deleted is visible, even if the next ro
   story.hear(...Array.from({ length: 60 }, (_, at) => message({ index: at + 2 })));
   story.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 99 }));
   expect(rows(story).join()).toContain('bob deleted #dev');
-  expect(story.chat.current.unread).toBe(60);
+  expect(story.room.unread).toBe(60);
 });

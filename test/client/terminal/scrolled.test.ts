@@ -2,7 +2,6 @@
 
 import fc from 'fast-check';
 import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/messages';
-import type { RoomModel } from '../../../src/client/model/room-model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
@@ -20,7 +19,7 @@ function scrolledUp(): Story {
   return story;
 }
 
-function room(story: Story): RoomModel {
+function room(story: Story) {
   const [only] = story.rooms;
   if (!only) throw new Error('there is a room');
   return only;

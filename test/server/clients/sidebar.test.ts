@@ -1,8 +1,8 @@
 /** The server's unread counts, and whom it tells when they change. */
 
 import type { Command } from '../../../src/chat/commands';
+import { MAX_COUNTED, withCounts } from '../../../src/chat/rooms/sidebar-row';
 import type { SidebarRequest } from '../../../src/protocol/wire/sidebar';
-import { MAX_COUNTED } from '../../../src/server/clients/sidebar';
 import { ServerHarness, say } from '../harness';
 
 const [ALICE, BOB, CLEO] = [1, 2, 3];
@@ -23,7 +23,7 @@ function team(limits = {}) {
     server.request(ALICE, { type: 'sidebar', id: 1, from: 0, watch: true, ...which });
     return server.toldTo(ALICE, 'sidebar').at(-1);
   };
-  return { server, does, page, row: (room = 'lobby') => page({ room })?.rows[0] };
+  return { server, does, page, row: (room = 'lobby') => page({ room })?.rows.map(withCounts)[0] };
 }
 
 test('own, deleted and ignored messages are not unread, nor are events and replies in threads that one does not follow', () => {

@@ -17,6 +17,7 @@ import { findRoom, notice, showRoom } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } from '../../model/thread';
+import { hasUnread } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
@@ -236,10 +237,10 @@ function roomsAfterCurrent(chat: ChatModel): readonly RoomModel[] {
 /** Alt-A: shows the next room with a mention, or else a followed thread with unread replies, or else a room with unread messages. */
 function showNextUnread(state: WindowState): WindowUpdated {
   const rooms = roomsAfterCurrent(state.chat).filter((room) => countsOf(room).unread + countsOf(room).mentions > 0);
-  const mentioned = rooms.find(({ mentions }) => mentions > 0);
+  const mentioned = rooms.find((room) => hasUnread(room) && countsOf(room).mentions > room.unreadSet.replyMentions);
   const [thread] = mentioned ? [] : rooms.flatMap((room) => unreadThreadsIn(state.chat, room));
   if (thread) return withChat(state, openThread(state.chat, thread.room, thread.root));
-  const next = mentioned ?? rooms.find(({ unread, counted }) => unread > 0 || counted?.otherMentions);
+  const next = mentioned ?? rooms.find((room) => hasUnread(room) || room.unreadSet.mentions.length > 0);
   if (!next)
     return inFocus(state, (focused) => (focused.chat.thread ? scroll(focused, -pageOf(state)) : noEffects(focused)));
   const shown = showRoom(closeThread(state.chat), next.key);

@@ -55,7 +55,7 @@ function promptRows(state: WindowState): readonly string[] {
 /** The prompt's text in several lengths, longest first. The first one that fits is shown. */
 function promptTexts({ overlay, chat }: WindowState): readonly string[] {
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
-  const repliesOnly = chat.current.counted?.repliesOnly;
+  const repliesOnly = chat.current.row?.repliesOnly;
   if (chat.thread) return threadTexts(chat.thread, repliesOnly);
   return repliesOnly
     ? [' Only moderators start messages here. You can /reply and /react', ' Only /reply and /react']

@@ -21,7 +21,7 @@ import {
 import { earlierMessages } from '../../model/room';
 import type { DisplayedMessage, Echo, RoomEntry, RoomModel, Scrolled } from '../../model/room-model';
 import { NO_ROOM } from '../../model/rooms';
-import { isFirstUnread } from '../../model/unread';
+import { hasUnread, isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';
 import type { ProfileLookup } from '../../session/profiles';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
@@ -147,12 +147,12 @@ function formatAbove(room: RoomModel): string {
 
 /** The last row of a scrolled pane: how many messages are below it, including unloaded ones, and how many are unread. */
 function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
-  const { echoes, unread, entries } = room;
+  const { echoes, entries } = room;
   const drawn = [...entries.last(below)].filter((entry) => !isThreadOnly(entry)).length;
   const count = room.root ? 0 : drawn + missingBelow(room) + echoes.length - notices.length;
   // The count is 0 if all that is off screen is the rest of a partly visible message. A thread has none: it loads page by page.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
-  const text = ` ${amount}${unread > 0 ? `, ${formatUnread(room)} new` : ''}: PgDn, Alt-End `;
+  const text = ` ${amount}${hasUnread(room) ? `, ${formatUnread(room)} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(text, width)}${SGR.reset}`;
 }
 

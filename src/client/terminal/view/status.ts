@@ -7,6 +7,7 @@ import { isLoggedEntry, messagesBefore } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import type { RoomEntry, RoomModel } from '../../model/room-model';
 import { roomsOf } from '../../model/rooms';
+import { hasUnread } from '../../model/unread';
 import { formatUpload } from '../../model/uploads';
 import { missingText } from '../../text/events';
 import type { WindowState } from '../state';
@@ -87,19 +88,22 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
 
 /** The keys that are most useful at the moment, the best first. */
 function hintsFor(chat: ChatModel): readonly string[] {
-  const { highlighted, draft, unread, scrolled } = chat.current;
+  const { highlighted, draft, scrolled } = chat.current;
   if (chat.covered || chat.thread) return [];
   return [
     highlighted !== undefined && draft === '' && 'Enter opens thread | Ctrl-K more',
-    unread > 0 && !scrolled && chat.focused && `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
+    hasUnread(chat.current) &&
+      !scrolled &&
+      chat.focused &&
+      `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
     roomsOf(chat).some((room) => countsOf(room).mentions > 0) && `F4 inbox | ${HINT}`,
   ].filter((hint) => hint !== false);
 }
 
 /** A room's unread messages and mentions, such as ` 12 !1`; '' if it has none. */
 export function formatCounts(room: RoomModel): string {
-  const { unread, mentions, isCapped } = countsOf(room);
-  return (unread > 0 ? ` ${unread}${isCapped ? '+' : ''}` : '') + (mentions > 0 ? ` !${mentions}` : '');
+  const { unread, mentions, capped } = countsOf(room);
+  return (unread > 0 ? ` ${unread}${capped ? '+' : ''}` : '') + (mentions > 0 ? ` !${mentions}` : '');
 }
 
 /** Says whether all rooms' messages are loaded without gaps, or how many are missing; '' while the client is not online. */

@@ -7,7 +7,7 @@ import { Attachment } from '../../../chat/messages/attachments';
 import { KINDS } from '../../../chat/messages/event-kinds';
 import { THREAD_SUMMARY } from '../../../chat/messages/replies';
 import { MENTION_DETAILS } from '../../../chat/notifications/notified';
-import { SidebarRow } from '../../../chat/rooms/sidebar-row';
+import { SIDEBAR_FIELDS } from '../../../chat/rooms/sidebar-row';
 import type * as events from '../../../client/session/events';
 import { count, type Fields, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';
@@ -100,6 +100,9 @@ export const PROBLEM = record({ title: text, status: count, detail: text, code: 
 
 export const MESSAGES = arrayOf(ref('Message'));
 
+const UNREAD_COUNTS = { firstUnread: count, unread: count, capped: flag, replies: count };
+const MENTION_COUNTS = { mentions: count, replyMentions: count, otherMentions: count };
+
 /** The response schemas of the built-in GET operations, by operation name. */
 export const RESULTS = {
   history: { room: text, messages: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
@@ -123,7 +126,9 @@ export const RESULTS = {
     threads: listOf(record({ room: text, root: record(MESSAGE as Fields), unread: count })),
   } satisfies Describes<events.InboxEvent>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
-  sidebar: { rows: listOf(SidebarRow) } satisfies Describes<events.SidebarEvent>,
+  sidebar: {
+    rows: listOf(record({ ...SIDEBAR_FIELDS, ...UNREAD_COUNTS, ...MENTION_COUNTS })),
+  } satisfies Describes<events.SidebarEvent>,
   cluster: {
     server: count,
     leader: count,
