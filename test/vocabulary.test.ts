@@ -116,7 +116,7 @@ function problemsOf(file: string, read: () => string): readonly string[] {
   ];
 }
 
-test('no retired word has come back', () => {
+test('identifiers, file names and headings use no word from the list of retired terms', () => {
   const files = filesIn('');
   expect(files).toEqual(expect.arrayContaining(['README.md', 'src/cli/data/backup.ts']));
   expect(files.flatMap((file) => problemsOf(file, () => readFileSync(path.join(ROOT, file), 'utf8')))).toEqual([]);

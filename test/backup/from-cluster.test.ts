@@ -73,7 +73,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
 
 const textsIn = async (folder: string) => (await messagesIn(folder)).map(({ text }) => text);
 
-test('a later backup gets only segments that are new or damaged, and keeps nothing that it does not need', async () => {
+test('an incremental backup fetches only new or damaged history segments, and deletes unneeded files', async () => {
   const folder = newFolder();
   // A small early checkpoint has one segment, which the first full checkpoint replaces. Only the segments after that stay.
   let earlier = await copy(folder);
@@ -109,11 +109,11 @@ test('a backup that is interrupted at any point leaves the previous one intact',
 
 test.each<[string, (answer: Message) => Message | undefined]>([
   ['dies', (answer) => (answer.type === 'Values' ? undefined : answer)],
-  ['has cut off its log', (answer) => (answer.type === 'Values' ? { ...answer, values: [], first: 1e9 } : answer)],
+  ['has truncated its log', (answer) => (answer.type === 'Values' ? { ...answer, values: [], first: 1e9 } : answer)],
   ['lacks a file', (answer) => (answer.type === 'FileChunk' ? { ...answer, bytes: Buffer.of(), waitMs: 0 } : answer)],
   ['has a damaged file', (answer) => ('bytes' in answer ? { ...answer, bytes: answer.bytes.toReversed() } : answer)],
   [
-    'has another digest',
+    'has a diverged state',
     (answer) => ('status' in answer ? { ...answer, status: { ...answer.status, digest: '' } } : answer),
   ],
 ])('if a server %s, the backup comes from another', async (_, change) => {

@@ -40,7 +40,7 @@ test.each([
   [24, 24],
   [15, 15],
   [10, 10],
-])('a backup of a data folder with the round limit %s ends at round %i', async (before, end) => {
+])('a backup of a data folder, asked to stop at log round %s, ends at round %i', async (before, end) => {
   const folder = newFolder();
   expect((await copy(folder, before)).round).toBe(end);
   expect((await messagesIn(folder)).map(({ text }) => text)).toEqual(

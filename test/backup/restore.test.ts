@@ -83,7 +83,7 @@ test('after a restore, a person whose refresh token is refused gets a grace peri
   });
 });
 
-test('a restore ends all links and codes, but no password or passkey', async () => {
+test('a restore revokes all invitation links and sign-in codes, but no password or passkey', async () => {
   const world = talked().governedBy(ALICE);
   world.open(id(3), 'carol');
   world.does(
@@ -127,7 +127,7 @@ test('a restore ends all lock claims, but a leased lock stays blocked until its 
   expect(verdicts(done)).toEqual(['no-claim', 'no-claim', 'locked', 'locked', 'ok', 'ok']);
 });
 
-test('fencing numbers continue above the number that the operator gives, whatever the clock says', async () => {
+test("after a restore, lock fencing tokens continue above the operator's number, whatever the clock says", async () => {
   const backup = await backupOf(talked());
   const [plain, raised] = [await restore(backup), await restore(backup, newFolder(), 4, 5e12)];
   // Hosts that were given different numbers must not form one cluster.
@@ -137,7 +137,7 @@ test('fencing numbers continue above the number that the operator gives, whateve
   expect(later.state.table(Locks).byKey.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
 });
 
-test('hosts get the same files from the same backup, and another log ID from another one', async () => {
+test('restoring one backup gives all hosts the same files, and a different backup gives a different log ID', async () => {
   const world = talked();
   const backup = await backupOf(world);
   const [one, other] = [newFolder(), newFolder()];

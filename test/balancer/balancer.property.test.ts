@@ -188,7 +188,7 @@ test('servers, clients and the balancer always agree on who is assigned where', 
   );
 });
 
-test('each assignment has a new number, and the server learns it before the client', () => {
+test('each assignment of a client to a server has a new number, which the server learns first', () => {
   const check = ({ effects }: World) => {
     const numbers = givenNumbers(effects);
     expect(new Set(numbers).size).toBe(numbers.length);
@@ -204,7 +204,7 @@ test('each assignment has a new number, and the server learns it before the clie
   );
 });
 
-test('in the end every living client is served, and nobody else is remembered', () => {
+test('after random events, the balancer serves every live client and has forgotten all others', () => {
   const check = (world: World) => {
     settle(world);
     const living = clientsOf(world).filter(({ runs }) => runs);
@@ -219,7 +219,7 @@ test('in the end every living client is served, and nobody else is remembered', 
   );
 });
 
-test('the same sequence of events gives the same effects', () => {
+test('the balancer is deterministic: the same sequence of events gives the same effects', () => {
   fc.assert(
     fc.property(steps, (taken) => expect(run(taken).effects).toEqual(run(taken).effects)),
     { numRuns: 50 },

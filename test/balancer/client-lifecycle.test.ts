@@ -120,7 +120,7 @@ describe('the balancer, when a client leaves,', () => {
   });
 });
 
-describe('a client that does not read', () => {
+describe('at the balancer, a client that stops reading its socket', () => {
   const stall = (world: World, client: FakeClient) => {
     client.runs = false;
     world.fromServer(
@@ -132,7 +132,7 @@ describe('a client that does not read', () => {
   const attempts = (world: World, { peer }: FakeClient) =>
     world.effects.filter((effect) => effect.type === 'toClient' && effect.peer === peer).length;
 
-  test('loses its assignment, and nothing more is queued for it', () => {
+  test('loses its server assignment, and nothing more is queued for it', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
@@ -270,7 +270,7 @@ describe('a client that does not read', () => {
     expect(attempts(world, client)).toBe(0);
   });
 
-  test('is tried at once if it says hello', () => {
+  test('is retried at once if it sends a hello message', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);
@@ -282,7 +282,7 @@ describe('a client that does not read', () => {
     expect(client.assignment).toBe(assignment);
   });
 
-  test('is not tried again after it said goodbye', () => {
+  test('is not retried after it has sent a goodbye message', () => {
     const world = World.open();
     const client = world.join('alice');
     stall(world, client);

@@ -7,7 +7,7 @@ const types = ({ told }: FakeClient) => told.map(({ type }) => type);
 const waits = ({ told }: FakeClient) =>
   told.flatMap((frame) => (frame.type === 'wait' ? [`${frame.reason} ${frame.connected} of ${frame.needed}`] : []));
 
-describe('an assignment', () => {
+describe("the balancer's assignment of a client to a server", () => {
   test('spreads thirty clients evenly over three servers', () => {
     const world = World.open();
     world.joinMany(30);

@@ -35,7 +35,7 @@ function silent(world: World, name: string): FakeClient {
 const waiting = ({ unread = [], unreadBytes }: FakeClient) => unreadBytes + unread.length * MESSAGE_BYTES;
 const assignedTo = (world: World) => world.servers.reduce((sum, { assigned }) => sum + assigned.size, 0);
 
-describe('a client that reads nothing', () => {
+describe('at the balancer, a client that never reads its socket', () => {
   test('is sent a limited number of bytes, and then loses its assignment', () => {
     const world = World.open();
     const client = silent(world, 'alice');
@@ -167,8 +167,8 @@ describe('many clients that read nothing', () => {
   });
 });
 
-describe('a client that reads', () => {
-  test('keeps its assignment, however much it gets', () => {
+describe('at the balancer, a client that keeps reading its socket', () => {
+  test('keeps its server, however much data it is sent', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
@@ -180,7 +180,7 @@ describe('a client that reads', () => {
     expect(client.told.filter(({ type }) => type === 'check').length).toBeGreaterThan(100);
   });
 
-  test('keeps its assignment even if it is behind by half of its limit', () => {
+  test('keeps its server even if its unread data reaches half of the limit', () => {
     const { flow, account } = opened();
     const requested: { readonly token: number; readonly at: number }[] = [];
     for (let sent = 0; sent < 100; sent += 1) {

@@ -106,7 +106,7 @@ describe('a client that sends too fast', () => {
   });
 });
 
-test('a peer is forgotten when its token bucket would be full again, and not before', () => {
+test('the rate limiter forgets a peer once its token bucket has refilled, and not before', () => {
   const pace = new FrameLimiter({ framesPerSec: 10, framesAtOnce: 20, frameBytes: 100 });
   for (let peer = 0; peer < 1000; peer += 1) pace.onFrame(`peer ${peer}`, 0, 0);
   for (let frame = 0; frame < 20; frame += 1) pace.onFrame('fast', 0, 1999);

@@ -5,7 +5,7 @@ import { type Beat, type FakeClient, type FakeServer, LIMITS, lastOf, World } fr
 const refusal = (server: FakeServer) => lastOf(server, 'refused')?.reason;
 const connected = (world: World) => world.info().connected;
 
-test('a heartbeat is answered with its own padding, so that both directions are tested', () => {
+test("the balancer echoes a heartbeat's padding, so that large packets are tested in both directions", () => {
   const world = World.open();
   const server = world.server(1);
   for (const padding of [PADDING, undefined]) {
@@ -14,7 +14,7 @@ test('a heartbeat is answered with its own padding, so that both directions are 
   }
 });
 
-describe('registration', () => {
+describe('when a server registers, the balancer', () => {
   test.each<[string, number, Partial<Beat>, RefuseReason]>([
     ['an id that is not in the configuration', 4, {}, 'unknown-server'],
     ['another cluster', 1, { cluster: 'other' }, 'other-cluster'],
@@ -191,7 +191,7 @@ describe('the death of a server', () => {
   test.each([
     [false, 'left'],
     [true, 'differed'],
-  ])('moves its clients if it announces its exit, and tells them why: %s', (differs, reason) => {
+  ])('moves its clients if it announces its exit (diverged: %s), with the reason "%s"', (differs, reason) => {
     const world = World.open();
     const clients = sixOn(world);
     world.fromServer(world.server(2), { type: 'leaving', differs });

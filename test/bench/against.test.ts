@@ -15,7 +15,7 @@ function turn(speed: number, own: Partial<TurnFigures> = {}): TurnFigures {
   };
 }
 
-test('speed changes of the machine between pairs of runs do not affect the ratio', () => {
+test("a benchmark's ratio to its baseline is unaffected if the machine's speed changes between pairs of runs", () => {
   const pairs = [1, 0.2, 0.5, 0.9, 0.3].map((speed): Pair => {
     return { here: turn(speed, { postsPerSec: speed * 20_000 }), there: turn(speed) };
   });
@@ -24,7 +24,7 @@ test('speed changes of the machine between pairs of runs do not affect the ratio
   expect(p50Ms).toMatchObject({ here: 20, ratio: 1 });
 });
 
-test('the result is the median of the ratios within pairs, not the ratio of the medians', () => {
+test('a benchmark comparison gives the median of the ratios within pairs, not the ratio of the medians', () => {
   const pairs = [
     [1, 1],
     [0.1, 2],
@@ -35,27 +35,27 @@ test('the result is the median of the ratios within pairs, not the ratio of the 
   expect(comparePairs(pairs).postsPerSec).toMatchObject({ here: 3000, there: 1000, ratio: 2 });
 });
 
-test('a single outlier run does not affect the ratio', () => {
+test("a single outlier run does not affect a benchmark's ratio to its baseline", () => {
   const usual = { here: turn(1), there: turn(1) };
   const { postsPerSec } = comparePairs([usual, { here: turn(0.1), there: turn(1) }, usual, usual, usual]);
   expect(postsPerSec).toMatchObject({ ratio: 1, ratioFrom: 1, ratioTo: 1 });
 });
 
-test('the reported range of ratios is the interquartile range', () => {
+test('a benchmark comparison reports the interquartile range of its ratios', () => {
   const pairs = [1, 2, 3, 4, 5].map(
     (times): Pair => ({ here: turn(1, { p99Ms: times }), there: turn(1, { p99Ms: 1 }) }),
   );
   expect(comparePairs(pairs).p99Ms).toMatchObject({ ratio: 3, ratioFrom: 2, ratioTo: 4 });
 });
 
-test('metrics that were not measured are omitted', () => {
+test('a benchmark comparison omits metrics that were not measured', () => {
   const inMemory = turn(1, { diskBytesPerByte: 0 });
   const compared = comparePairs([{ here: inMemory, there: inMemory }]);
   expect(Object.keys(compared)).toHaveLength(6);
   expect(compared).not.toHaveProperty('diskBytesPerByte');
 });
 
-test('the table shows the baseline, then this build, then the ratio', () => {
+test('the benchmark table shows the baseline, then this build, then the ratio', () => {
   const there = turn(1);
   const here = turn(1, { postsPerSec: 21_000 });
   const lines = showCompared(comparePairs([{ here, there }]), '9afb8e9').split('\n');

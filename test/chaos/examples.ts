@@ -22,8 +22,8 @@ export function historyOf(steps: string, kept: string): History {
 export const RIGHT = [
   ['one post after the other', 'a1 a1! b1 b1!', 'a1 b1'],
   ['posts at the same time in either order', 'a1 b1 a1! b1!', 'b1 a1'],
-  ['a post without an outcome that is not kept', 'a1 b1 b1!', 'b1'],
-  ['a post without an outcome that is kept late', 'a1 b1 b1!', 'b1 a1'],
+  ['an unacknowledged post that is never stored', 'a1 b1 b1!', 'b1'],
+  ['an unacknowledged post that is stored late', 'a1 b1 b1!', 'b1 a1'],
 ] as const;
 
 /** Each with the kind of its violation. */
@@ -65,31 +65,31 @@ export function lockHistoryOf(steps: string): LockRequest[] {
 export const RIGHT_LOCKS = [
   ['one holder after the other', 'a lock 0-1 7, b lock 2-3 waits, a unlock 4-5 ok, b lock 6-7 9, b lock 8-9 9'],
   ['a later request that wins a race', 'a lock 0-9 waits, b lock 1-2 7'],
-  ['a lock that is handed on before the answer', 'a lock 0-1 7, b lock 2-9 8, a unlock 3-4 ok'],
+  ['a handover during a pending request', 'a lock 0-1 7, b lock 2-9 8, a unlock 3-4 ok'],
   ['a lease that runs out', 'a lock 0-1 7, b lock 990-1001 8, a renew 1002-1003 refused'],
-  ['a late renewal that comes in time', 'a lock 0-1 7, a renew 5000-5001 7, b lock 5002-5003 waits'],
+  ['a late renewal before the expiry', 'a lock 0-1 7, a renew 5000-5001 7, b lock 5002-5003 waits'],
   [
     'a place in the queue that runs out',
     'a lock 0-1 7, b lock 2-3 waits, a renew 900-901 7, b renew 1100-1101 refused',
   ],
-  ['a renewal that finds the lock handed on', 'a lock 0-1 7, b lock 2-3 waits, b renew 4-9 8, a unlock 5-6 ok'],
-  ['tries', 'a try 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c try 6-7 8'],
-  ['a late copy of a try', 'a lock 0-1 7, b try 2-3 resent, a unlock 4-5 ok, c lock 6-7 waits'],
+  ['a lock granted to a renewing waiter', 'a lock 0-1 7, b lock 2-3 waits, b renew 4-9 8, a unlock 5-6 ok'],
+  ['try-locks', 'a try 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c try 6-7 8'],
+  ['a late duplicate of a try-lock', 'a lock 0-1 7, b try 2-3 resent, a unlock 4-5 ok, c lock 6-7 waits'],
 ] as const;
 
 export const WRONG_LOCKS = [
   ['two holders', 'a lock 0-9 7, b lock 1-8 8'],
   ['a wait for a free lock', 'a lock 0-1 waits'],
-  ['a fencing number that comes again', 'a lock 0-1 7, a unlock 2-3 ok, b lock 4-5 7'],
+  ['a reused fencing number', 'a lock 0-1 7, a unlock 2-3 ok, b lock 4-5 7'],
   ['a fencing number that changes', 'a lock 0-1 7, a lock 2-3 8'],
   ['a jump of the queue', 'a lock 0-1 7, b lock 2-3 waits, c lock 4-5 waits, a unlock 6-7 ok, c lock 8-9 8'],
   ['a lease that ends early', 'a lock 0-1 7, b lock 998-999 8'],
-  ['a renewal that does not count', 'a lock 0-1 7, a renew 500-501 7, b lock 1400-1401 8'],
+  ['an ignored renewal', 'a lock 0-1 7, a renew 500-501 7, b lock 1400-1401 8'],
   ['a renewal after the lock was handed on', 'a lock 0-1 7, b lock 1100-1101 8, a renew 1102-1103 7'],
-  ['a claim that is lost', 'a lock 0-1 7, a unlock 2-3 refused'],
+  ['a refused unlock by the holder', 'a lock 0-1 7, a unlock 2-3 refused'],
   ['a renewal with another fencing number', 'a lock 0-1 7, a renew 2-3 8'],
   ['a second holder by a renewal', 'a lock 0-1 7, b lock 2-3 waits, b renew 4-5 8'],
-  ['a try that takes a lock that is held', 'a lock 0-1 7, b try 2-3 8'],
-  ['a try that is refused a free lock', 'a try 0-1 refused'],
-  ['a refused try that got into the queue', 'a lock 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c lock 6-7 waits'],
+  ['a try-lock that takes a held lock', 'a lock 0-1 7, b try 2-3 8'],
+  ['a try-lock that fails on a free lock', 'a try 0-1 refused'],
+  ['a refused try-lock that was queued', 'a lock 0-1 7, b try 2-3 refused, a unlock 4-5 ok, c lock 6-7 waits'],
 ] as const;

@@ -18,14 +18,14 @@ test.each<readonly [string, string, string]>([
   ['order', 'a1 b1 a1! c:a1 c:b1', 'a1'],
   ['order,real time', 'a1 c:a1 b1 b1! c:b1', 'b1 a1'],
 ])(
-  'the history checker reports the violation "%s" for the client steps %s and the stored messages %s',
+  'the history checker reports "%s" for the steps %s (a1: post, a1!: ack, b:a1: b sees it) and the log %s',
   (kinds, steps, kept) => {
     const found = violationsOf(historyOf(steps, kept)).map((violation) => violation.split(':')[0]);
     expect([...new Set(found)].join()).toBe(kinds);
   },
 );
 
-test('reports a client that received no messages', () => {
+test('the history checker reports a client that received no messages', () => {
   const history = historyOf('a1 a1!', 'a1').filter(({ type }) => type !== 'saw');
   expect(violationsOf(history)).toEqual(['order: line 1 is a1, and a saw nothing']);
 });

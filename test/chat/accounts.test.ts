@@ -170,7 +170,7 @@ describe('the last admin', () => {
     ['remove', remove, 'session-gone'],
     ['recover', recover, 'session-gone'],
     ['demote', (who: string) => role(who, 'member'), 'missing-role'],
-  ])('is the one whose command comes first when two admins %s each other in one round', (_, against, second) => {
+  ])('is whoever is first in the log when two admins try to %s each other at the same time', (_, against, second) => {
     const world = team();
     world.does(ALICE, role('bob', 'admin'));
     const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
@@ -200,7 +200,7 @@ describe("admin rescue with a server's key", () => {
     expect([world.state.nickOf(key), world.state.isAdmin(key)]).toEqual([nick, true]);
   });
 
-  test('ignores a late duplicate, which would lock out the new device', () => {
+  test('ignores a late duplicate of the request, which would lock out the new device', () => {
     const world = team();
     const entry = rescue(world, 'alice');
     world.apply(entry, entry);

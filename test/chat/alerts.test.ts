@@ -56,7 +56,7 @@ test('a reply to an alert is refused with the reason', () => {
   expect(outcomes[0]?.refusal?.message).toBe('_synod only sends alerts to admins, and cannot receive messages');
 });
 
-test('an alert that ended long ago is forgotten, and an open one is not', () => {
+test('an alert that was resolved long ago is deleted, and an unresolved one is kept', () => {
   const world = chat();
   const table = world.state.table(Alerts);
   world.apply(ALARM, { ...ALARM, key: 'tls' });

@@ -129,7 +129,7 @@ test("a backup with a departed anonymous user's direct messages is readable, and
   expect((await messagesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
-test('a sweep removes at most 2,000 anonymous users, and later sweeps remove the rest', () => {
+test('a periodic cleanup removes at most 2,000 departed anonymous users, and later ones remove the rest', () => {
   const world = withAnonymousUsers();
   world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, people: 10_000 } });
   for (let number = 101; number <= 4150; number += 1) {

@@ -281,7 +281,7 @@ describe('a webhook', () => {
     ]);
   });
 
-  test('gets another room only after it has lost its own', () => {
+  test('can be moved to another room only after it has lost its own', () => {
     const world = scene();
     expect(verdicts(world.does(BOB, { type: 'join', room: 'garden' }, letIn('garden', 'alerts')))).toEqual([
       'ok',

@@ -410,7 +410,7 @@ describe('a webhook', () => {
       'alice has changed who may post here',
       { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true },
     ],
-  ])('that stops working posts a notice in its room: %s', (why, command) => {
+  ])('that stops working posts a notice in its room, with the reason "%s"', (why, command) => {
     expect(noticesOf(withPager().does('alice', command))).toEqual([
       expect.stringContaining(`The webhook pager has stopped working: ${why}`),
     ]);
@@ -443,7 +443,7 @@ describe('a webhook', () => {
   });
 });
 
-test('making a room announcements-only charges the sender for scanning its members for webhooks', () => {
+test("making a room announcements-only counts the scan of its members against the sender's work budget", () => {
   const team = new Team();
   const { work } = team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
   expect([...work.fanOut.keys()]).toEqual([team.person('alice').key]);

@@ -256,7 +256,7 @@ test("there is always an admin, names are unique, and a person's sessions belong
   );
 });
 
-test('a consumer only moves forward, to the target of an `advance`, and fencing tokens never decrease', () => {
+test("an event consumer's position only moves forward, as requested, and fencing tokens never decrease", () => {
   fc.assert(
     fc.property(steps, (all) => {
       let before = new Map<string, number>();

@@ -99,7 +99,7 @@ describe('a new device with a device code', () => {
     expect(refused(later, TABLET, { code: CODE })).toBe('bad-code');
   });
 
-  test("that is configured as first admin gives admin rights to its person's other devices", () => {
+  test('that is configured as the first admin makes the whole account an admin', () => {
     const world = withPhone().governedBy(PHONE);
     expect(verdicts(world.does(ALICE, FOR_ADMINS))).toEqual(['ok']);
   });
@@ -266,7 +266,7 @@ describe('a password', () => {
     ['the account is recovered', BOB, { type: 'recover', nick: 'alice', code: CODE }],
     ['its person is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
   ] as const)('is revoked when %s:', (_, who, command) => {
-    test.each([true, false])('it has no session and cannot sign in (password used before: %s)', (isUsed) => {
+    test.each([true, false])('it then has no session and cannot sign in (password used before: %s)', (isUsed) => {
       const world = World.withTwo().governedBy(BOB);
       world.does(ALICE, add);
       if (isUsed) world.open(IRC, '', { code: PASSWORD });

@@ -32,7 +32,7 @@ test('bytes that differ in one place or in length have different digests', () =>
   );
 });
 
-test('muting a room and following all its messages give different digests', () => {
+test('the state digest differs between the notification levels "muted" and "all"', () => {
   const digests = (['muted', 'all'] as const).map((level) => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'level', room: 'lobby', level });

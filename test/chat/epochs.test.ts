@@ -26,7 +26,7 @@ function copyOf({ state }: World): ChatMachine {
 const comeBack = (world: World, seen: ReturnType<typeof seenIn>) =>
   world.open(ALICE, 'alice', { resume: true, assignment: 'process2-2', ...seen });
 
-test('a client continues after all servers restarted', () => {
+test('a client resumes its session after all servers have restarted', () => {
   const world = World.withTwo();
   const seen = seenIn(world);
   const next = restarted(world, world.state);
@@ -66,7 +66,7 @@ test('a client resumes after a rollback if it saw none of the lost events', () =
   expect(comeBack(restarted(world, copy), seen).opened[0]?.refusal).toBeUndefined();
 });
 
-test('a client can resume if its epoch is unknown or no longer stored', () => {
+test('a client can resume its session if the log epoch that it last saw is unknown or no longer stored', () => {
   const world = World.withTwo();
   const seen = seenIn(world);
   for (let start = 0; start < 300; start += 1)

@@ -126,7 +126,7 @@ describe('an event consumer', () => {
     ]);
   });
 
-  test('replies to a conversation by a number that survives nick changes and that outsiders cannot use', () => {
+  test('can reply to a direct message by an ID that survives nick changes and that outsiders cannot use', () => {
     const world = consuming();
     const key = conversationKey(keyFor(ALICE), keyFor(BOB));
     world.does(ALICE, { type: 'direct', nick: 'bob', text: 'hi', kind: 'message' }, { type: 'nick', nick: 'ann' });
@@ -191,7 +191,7 @@ describe('an event consumer', () => {
   });
 });
 
-test('the largest and most deeply nested log entry with `once` and `advance` can be decoded', () => {
+test('the largest log entry that nests idempotent commands and consumer replies can be decoded', () => {
   const reply = { ...say('x'), tags: 'a=b', target: 1 };
   const share = {
     type: 'share',

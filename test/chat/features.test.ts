@@ -33,7 +33,7 @@ test('command names and event kinds are unique', () => {
 });
 
 test.each([...KINDS.values()])(
-  'a $kind event keeps its details through history and wire encoding',
+  'an event of the kind $kind keeps its fields when it is stored and when it is sent',
   ({ kind, details }) => {
     for (const name of Object.keys(details))
       expect([...Object.keys(COMMON), 'type', 'kind', 'event', 'text', 'target']).not.toContain(name);
@@ -73,7 +73,7 @@ test('a client skips unknown kinds of events, and ignores unknown details', () =
   expect(eventOf({ ...event, kind: 'message', details: 'new' })).toMatchObject({ type: 'message' });
 });
 
-test.each(PUBLIC_COMMANDS)('$type can be sent as JSON', (described) => {
+test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', (described) => {
   fc.assert(
     fc.property(valuesOf(described), (command) => {
       expect(parseJsonInput(JSON.stringify(command), '').action).toEqual({ type: 'command', command });

@@ -124,7 +124,7 @@ test('splitting a command group into log entries does not repeat a long room nam
   expect(entries.map((entry) => encodeEntry(entry).length < 80_000)).toEqual([true, true, true, true]);
 });
 
-test('a deletion does not look at every reply of other threads', () => {
+test('deleting a message does not scan the replies of other threads', () => {
   const { state } = World.withTwo(FIRST_LIMITS);
   const look = jest.fn((at: number) => 2 + 2 * at);
   const replies = Array.from({ length: 1000 }, (_, at) => ({
@@ -138,7 +138,7 @@ test('a deletion does not look at every reply of other threads', () => {
   expect(look.mock.calls.length).toBeLessThan(20);
 });
 
-test('a thread keeps no replies for a bot that never reads them', () => {
+test('no unread thread replies are tracked for a bot that never reads them', () => {
   const world = World.withTwo(FIRST_LIMITS);
   world.state.setRights(world.state.editPerson(keyFor(BOB)), 'bot');
   for (const target of [undefined, 1, 1]) post(world, ALICE, '@bob', target);

@@ -21,7 +21,7 @@ const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 
 const listed = ({ state }: World) =>
   answerQuery(queryOf('join-links'), { state: restored(state), person: keyFor(ALICE), device: '' }).answer;
 
-test('a link admits only its number of people, even in one round; retries and refusals do not count', () => {
+test('a join link admits only its maximum of people, even concurrently; retries and refusals do not count', () => {
   const world = closed();
   world.does(ALICE, add());
   const tries = ['bob', 'a b', '', 'eve', 'eve'].map((nick) => world.knock(id(1), nick, LINK));
@@ -40,7 +40,7 @@ test.each<[string, (world: World) => unknown]>([
   ['its creator is demoted', (world) => world.does(BOB, { type: 'role', who: 'alice', role: 'member' })],
   ['its creator is removed', (world) => world.does(BOB, { type: 'remove-person', who: 'alice', text: '' })],
   ['its creator is recovered', (world) => world.does(BOB, { type: 'recover', nick: 'alice', code: code('new') })],
-])('a link creates no account after %s', (_, end) => {
+])('a join link creates no account after %s', (_, end) => {
   const world = closed();
   world.does(ALICE, add(), { type: 'role', who: 'bob', role: 'admin' });
   end(world);
@@ -71,7 +71,7 @@ test("a member cannot register a join link's code as their own credential to cap
   expect(verdicts(world.does(BOB, ...traps))).toEqual(traps.map(() => 'bad-code'));
 });
 
-test('a link cannot take over an invited account, restore a removed one, or give a device a second account', () => {
+test('a join link cannot take over an invited account, restore a removed one, or give a device a second one', () => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'eve', code: code('eve') });
   expect(world.knock(id(1), 'eve', LINK)).toBe('nick-in-use');

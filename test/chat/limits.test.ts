@@ -27,7 +27,7 @@ test('a new log has default limits until an entry sets others, which apply from 
   expect(verdicts(both)).toEqual(['ok', 'text-too-long']);
 });
 
-test('a limits entry is ignored until the log has an ID', () => {
+test('a log entry that sets limits is ignored until the log has been initialized with an ID', () => {
   const state = new ChatMachine();
   state.apply(0, { time: 1, monotonicTime: 1, entries: [{ type: 'limits', limits: LIMITS }] });
   expect(state.limits).toEqual(FIRST_LIMITS);

@@ -198,7 +198,7 @@ describe('a lease', () => {
     expect(queue(world)).toEqual(['carol']);
   });
 
-  test('does not expire in a round whose work budget is spent', () => {
+  test('does not expire in a log round that has already reached its work limit', () => {
     const world = scene({ roundWork: 1024 });
     world.does(BOB, lock(LEASE));
     const long: Command = { type: 'say', room: 'lobby', text: 'x'.repeat(100), kind: 'message' };
@@ -296,7 +296,7 @@ describe('lock visibility', () => {
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
     ['may not start messages', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true }],
     ['cannot post as it is archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
-  ])("the holder's room is told of a waiter only if they may post there: the waiter %s", (_, barrier) => {
+  ])("the holder's room is notified of a waiting user only if they may post there: the user %s", (_, barrier) => {
     const world = scene();
     world.does(BOB, lock());
     world.join(CAROL, 'garden');

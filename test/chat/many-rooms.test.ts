@@ -8,7 +8,7 @@ function addRooms(world: World): void {
   for (let at = 0; at < MAX_UNPACKED_ROOMS; at += 1) world.join(at % 2 ? ALICE : BOB, `r${at}`);
 }
 
-test("an idle room's retention marks are compacted into a string, and unpack to the same values", () => {
+test("an idle room's retention checkpoints are packed into a string, and unpack to the same values", () => {
   const world = World.withTwo(FIRST_LIMITS);
   const marks = () => world.state.roomsByKey.get('lobby')?.marks ?? [];
   world.timeMs += 1;

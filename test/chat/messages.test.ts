@@ -50,7 +50,7 @@ function after({ roomsByKey, sessions, position }: ChatMachine) {
   return { room, position, lastSeq: sessions.get(BOB)?.lastSeq };
 }
 
-test('messages in one command have the same effect as one by one', () => {
+test('messages batched into one command have the same effect as messages sent one by one', () => {
   fc.assert(
     fc.property(cases, (one) => {
       const { texts, room, repeated } = one;
@@ -76,7 +76,7 @@ test('messages in one command have the same effect as one by one', () => {
   );
 });
 
-test('consecutive accepted messages share one outcome; each refused one has its own', () => {
+test('consecutive accepted messages share one result record, and each refused message has its own', () => {
   const world = World.withTwo();
   const { outcomes, events } = bobs(world, ['a', 'b', '', 'c'], 'lobby', 2);
   expect(outcomes).toMatchObject([

@@ -115,7 +115,7 @@ describe('a nick', () => {
     ['five combining marks', 'q\u0307\u0323\u0304\u0301\u0306', false],
     ['a repeated combining mark', 'z\u0304\u0304', false],
     ['a combining mark on a dash', 'a-\u0304', false],
-  ])('with %s is accepted or refused just like a room name (accepted: %s)', (_, text, expected) => {
+  ])('with %s (%s) is accepted or refused just like a room name (accepted: %s)', (_, text, expected) => {
     expect([nick(text) !== undefined, room(text) !== undefined]).toEqual([expected, expected]);
   });
 
@@ -238,7 +238,7 @@ describe('for any text', () => {
   const texts = fc.oneof(anything, likely);
   const check = (holds: (text: string) => void) => fc.assert(fc.property(texts, holds), { numRuns: 1000 });
 
-  test('folding twice changes nothing more', () => {
+  test('case folding is idempotent', () => {
     check((text) => expect(fold(fold(text))).toBe(fold(text)));
   });
 

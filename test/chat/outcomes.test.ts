@@ -13,7 +13,7 @@ function seqsOf(list: Iterable<Outcome>): readonly number[] {
   return [...list].flatMap(({ firstSeq, count }) => Array.from({ length: count }, (_, at) => firstSeq + at));
 }
 
-test('consecutive outcomes of a round are merged into one run, and a refusal gets its own', () => {
+test('results of consecutive accepted commands are stored as one range, and a refusal is stored separately', () => {
   const list = new OutcomeList();
   const refusal = refuse('not-in-room', 'lobby');
   for (const seq of [1, 2, 3, 4]) {
@@ -26,13 +26,13 @@ test('consecutive outcomes of a round are merged into one run, and a refusal get
   ]);
 });
 
-test('dropping part of a run of outcomes keeps the rest', () => {
+test('dropping part of a range of stored command results keeps the rest', () => {
   const list = new OutcomeList([outcome(1, { count: 5 })]);
   list.drop(3);
   expect(list.of(1, 9)).toEqual([outcome(4, { count: 2, round: 1, firstPosition: 13 })]);
 });
 
-test('recording an outcome out of sequence order throws', () => {
+test("recording a command's result out of sequence order throws", () => {
   expect(() => new OutcomeList([outcome(1)]).add(outcome(3))).toThrow('in sequence order');
 });
 

@@ -48,7 +48,7 @@ describe('a nick', () => {
     expect(verdicts(world.does(ALICE, { type: 'nick', nick: 'a1ice' }))).toEqual(['ok']);
   });
 
-  test('must not look like a key', () => {
+  test('is refused if it looks like a public key', () => {
     const world = new World({ nameChars: 64 });
     expect(refused(world, ALICE, keyFor(BOB))).toBe('bad-nick');
   });
@@ -96,7 +96,7 @@ describe('a session', () => {
   });
 });
 
-test('a full cluster still admits its first admin, who can make room', () => {
+test('a cluster at its limit of people still admits its first admin, who can remove others', () => {
   const world = new World({ sessions: 2, people: 2 }).governedBy(CAROL);
   expect([ALICE, BOB, id(1)].map((who, at) => refused(world, who, `n${at}`))).toEqual(['', '', 'too-many-sessions']);
   world.does(BOB, { type: 'close' });
@@ -106,10 +106,10 @@ test('a full cluster still admits its first admin, who can make room', () => {
   expect([...world.state.sessions.values()].map(({ person }) => person)).toEqual([BOB, CAROL].map(keyFor));
 });
 
-describe('a closed cluster', () => {
+describe('an invitation-only cluster', () => {
   const CLOSED = { ...OPEN_TO_ALL, mode: 'closed', firstAdmin: keyFor(ALICE) } as const;
 
-  test('lets in only its first admin, from its first round on', () => {
+  test('initially admits only the configured first admin', () => {
     const world = Object.assign(new World(), { state: new ChatMachine() });
     const visits = [undefined, 'reading', 'command', 'passer-by'] as const;
     const knocks = visits.map((visit) => world.opening(BOB, 'bob', { visit }));
@@ -123,7 +123,7 @@ describe('a closed cluster', () => {
     expect([world.state.isAdmin(keyFor(ALICE)), audited(world)]).toEqual([true, ['alice is the first admin']]);
   });
 
-  test('is not opened by a second log ID entry, and refuses a key that is merely exempt from limits', () => {
+  test('is not made public by a second initial log entry, and refuses a key that is merely exempt from limits', () => {
     const world = new World().governedBy(ALICE, { mode: 'closed', unlimited: [keyFor(BOB)] });
     world.apply({ type: 'log-id', id: id(1), version: PROTOCOL_VERSION, access: OPEN_TO_ALL });
     expect(refused(world, BOB, 'bob')).toBe('not-invited');

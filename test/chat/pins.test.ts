@@ -39,7 +39,7 @@ function withMessages(): World {
   return world;
 }
 
-test('the list has the latest pin first, a second pin changes nothing, and anybody in the room may unpin', () => {
+test('pins are listed newest first, pinning twice changes nothing, and any room member may unpin', () => {
   const world = withMessages();
   const done = does(world, BOB, pin(2), pin(1), pin(2));
   expect([verdicts(done), told(done)]).toEqual([
@@ -56,7 +56,7 @@ test('the list has the latest pin first, a second pin changes nothing, and anybo
   expect(restored(world.state).table(Pins).rows()).toEqual([{ room: 'lobby', index: 2, author: 2, by: 2 }]);
 });
 
-test('nobody changes pins where they may not post', () => {
+test('a person who may not post in a room cannot pin or unpin there', () => {
   const world = withMessages();
   world.does(ALICE, { type: 'silence', room: 'lobby', who: 'bob', on: true });
   expect(verdicts(does(world, BOB, pin(1), unpin(1)))).toEqual(['muted', 'muted']);

@@ -27,7 +27,7 @@ function messageOf({ history }: World): MessageEvent {
 
 const titles = (world: World, ...ignored: Ignored) => badgesFor(messageOf(world), ignored).map(({ title }) => title);
 
-test('a person counts once per emoji, even after a nick change, and can remove only their own reaction', () => {
+test("a person's reaction counts once per emoji, even after a nick change, and only they can remove it", () => {
   const world = withMessage();
   world.does(BOB, react('❤️'), react('👍'), { type: 'nick', nick: 'rob' }, react('👍'));
   world.does(ALICE, react('❤'), react('👍', { on: false }));
@@ -48,7 +48,7 @@ test('a ninth reaction of one person replaces one of theirs, and those of others
   expect(titles(world)).toEqual(['a alice', ...[...'bcdefghi'].map((emoji) => `${emoji} bob`)]);
 });
 
-test('a reaction takes no message index, and target 0 means the latest message', () => {
+test('a reaction uses up no message number, and the target 0 means the latest message', () => {
   const world = withMessage();
   world.say(BOB, 'lobby', 'two');
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });

@@ -34,7 +34,7 @@ function chunksOf(state: ChatMachine): unknown[] {
   return chunks;
 }
 
-test('all clients of a person see a marker, and nobody else does', () => {
+test('a read marker is visible to all clients of its owner, and to nobody else', () => {
   const world = talked();
   const { position } = world.state;
   const done = world.does(ALICE, read('Lobby', 2), read('@bob', 1));
@@ -49,7 +49,7 @@ test('all clients of a person see a marker, and nobody else does', () => {
   expect(known(world.state, BOB)).toEqual([]);
 });
 
-test('a marker never moves back', () => {
+test('a read marker never moves backward', () => {
   const world = talked();
   world.does(ALICE, read('lobby', 2));
   const walk = world.state.table(ReadMarkers).rows();
@@ -63,7 +63,7 @@ test('a marker never moves back', () => {
   expect(known(world.state)).toEqual([['lobby', 3]]);
 });
 
-test('a marker beyond the last message, or in a room that one is not in, is refused', () => {
+test('a read marker beyond the last message, or in a room that the person is not in, is refused', () => {
   const world = talked();
   world.join(BOB, 'attic');
   const done = world.does(
@@ -81,7 +81,7 @@ test('a marker beyond the last message, or in a room that one is not in, is refu
   expect(known(world.state)).toEqual([]);
 });
 
-test('a command with a repeated sequence number does not move the marker', () => {
+test('a command with a repeated sequence number does not move the read marker', () => {
   const world = talked();
   world.does(ALICE, read('lobby', 1));
   const commands = toGroupCommands([read('lobby', 3)]);
@@ -134,8 +134,8 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   expect(() => fromChunks(chunks)).toThrow(new SchemaError(reason));
 });
 
-describe('bounds', () => {
-  test('a marker is kept until its person leaves the room, however many markers they have', () => {
+describe('however many read markers a person has,', () => {
+  test('each is kept until they leave its room', () => {
     const world = talked();
     world.apply({ type: 'limits', limits: FIRST_LIMITS });
     const rooms = Array.from({ length: FIRST_LIMITS.roomsPerPerson - 1 }, (_, at) => `r${at}`);

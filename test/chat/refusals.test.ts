@@ -46,7 +46,7 @@ test('rewording every refusal changes the messages, but no digest, snapshot or a
   expect(after.map((round) => round.replicated)).toEqual(before.map((round) => round.replicated));
 });
 
-test('every reason in the catalogue is used by some code', () => {
+test('every defined refusal reason is used in the source code', () => {
   const folder = path.join(__dirname, '../../src/chat');
   const code = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && name !== 'refusal-texts.ts')

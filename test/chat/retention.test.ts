@@ -123,7 +123,7 @@ describe("setting a room's retention", () => {
     expect(roomOf(world, 'garden').retentionMs).toBe(before);
   });
 
-  test('takes effect with the next sweep, and only in that room', () => {
+  test('takes effect at the next periodic cleanup, and only in that room', () => {
     const world = governed(LIMITS);
     world.join(ALICE, 'garden');
     talk(world, 20);
@@ -217,7 +217,7 @@ describe('the warning about messages to be deleted', () => {
   });
 });
 
-test('without a retention limit nothing is deleted, and the number of retention marks stays bounded', () => {
+test('without a retention limit nothing is deleted, and the retention bookkeeping stays bounded', () => {
   const world = governed(LIMITS);
   talk(world, 6000, 60_000);
   expect(world.state.sweepDue(world.timeMs + 1e11)).toBe(false);
@@ -241,7 +241,7 @@ test('a retention limit set on a long history soon keeps at most about 3% too ma
   }
 });
 
-test('a silent room is emptied by a limit on age', () => {
+test('an inactive room is emptied once its messages exceed the retention age', () => {
   const world = governed(LIMITS);
   talk(world, 3, 0);
   world.does(ALICE, retain('lobby', HOUR));

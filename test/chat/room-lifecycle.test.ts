@@ -87,7 +87,7 @@ describe('a renamed room', () => {
     expect(world.join(BOB, 'staff').outcomes[0]?.refusal?.message).toBe('#staff is only for people who were invited');
   });
 
-  test('cannot take the name of another room, but its own in another case, and its old one again', () => {
+  test("cannot take another room's name, but can change its letter case or return to its old name", () => {
     const world = World.withTwo();
     world.join(BOB, 'attic');
     const done = world.does(ALICE, ...['ATTIC', 'a b', 'Lobby', 'hall', 'lobby'].map((name) => rename('lobby', name)));
@@ -135,7 +135,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
 });
 
-test('in a room without moderators, nobody makes themselves one, or deletes its messages', () => {
+test('in a room without moderators, a member can neither become moderator nor delete its messages', () => {
   const world = World.withTwo();
   world.does(ALICE, say('lobby', 'hi'), { type: 'set-moderator', room: 'lobby', who: 'alice', on: false });
   const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true };

@@ -32,7 +32,7 @@ describe('opening a session', () => {
     expect(world.open(ALICE, 'alice', { resume: true }).opened).toMatchObject([{ position: 2 }]);
   });
 
-  test('has no effect before the log has an ID', () => {
+  test('has no effect before the log has been initialized with an ID', () => {
     const world = new World();
     world.state.logId = '';
     expect(world.open(ALICE, 'alice').opened).toEqual([]);
@@ -133,7 +133,7 @@ describe('opening a session', () => {
     expect(past()).toEqual([['garden', 5]]);
   });
 
-  test('on a new assignment keeps it online when the old assignment ends', () => {
+  test('on a new connection keeps it online when the old connection ends', () => {
     const world = World.withTwo();
     world.open(ALICE, 'alice', { resume: true, assignment: 'other' });
     expect(goers(world.unassign(ALICE))).toEqual([]);
@@ -153,7 +153,7 @@ describe('opening a session', () => {
 });
 
 describe('commands of a session', () => {
-  test('are applied once, and repeats get the first outcome', () => {
+  test('are applied once, and a retry gets the original result', () => {
     const world = World.withTwo();
     const group = {
       type: 'group',
@@ -197,7 +197,7 @@ describe('commands of a session', () => {
     expect(world.state.sessions.get(ALICE)?.lastSeq).toBe(1);
   });
 
-  test('share one outcome if consecutive and accepted; each refused one has its own', () => {
+  test('share one result record if consecutive and accepted; each refused one has its own', () => {
     const world = World.withTwo();
     const applied = world.does(
       ALICE,
@@ -260,7 +260,7 @@ describe('commands of a session', () => {
     expect([again.events, again.outcomes.map(({ firstSeq, count }) => [firstSeq, count])]).toEqual([[], [[4, 1]]]);
   });
 
-  test('are still applied if the client confirms their outcomes in advance', () => {
+  test('are still applied if the client claims to have their results before they have run', () => {
     const world = World.withTwo();
     const group = {
       type: 'group',
@@ -275,7 +275,7 @@ describe('commands of a session', () => {
     expect(told(world.does(ALICE, say('lobby', 'a'), say('lobby', 'c')))).toEqual(['message lobby alice: c']);
   });
 
-  test('drop no stored outcome if they arrive after a sequence gap', () => {
+  test('discard no stored result if they arrive after a gap in sequence numbers', () => {
     const world = World.withTwo();
     world.apply({
       type: 'group',
@@ -287,7 +287,7 @@ describe('commands of a session', () => {
     expect(world.state.sessions.get(ALICE)?.outcomes.droppedThrough).toBe(0);
   });
 
-  test('without an event do not shift the positions of others', () => {
+  test('that cause no event do not shift the log positions reported for the others', () => {
     const world = World.withTwo();
     const join = { type: 'join', room: 'lobby' } as const;
     const commands = [say('lobby', 'a'), join, say('lobby', 'b')];
@@ -340,7 +340,7 @@ describe('as time passes,', () => {
     expect([swept.closed.map(({ session }) => session), swept.events, goers(swept)]).toEqual([[ALICE], [], []]);
   });
 
-  test('an offline session is brought online by a command, or by a `touch` from its own server only', () => {
+  test('an offline session is brought online by a command, or by a keep-alive from its own server only', () => {
     const world = World.withTwo();
     for (const session of [ALICE, BOB]) unassign(world, session);
     expect(goers(world.apply({ type: 'touch', server: 2, sessions: [ALICE] }))).toEqual([]);

@@ -41,7 +41,7 @@ test.each([
   [quiet('07:00', '07:00'), 'bad-text'],
   [quiet('22:00', '07:00', ''), 'bad-text'],
   [quiet('22:00', '07:00', 'Mars/Olympus'), 'bad-text'],
-])('with a full keyword list, the settings command %j gives the error code %s', (command, code) => {
+])('with a full keyword list, the command %j gets the error %s (undefined: accepted)', (command, code) => {
   const world = World.withTwo();
   for (let at = 0; at < MAX_KEYWORDS; at += 1) world.does(ALICE, keyword(`w${at}`));
   expect((refusalOf(command, 1000) ?? world.does(ALICE, command).outcomes[0]?.refusal)?.code).toBe(code);

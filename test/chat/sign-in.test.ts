@@ -29,7 +29,7 @@ const tryBoth = (world: World) => [world.knock(id(1), '', BY_PASSKEY), world.kno
 const methods = ({ state }: World) =>
   answerQuery(queryOf('sign-in-methods'), { state, person: keyFor(BOB), device: '' }).answer;
 
-test('a recovery code adds one device, which may retry', () => {
+test('a recovery code signs in only one device, which may repeat its request', () => {
   const world = prepared();
   expect([1, 1, 2].map((number) => world.knock(id(number), '', BY_CODE))).toEqual(['in', 'in', 'bad-code']);
   expect(names(world)).toEqual(['laptop', 'passkey', 'browser']);
@@ -60,7 +60,7 @@ test('a new recovery code replaces the old one, and is neither a password nor a 
   expect([isMadePassword(next), parseToken(next.replaceAll('-', ''))]).toEqual([false, undefined]);
 });
 
-test("a passkey's proof does not bring a removed device back", () => {
+test('signing in with a passkey does not readmit a removed device', () => {
   const world = prepared();
   expect(world.knock(id(1), '', BY_PASSKEY)).toBe('in');
   world.does(BOB, { type: 'remove-device', device: 'browser' });

@@ -81,7 +81,7 @@ describe('a restored state', () => {
     expect(outcomes.map(({ refusal }) => refusal?.code)).toEqual([undefined, 'not-in-room', undefined]);
   });
 
-  test('has identical stored refusals, because their quotes never split a character', () => {
+  test('has identical stored error messages, because truncating them never splits a character', () => {
     const world = World.withTwo();
     const { outcomes } = world.does(
       ALICE,
@@ -215,7 +215,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
   });
 });
 
-describe('a change that causes no event', () => {
+describe('a state change that emits no event', () => {
   const alone = () => {
     const world = new World();
     world.open(ALICE, 'alice');
@@ -230,7 +230,7 @@ describe('a change that causes no event', () => {
     ['closing a session', does({ type: 'close' })],
     ['a refusal', does(say('lobby', 'x'))],
     [
-      'another assignment',
+      'a move to another connection',
       {
         type: 'open',
         session: ALICE,
@@ -246,7 +246,7 @@ describe('a change that causes no event', () => {
         ...NOTHING_SEEN,
       },
     ],
-  ])('still changes the digest: %s', (_, entry) => {
+  ])('still changes the state digest: %s', (_, entry) => {
     const [one, other] = [alone(), alone()];
     expect(one.state.digest()).toBe(other.state.digest());
     one.timeMs = 5;

@@ -32,7 +32,7 @@ test.each([
   ['x'.repeat(FIRST_LIMITS.textBytes + 1), 'text-too-long'],
   ['\u00fc'.repeat(FIRST_LIMITS.textBytes / 2), undefined],
   ['\u00fc'.repeat(FIRST_LIMITS.textBytes / 2 + 1), 'text-too-long'],
-])('validating the text %j gives the refusal %s', (text, code) => {
+])('validating the message text %j gives the error code %s (undefined: valid)', (text, code) => {
   expect(refuseText(text, FIRST_LIMITS)?.code).toBe(code);
 });
 

@@ -28,7 +28,7 @@ test.each([60, -60])('clocks that jump %d days change only the dates of messages
   expect(world.open(id(0xc), 'bob').opened[0]?.refusal?.code).toBe('nick-in-use');
 });
 
-test('messages have the right time again as soon as the clocks do', () => {
+test('message timestamps are correct again as soon as wrong server clocks are corrected', () => {
   const world = World.withTwo();
   const timeOf = () => world.does(ALICE, say('lobby', 'x')).events[0]?.time;
   world.timeMs = 10_000;

@@ -192,7 +192,7 @@ test.each(['<!doctype html>', '<svg xmlns="http://www.w3.org/2000/svg">', '%PDF-
   },
 );
 
-test("the message of a bot's file is marked like its other messages", () => {
+test('a file posted by a bot has the bot flag, like its other messages', () => {
   const world = World.withTwo();
   world.does(ALICE, { type: 'add-bot', nick: 'ci', room: 'lobby', renew: false, code: code('x') });
   world.open(id(3), '', { code: code('x') });

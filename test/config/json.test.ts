@@ -11,7 +11,7 @@ function parses(text: string): boolean {
   }
 }
 
-test('everything that JSON can express is parsed', () => {
+test("the configuration's JSON parser accepts any valid JSON", () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(undefined, 1, '\t'), (value, indent) => {
       const text = JSON.stringify(value, null, indent);
@@ -20,7 +20,7 @@ test('everything that JSON can express is parsed', () => {
   );
 });
 
-test('a changed, missing or additional character is refused exactly if JSON.parse refuses it', () => {
+test('JSON with one changed, missing or extra character is refused exactly if JSON.parse refuses it', () => {
   const change = fc.record({
     value: fc.jsonValue({ maxDepth: 3 }),
     at: fc.nat(),

@@ -56,7 +56,7 @@ test('the lowest and the highest settings give consistent limits', () => {
   expect(server.beatMs).toBeLessThanOrEqual(balancer.deadAfterMs / 2);
 });
 
-test.each(NAMES)('%s has a lowest and a highest value, and nothing beyond them is accepted', (name) => {
+test.each(NAMES)('the setting %s is rejected below its minimum and above its maximum', (name) => {
   const { limits } = clusterSchema.shape;
   for (const bound of BOUNDS[name]) expect(limits.parse({ [name]: bound })).toMatchObject({ [name]: bound });
   const [min, max] = BOUNDS[name];
@@ -65,7 +65,7 @@ test.each(NAMES)('%s has a lowest and a highest value, and nothing beyond them i
   }
 });
 
-test('each setting has an effect', () => {
+test('changing any setting changes the derived limits', () => {
   const before = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   for (const name of NAMES) {
     expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, [name]: Math.abs(DEFAULT_LIMITS[name] - 1) })).not.toEqual(

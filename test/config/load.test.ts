@@ -46,7 +46,7 @@ function problems(text: string): readonly string[] {
 const server = (config: Written, index: number) => config.servers[index] ?? {};
 
 describe('a configuration is accepted', () => {
-  test.each([1, 3, 5, 7])('for the cluster of %i in the repository', (size) => {
+  test.each([1, 3, 5, 7])("for the repository's example with %i servers", (size) => {
     const config = loadConfig(path.join(CONFIGS, `cluster-${size}.json`));
     expect(config.servers.map(({ id }) => id)).toEqual(Array.from({ length: size }, (_, index) => index + 1));
     expect(config.storage).toBe('disk');
@@ -414,12 +414,12 @@ describe('a list of balancers', () => {
       'has both balancer and balancers; keep only the list',
       written((config) => Object.assign(config, { balancers: [one] })),
     ],
-  ])('is refused: %s', (problem, text) => {
+  ])('is refused with the error "%s"', (problem, text) => {
     expect(problems(text)).toEqual([problem]);
   });
 });
 
-test.each([...REMOVED_SETTINGS])('the removed setting %s is refused in one line: %s', (setting, remedy) => {
+test.each([...REMOVED_SETTINGS])('the removed setting %s is refused with the advice "%s"', (setting, remedy) => {
   const section = setting.split('.').reduceRight<unknown>((value, key) => ({ [key]: value }), 1);
   expect(problems(written((config) => Object.assign(config, section)))).toEqual([
     `${setting}: this setting no longer exists; ${remedy}`,

@@ -32,7 +32,7 @@ function changed(key: string, text: string) {
   return changePreference(file, readPreferences(file).preferences, key, text);
 }
 
-test('the file is where the XDG specification says', () => {
+test('the preferences file is where the XDG specification says', () => {
   expect(preferencesFile({ XDG_CONFIG_HOME: '/etc/me' })).toBe('/etc/me/synod/config.json');
   const usual = path.join(homedir(), '.config/synod/config.json');
   expect(preferencesFile({})).toBe(usual);
@@ -58,7 +58,7 @@ test.each([
   ['{"theme":', /config\.json:1:10: not JSON: found the end of the file/],
   ['[]', /config\.json: the whole file: found a list of 0, allowed: an object/],
   [' '.repeat(300 * 1024), /larger than 256 KiB/],
-])('an unreadable file is reported and stays as it is', (text, problem) => {
+])('an invalid preferences file is reported and left unchanged', (text, problem) => {
   written(text);
   expect(readPreferences(file)).toEqual({
     preferences: DEFAULT_PREFERENCES,
@@ -68,7 +68,7 @@ test.each([
   expect(readFileSync(file, 'utf8')).toBe(text);
 });
 
-test('a change is written to a file that only its owner can read, and leaves no other file behind', () => {
+test('saving a preference writes a file that only its owner can read, and leaves no temporary file', () => {
   expect(changed('theme', 'light')).toEqual({ ...DEFAULT_PREFERENCES, theme: 'light' });
   expect(statSync(file).mode & 0o777).toBe(0o600);
   expect(statSync(path.dirname(file)).mode & 0o777).toBe(0o700);
@@ -76,7 +76,7 @@ test('a change is written to a file that only its owner can read, and leaves no 
   expect(readPreferences(file).preferences.theme).toBe('light');
 });
 
-test('a change keeps unknown keys, and what another window changed', () => {
+test('saving a preference keeps unknown keys, and changes made by another client', () => {
   written('{"of-tomorrow":[1],"theme":"16"}');
   const before = readPreferences(file).preferences;
   writeFileSync(file, '{"of-tomorrow":[1],"theme":"16","notify":"off"}');
@@ -105,7 +105,7 @@ test.each([
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('a symbolic link to the file survives a change', () => {
+test('saving a preference keeps a symbolic link to the preferences file', () => {
   const real = path.join(folder, 'real.json');
   writeFileSync(real, '{}');
   chmodSync(real, 0o644);

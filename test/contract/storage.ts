@@ -89,7 +89,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
       await storage.close();
     });
 
-    test('the largest numbers and the Nop value are read back unchanged', async () => {
+    test('the largest allowed numbers and a no-op value are read back unchanged', async () => {
       let storage = await harness.create();
       await storage.load();
       const state: HardState = {

@@ -94,7 +94,7 @@ test('a backup under load has all acknowledged posts, and clients and a stale se
   expect(digestOf(continued)).toBe(digestOf(messages));
 }, 240_000);
 
-test('somebody from an imported log gets their nick by an invitation, and an export has old and new messages', async () => {
+test('an imported user claims their nick with an invitation, and an export has old and new messages', async () => {
   const cluster = await created(1);
   const at = (name: string) => path.join(cluster.folder, name);
   const old = { type: 'message', room: 'lobby', time: '2019-10-01T09:30:00+02:00', nick: 'dora', text: 'long ago' };

@@ -122,7 +122,7 @@ test('the error for a port in use names the port', async () => {
   }
 });
 
-test('a data folder that holds something else is not taken for a new one', async () => {
+test('a server refuses a data folder that holds unrelated files', async () => {
   const folder = path.join(cluster.folder, 'server-1');
   mkdirSync(folder, { recursive: true });
   writeFileSync(path.join(folder, 'thesis.tex'), 'years of work');

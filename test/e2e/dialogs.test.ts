@@ -50,7 +50,7 @@ async function close(page: Page): Promise<void> {
 }
 
 testPage(
-  'an admin on a laptop and a member on a phone manage a room, its programs and its people',
+  'an admin on a laptop and a member on a phone manage a room, its bots and its members',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();

@@ -30,7 +30,7 @@ async function nothingIsLost(): Promise<void> {
   await cluster.untilEqual();
 }
 
-describe('on disks', () => {
+describe('with storage on disk,', () => {
   shareCluster({});
 
   test('kill -9 of the leader under load loses nothing', async () => {
@@ -124,7 +124,7 @@ describe('on disks', () => {
   });
 });
 
-describe('in memory', () => {
+describe('with storage in memory,', () => {
   shareCluster({ initFlags: ['--storage=memory'] });
 
   test('no message is lost when a minority of the servers lose all their data', async () => {

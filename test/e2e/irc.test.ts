@@ -223,7 +223,7 @@ test('people log in with a password, and anonymous users leave nothing behind', 
   expect(cluster.showLogs()).not.toContain('sesame');
 }, 120_000);
 
-testWith(['openssl'], 'a connection with TLS outlives its certificate', async () => {
+testWith(['openssl'], 'an IRC connection stays open when the TLS certificate is replaced', async () => {
   const [cert, key] = [path.join(cluster.folder, 'cert.pem'), path.join(cluster.folder, 'key.pem')];
   const certify = (name: string) =>
     execFileSync(

@@ -364,7 +364,7 @@ test('with SYNOD_TOKEN, commands act as the bot and need no file', async () => {
   expect(existsSync(asBot().HOME)).toBe(false);
 });
 
-test('every error has a code', async () => {
+test('every error of the client library has an error code', async () => {
   const code = `
     import { connect, SynodError } from 'synod';
     import { DEFAULT_PAXOS_LIMITS, PaxosError, Replica, seededRandom } from 'synod/paxos';
@@ -385,7 +385,7 @@ test('every error has a code', async () => {
   );
 });
 
-test('a slow program misses no message, and does not hold them all in memory; nor does a consumer', async () => {
+test('a slow library client or event consumer misses no message, and does not hold them all in memory', async () => {
   // More messages than the library buffers, so it would fail without backpressure.
   const code = `
     import { connect } from 'synod';
@@ -410,7 +410,7 @@ test('a slow program misses no message, and does not hold them all in memory; no
   expect(await evaluate(code, key)).toBe('15000\n15000');
 });
 
-test('a program sends a file, cancels another, finds the first, and reads it', async () => {
+test('a library client uploads a file, cancels another upload, then finds and downloads the first', async () => {
   const printed = await evaluate(
     `import { connect } from 'synod';
     const chat = await connect({ key: process.argv[1], nick: 'sender' });

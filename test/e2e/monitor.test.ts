@@ -72,7 +72,7 @@ test('a backup is recorded on every server, and shown by synod doctor', async ()
   expect(await doctor()).toMatch(/^ok +backup +the last backup is \d+ s old/m);
 });
 
-test('the doctor tries all ports from all servers, and names a server that is gone', async () => {
+test('synod doctor probes all ports from all servers, and names a server that is down', async () => {
   const well = await synod(['doctor', '--config', cluster.config]);
   expect(well.stdout).toMatch(/^ok +ports +23 connections.*\nok +keys.*\nok +versions.*\nok +settings.*\nok +clocks/);
   await cluster.signal('server 3', 'SIGKILL');

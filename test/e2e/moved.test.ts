@@ -14,7 +14,7 @@ const testMoved = sharedCluster({ closed: true, configure }, async () => {
   await cluster.untilLogged('gateway 2', /gateway is ready/);
 });
 
-testMoved('a browser at the former address signs in at the new one as the same person', async () => {
+testMoved("after the chat's URL changes, a browser signs in at the new one as the same person", async () => {
   const page = await enter(await invite('paula'));
   await say(page, 'before the move');
   await sees(page, `This chat is now at localhost:${port}.`, 'main');

@@ -98,7 +98,7 @@ async function audited(nick: string): Promise<readonly string[]> {
   return all.filter((line) => line.includes(nick));
 }
 
-test('a key file alone lets nobody read or write', async () => {
+test("the cluster's client key file without an invitation lets nobody read or write", async () => {
   await says(ann, 'for members');
   const flags = ['--key', path.join(cluster.folder, 'keys/client.key'), ...device('stranger')];
   await synod(['identity', ...device('stranger')]);
@@ -303,7 +303,7 @@ test('after two weeks offline people keep their accounts, and a stolen device is
   await back.end();
 });
 
-test('a removal does nothing until the admin has chosen what becomes of the webhooks', async () => {
+test('removing a person waits until the admin has chosen what happens to their webhooks', async () => {
   const cleo = await newcomer('cleo');
   await does(cleo, '/webhook add watchdog');
   const requested = await attempt('people', 'remove', 'cleo');

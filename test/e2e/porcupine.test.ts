@@ -27,33 +27,31 @@ function statusOf(history: readonly object[], what = 'posts'): number | null {
   return spawnSync(path.join(folder, 'porcupine'), [what], { input: toJsonLines(history) }).status;
 }
 
-(lack ? describe.skip : describe)('Porcupine', () => {
+(lack ? describe.skip : describe)('the Porcupine linearizability checker', () => {
   afterAll(removeFolder);
 
-  test.each(RIGHT)('the Porcupine checker accepts a chat history as linearizable: %s', (_, steps, kept) =>
+  test.each(RIGHT)('accepts a chat history with %s', (_, steps, kept) =>
     expect(statusOf(historyOf(steps, kept))).toBe(0),
   );
 
   test.each(NOT_LINEARIZABLE)(
-    'the Porcupine checker finds the violation "%s" in the client steps %s with the stored messages %s',
+    'rejects a history with the fault "%s": the steps %s (a1: post, a1!: ack) and the log %s',
     (_, steps, kept) => {
       expect(statusOf(historyOf(steps, kept))).toBe(1);
     },
   );
 
-  test.each(RIGHT_LOCKS)('the Porcupine checker accepts a correct lock history: %s', (_, steps) =>
+  test.each(RIGHT_LOCKS)('accepts a correct lock history with %s', (_, steps) =>
     expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(0),
   );
 
-  test.each(WRONG_LOCKS)('the Porcupine checker rejects an incorrect lock history: %s', (_, steps) =>
+  test.each(WRONG_LOCKS)('rejects a lock history with %s', (_, steps) =>
     expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1),
   );
 
-  test.each(['posts', 'locks'])('the Porcupine checker refuses an empty history of the kind "%s"', (what) =>
-    expect(statusOf([], what)).toBe(2),
-  );
+  test.each(['posts', 'locks'])('refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
 
-  test("Porcupine and our own checker both accept an hour's history, and reject it with two messages swapped", () => {
+  test("and our own checker both accept an hour's history, and reject it with two messages swapped", () => {
     const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];
     expect(verdicts(longHistory())).toEqual([0, 0]);
     expect(verdicts(longHistory(57_999))).toEqual([1, 1]);

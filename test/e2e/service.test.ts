@@ -117,7 +117,7 @@ test('a pipe of lines is posted in order, and the client ends when all is confir
   expect(reader.transcript('pipe').map(({ text }) => text)).toEqual(lines);
 });
 
-test('at a terminal a line that begins with a slash is a command with --plain, too', async () => {
+test('--plain treats a line that starts with a slash as a command if it is typed at a terminal', async () => {
   const { config, folder } = cluster;
   const chat = new ChatWindow({ config, folder, nick: 'typist', flags: ['--plain', '--room', 'typed'] });
   try {

@@ -152,7 +152,7 @@ testPage(
 );
 
 testPage(
-  'a page keeps its connection to the gateway when that goes to another balancer',
+  'a browser stays connected to its gateway when that switches balancers',
   async () => {
     await cluster.signal('balancer 2', 'SIGKILL');
     const page = await enter(await invite('bob'));
@@ -209,7 +209,7 @@ testPage('an invitation link works once unless revoked, and a removed device is 
   await sees(phone, 'for members only');
 });
 
-testPage('nothing is lost to a silent network, closed tabs or a full storage', async () => {
+testPage('no message is lost to a dead network, closed tabs or full browser storage', async () => {
   const net = await network();
   const ann = cluster.client('ann');
   await ann.joined();
@@ -448,7 +448,7 @@ testPage(
   { servers: 3 },
 );
 
-testPage('code, emphasis and long messages are drawn; levels, the inbox and conversations of three work', async () => {
+testPage('Markdown and long messages are rendered; notification levels, the inbox and group chats work', async () => {
   await cluster.client('ann').joined();
   const page = await enter(await invite('bob'));
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);

@@ -34,7 +34,7 @@ function guessing() {
   return { attempt, machine, taken: () => waits.splice(0) };
 }
 
-test('after a few wrong passwords each further one waits longer', async () => {
+test('after a few wrong passwords, each further login attempt is delayed longer', async () => {
   const { attempt, machine, taken } = guessing();
   // Concurrent attempts cannot bypass the count, and only one of them may wait.
   const verdicts = await Promise.all(Array.from({ length: 100 }, () => attempt('alice', 'here')));

@@ -14,7 +14,7 @@ const binary = (rest: string) => Buffer.from(`0d0a0d0a000d0a515549540a${rest.rep
 const V2 = binary('21 11 000c c6336407 c0000201 c350 1a29');
 const V6 = '20010db8000100020000000000000003';
 
-describe('the PROXY header', () => {
+describe('the PROXY protocol header', () => {
   test.each([
     ['198.51.100.7', V1],
     ['2001:db8::3', Buffer.from('PROXY TCP6 2001:db8::3 ::1 1 2\r\n')],
@@ -39,7 +39,7 @@ describe('the PROXY header', () => {
     binary('31 11 000c'),
     binary('21 21 000c'),
     binary('21 11 ffff'),
-  ])('is rejected if malformed: %#', (header) => expect(readProxyHeader(header)).toBe('malformed'));
+  ])('is rejected if malformed (case %#)', (header) => expect(readProxyHeader(header)).toBe('malformed'));
 
   test('parser never throws on arbitrary bytes', () => {
     const start = fc.constantFrom(
@@ -139,7 +139,7 @@ describe('with real sockets', () => {
     [[], V1],
     [['127.0.0.1'], 'PROXY nonsense\r\n'],
     [['127.0.0.1'], `${V1}${V1}`],
-  ])('an IRC connection with an untrusted or invalid PROXY header is closed: %#', async (proxies, first) => {
+  ])('an IRC connection with an untrusted or invalid PROXY header is closed (case %#)', async (proxies, first) => {
     await open('irc', proxies);
     await once(send(first, 'NICK a\r\n'), 'close');
     expect(seen).toEqual([]);

@@ -2,7 +2,7 @@
 import { ConcurrencyLimiter } from '../../src/gateway/concurrency-limiter';
 import { systemTimers } from '../../src/lib/machine';
 
-test("runs 128 tasks at a time, favours logged-in clients, and frees a slow task's slot after 1 s", async () => {
+test("the concurrency limiter runs 128 tasks at a time, favours logged-in clients, and frees a slow task's slot after 1 s", async () => {
   jest.useFakeTimers();
   const limiter = new ConcurrencyLimiter(systemTimers);
   const [begun, ends]: [string[], (() => void)[]] = [[], []];

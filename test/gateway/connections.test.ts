@@ -44,7 +44,7 @@ test('an idle connection is woken by an incoming line, and by a deferred outgoin
   expect(ticksIn(1000)).toBe(1);
 });
 
-test('reading pauses while many lines wait, until half of them are done', () => {
+test('the gateway stops reading a connection with many queued lines, until half of them are handled', () => {
   const { handlers, socket, outputs, ticksIn } = withSleeper();
   const pausesAndResumes = () => [socket.pause.mock.calls.length, socket.resume.mock.calls.length];
   const finish = (count: number) => {
@@ -59,7 +59,7 @@ test('reading pauses while many lines wait, until half of them are done', () => 
   ]);
 });
 
-test('the lines of one turn of the event loop are written together', () => {
+test('lines sent to a connection in one event loop turn are written together', () => {
   const { socket, outputs, ticksIn } = withSleeper();
   for (const line of ['one', 'two']) outputs[0]?.send(line);
   ticksIn(1);

@@ -54,7 +54,7 @@ test.each([
   },
 );
 
-test('a gateway closes though a client does not read', async () => {
+test('a gateway can shut down even if a client does not read its socket', async () => {
   let hasSent = false;
   listener = await listenForIrc(
     PLACE,

@@ -152,7 +152,7 @@ function crowd(scene: Scene, length: number) {
   return Array.from({ length }, () => scene.client());
 }
 
-test('a payload for all clients is sent once, and an idle connection has only heartbeats and status', () => {
+test("a broadcast crosses a gateway's connection once, and an idle one carries only heartbeats and status", () => {
   const scene = new Scene();
   const clients = crowd(scene, 50);
   scene.crossed.length = 0;

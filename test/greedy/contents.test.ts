@@ -42,7 +42,7 @@ test.each(WORST_PIECES)('keyword matching on a long run of %j takes a few steps 
   expect(stepsOf(() => findMentions(text, (nick) => void fold(nick)))).toBeLessThan(16 * text.length);
 });
 
-test('the index finds the same keywords as a search at every offset, also after changes', () => {
+test('the keyword index finds the same matches as a naive search, also after keywords change', () => {
   const unit = fc.constantFrom(...'aaa!!語語_-./@ 😀');
   const keywords = fc.array(fc.string({ unit, minLength: 1, maxLength: 4 }), { maxLength: 4 });
   const step = fc.tuple(fc.nat(5), keywords, fc.string({ unit, maxLength: 40, size: 'max' }));
@@ -75,7 +75,7 @@ test.each([
   expect(normalize.mock.contexts.some((text) => /(?:\u0301\u0323){16}/.test(`${text}`))).toBe(false);
 });
 
-test("repeated lookups of a person's partners walk their conversations only once", () => {
+test("repeated lookups of a person's direct message partners scan their conversations only once", () => {
   const world = World.withTwo();
   world.does(ALICE, { type: 'direct', nick: 'bob', text: 'hi', kind: 'message' });
   const walks = jest.spyOn(world.state, 'conversations');

@@ -121,7 +121,7 @@ async function readBack(state: ChatMachine): Promise<string> {
   return 'bad' in snapshot ? snapshot.bad : fullDigest(snapshot.chat);
 }
 
-test('every text and list of the state has a bound', () => {
+test('every text and list in the replicated state has a size limit', () => {
   expect(unboundedFields(LIMITS)).toEqual([]);
 });
 
@@ -135,7 +135,7 @@ test('the generator that simulates an abusive member produces every kind of comm
   expect(sent.size).toBe(GroupCommand.members.length);
 });
 
-test('whatever greedy people send, rounds and state stay within their bounds, and snapshots read back', async () => {
+test('whatever abusive members send, log rounds and state stay within their limits, and snapshots load', async () => {
   await fc.assert(
     fc.asyncProperty(fc.noShrink(fc.nat()), async (seed) => {
       const crowd = new Crowd(seededRandom(seed));

@@ -7,6 +7,6 @@ test('a broken invariant throws its message', () => {
   }
 });
 
-test('an unreachable case names the value that reached it', () => {
+test('the assertion for unreachable code throws an error that names the unexpected value', () => {
   expect(() => unreachable({ type: 'new kind' } as never)).toThrow('unreachable: {"type":"new kind"}');
 });

@@ -19,7 +19,7 @@ test('a log line names its component, and its level unless that is info', () => 
   ]);
 });
 
-test('in JSON a line is one object', () => {
+test('in JSON format, each log line is one object', () => {
   setLogFormat('json');
   const [line = ''] = linesOf('error', 'a "nick"\n{}');
   setLogFormat('text');
@@ -43,11 +43,11 @@ test("untrusted text stays on one line and cannot move the terminal's cursor", (
   expect(line).toBe('server 1 error: nick server 1 error: forged [2J 31m end\n');
 });
 
-test('text in other scripts stays as it is', () => {
+test('non-Latin text is logged unchanged', () => {
   expect(linesOf('error', 'Überraschung 🙂')).toEqual(['server 1 error: Überraschung 🙂\n']);
 });
 
-test('a level can be found by its name', () => {
+test('a log level can be looked up by its name', () => {
   for (const level of LEVELS) expect(parseLogLevel(level)).toBe(level);
   for (const name of ['', 'INFO', 'verbose', undefined]) expect(parseLogLevel(name)).toBeUndefined();
 });
@@ -113,7 +113,7 @@ describe('log lines that nobody reads', () => {
     expect(reader.read.at(-1)).toBe('synod: 36 log lines before this one could not be written\n');
   });
 
-  it('do not block the process: the output is made non-blocking before each', () => {
+  it('do not block the process: the output is made non-blocking before each write', () => {
     const setBlocking = jest.fn();
     const output = new LineOutput(Object.assign(new Reader(), { _handle: { setBlocking } }));
     output.write('one\n');

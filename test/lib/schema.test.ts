@@ -7,7 +7,7 @@ const FIELDS = {
   mode: optional(oneOf(['a', 'b'])),
 };
 
-test('JSON may leave out what is optional or has a default, and may have other fields', () => {
+test('schema validation accepts JSON that omits optional or defaulted fields, or has extra fields', () => {
   expect(fromJson(FIELDS, { name: 'x', other: 1 })).toStrictEqual({ name: 'x', on: true });
   const all = { name: 'x', size: 0, on: false, mode: 'b' };
   expect(fromJson(FIELDS, all)).toStrictEqual(all);
@@ -20,7 +20,7 @@ test.each([
   [{ name: '', size: -1 }, 'size has to be a whole number, 0 or more'],
   [{ name: '', on: null }, 'on has to be true or false'],
   [{ name: '', mode: 0 }, 'mode has to be one of a, b'],
-])('the invalid object %j is refused with a reason', (object, message) => {
+])('schema validation refuses the invalid object %j with a reason', (object, message) => {
   expect(() => fromJson(FIELDS, object)).toThrow(message);
 });
 

@@ -68,14 +68,14 @@ test.each<[string, ClusterReport]>([
   expect(watch.during(10 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
 });
 
-test('restarts of a minute, and a server that is joining, cause no message', () => {
+test('a one-minute restart, or a server that is joining, causes no alert', () => {
   const watch = new Watch();
   for (let restart = 0; restart < 3; restart += 1)
     expect([...watch.during(MINUTE_MS, WITHOUT_NODE_3), ...watch.during(5 * MINUTE_MS, WELL)]).toEqual([]);
   expect(watch.during(10 * MINUTE_MS, { ...withThird({ state: 'restoring' }), members: [1] })).toEqual([]);
 });
 
-test('a host that keeps crashing is announced, although it is never gone for long', () => {
+test('a host that keeps crashing causes an alert, although it is never down for long', () => {
   const watch = new Watch();
   const crash = () => [...watch.during(20_000, WITHOUT_NODE_3), ...watch.during(20_000, WELL)];
   expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('Alert: server 3')]);
@@ -93,7 +93,7 @@ test('a new leader does not repeat an open alert, and can resolve it', () => {
 test.each([
   ['the server of a host whose gateway is down dies', WITHOUT_GATEWAY_3, WITHOUT_NODE_3],
   ['a nearly full disk gets below 1 GB', withFree(5), withFree(0.5)],
-])('escalates an alert when %s', (_, bad, worse) => {
+])('an alert is escalated when %s', (_, bad, worse) => {
   const watch = new Watch();
   const counts = [bad, worse, bad, worse].map((found) => watch.during(10 * MINUTE_MS, found).length);
   expect(counts).toEqual([1, 1, 0, 0]);

@@ -37,7 +37,7 @@ function withBalancer(second: BalancerReport, rest = report()): ClusterReport {
   };
 }
 
-test('a healthy cluster passes all checks, and each has a name of its own', () => {
+test('a healthy cluster passes all health checks, whose names are unique', () => {
   expect(failing(report())).toEqual([]);
   // Servers are not asked at exactly the same moment, so a few rounds of difference are normal.
   expect(failing(withThird({ committed: 500 - CONFIG.limits.server.servingLagRounds }))).toEqual([]);
@@ -70,7 +70,7 @@ test.each<[string, ClusterReport]>([
     'the certificate of https://node2/ expired 3 days ago',
     withAll({}, ({ url }) => url === 'https://node2/' && { certificate: expiringIn(-3) }),
   ],
-])('reports the problem: %s', (text, found) => {
+])('the health checks detect the problem "%s"', (text, found) => {
   expect(failing(found)).toEqual([`problem: ${text}`]);
   expect(checkLine(found, checked(found))).toBe(`SYNOD PROBLEM - ours: ${text}`);
 });
@@ -96,7 +96,7 @@ test.each<[string, ClusterReport]>([
   ],
   ['the last backup is 3 days old', withAll({ backup: { round: 400, ageMs: 3 * DAY_MS } })],
   ['the chat has never been backed up', withAll({ backup: { round: 0, ageMs: 2 * DAY_MS } })],
-])('warns, but passes status --check: %s', (text, found) => {
+])('the health warning "%s" does not fail status --check', (text, found) => {
   expect(failing(found)).toEqual([`warning: ${text}`]);
   const line = `SYNOD OK - ours: all 3 servers are up and in step, server 1 leads; warning: ${text}`;
   expect(checkLine(found, checked(found))).toBe(line);
@@ -118,7 +118,7 @@ test.each<[string, ClusterReport]>([
     withAll({}, () => ({ certificate: { fromMs: NOW_MS - DAY_MS / 3, untilMs: NOW_MS + DAY_MS / 6 } })),
   ],
   ['a cluster of one day has no backup', withAll({ backup: { round: 0, ageMs: DAY_MS } })],
-])('raises no alarm if %s', (_, found) => expect(failing(found)).toEqual([]));
+])('the health checks raise no alarm if %s', (_, found) => expect(failing(found)).toEqual([]));
 
 test('if hosts cannot reach their public URLs, a dead gateway is still detected by a probe from its own host', () => {
   const found = withAll({}, ({ isLocal }, from) => (!isLocal || from === 2) && NO_ANSWER);
@@ -136,7 +136,7 @@ test('a dead server is not listed again for each balancer that misses it', () =>
   ]);
 });
 
-test('a configuration that differs from the members of the log is a problem', () => {
+test("the health checks report a configured server list that differs from the cluster's actual members", () => {
   const servers = [server(1), server(2), server(3, { state: 'new', leader: 0 })];
   expect(failing(report({ members: [1, 2, 4], servers }))).toEqual([
     'problem: server 4 is a member, but not in this configuration',

@@ -64,12 +64,12 @@ test.each<[string, Partial<Examination>, readonly string[]]>([
   ['three whole hosts', { checks: checked(report()), chatHosts: ['node1', 'node2'] }, []],
   ['a floating address', { checks: checked(report()), chatHosts: [ELSEWHERE] }, []],
   [
-    'a name with one address',
+    'a DNS name with one address',
     { checks: checked(report()), chatHosts: ['node2'] },
     ["node2: it is the only working host that the chat's name leads to"],
   ],
   [
-    'a name whose other address has no working gateway',
+    'a DNS name whose other address has no working gateway',
     { checks: checked(WITHOUT_GATEWAY_3), chatHosts: ['node2', 'node3'] },
     ["node2: it is the only working host that the chat's name leads to"],
   ],
@@ -88,12 +88,12 @@ test.each<[string, Partial<Examination>, readonly string[]]>([
     { checks: checked(WITHOUT_NODE_3) },
     ['node1: 1 of 3 servers would be left', 'node2: 1 of 3 servers would be left'],
   ],
-])('names each host whose loss would stop the chat: %s', (_, examination, expected) => {
+])('synod doctor lists any single points of failure in a setup with %s', (_, examination, expected) => {
   const named = diagnosed(examination).filter((text) => text.startsWith('warning: losing '));
   expect(named.map((text) => text.replace(/warning: losing | would stop the chat/g, ''))).toEqual(expected);
 });
 
-test('shows every check that fails', () => {
+test('synod doctor shows every check that fails', () => {
   const checks = checked(
     withAll({ disk: { freeBytes: 1, sizeBytes: 99 }, backup: { round: 1, ageMs: 1e10 }, balancers: [1] }, () => ({
       status: 503,
@@ -105,7 +105,7 @@ test('shows every check that fails', () => {
   expect(diagnosed({ checks })).toEqual(expect.arrayContaining(failing));
 });
 
-test('healthy hosts get no advice', () => expect(found({})).toEqual([]));
+test('synod doctor gives no advice for healthy hosts', () => expect(found({})).toEqual([]));
 
 test.each<[string, Partial<Checkup>]>([
   [
@@ -128,7 +128,7 @@ test('a server that was not checked is never reported as healthy', () => {
   expect(found({ checkup: 'silent' })).toEqual(['problem: server 3 could not be checked']);
 });
 
-test('blames the clock that differs from the majority, and does not take a slow response for clock skew', () => {
+test('synod doctor blames the clock that differs from the majority, and does not take latency for clock skew', () => {
   const clock = { aheadMs: -5000, errorMs: 1 };
   expect(found({ clock })).toEqual(['problem: server 3 is 5 s behind the others']);
   expect(found({}, { clock })).toEqual(['warning: this host is 5 s ahead of the others']);
@@ -147,7 +147,7 @@ test('a server runs one health check at a time, replies "not yet" meanwhile, and
   expect([sendRequest(false), sendRequest(true)]).toEqual([{ ...notYet, checkup: WELL }, notYet]);
 });
 
-test('the test of a disk leaves nothing behind, and says why it failed', async () => {
+test('the disk check leaves no file behind, and says why it failed', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-disk-'));
   const probe = new DiskProbe(folder);
   expect(await probe.check()).toMatchObject({ error: '' });

@@ -41,7 +41,7 @@ test('given only a port, the metrics endpoint listens on 127.0.0.1 and serves Op
   await expect(openEndpoint(String(port), undefined, GATEWAY)).rejects.toMatchObject({ status: 71 });
 });
 
-test('metrics need the token, probes do not', async () => {
+test('the metrics endpoint needs the token, but health probes do not', async () => {
   await open(TOKEN);
   for (const authorization of ['', TOKEN, 'Bearer ', `Bearer ${TOKEN}0`, `Bearer ${TOKEN.slice(1)}`]) {
     expect(await sendRequest('/metrics', { headers: { authorization } })).toMatchObject({ status: 401 });
@@ -53,7 +53,7 @@ test('metrics need the token, probes do not', async () => {
 });
 
 test.each(['0.0.0.0:9741', '[::]:9741', '0:9741', '127.example.org:9741', ':9741', '0', '65536', 'localhost', ''])(
-  '"%s" without a token is a usage error',
+  'the invalid or public metrics address "%s" is refused without a token',
   (address) => expect(openEndpoint(address, undefined, GATEWAY)).rejects.toMatchObject({ status: 2 }),
 );
 

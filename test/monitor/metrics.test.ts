@@ -37,7 +37,7 @@ test('the posts metric counts a resent post once, and does not count joins', () 
   });
 });
 
-test('the time to agree includes the wait for the disk, in seconds', () => {
+test('the commit latency metric is in seconds, and includes the wait for the disk', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.pass(50);

@@ -8,7 +8,7 @@ const prepare = (inBallot: { counter: number; server: number }, from = 0) =>
 
 const writesOf = (bench: Bench): DurableWrite[] => ofType(bench.done, 'persist').map(({ write }) => write);
 
-describe('the acceptor', () => {
+describe('a Paxos acceptor', () => {
   test('sends a promise only once it is durable', () => {
     const bench = new Bench();
     expect(bench.sendRequest(2, prepare(ballot(1, 2)))).toBeUndefined();

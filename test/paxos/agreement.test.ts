@@ -9,7 +9,7 @@ import * as fc from 'fast-check';
 import { act, actions, faults } from './faults';
 import { CALM, Cluster, HASTY_LIMITS } from './harness';
 
-describe.each([1, 3, 5, 7])('%i servers', (count) => {
+describe.each([1, 3, 5, 7])('%i Paxos servers', (count) => {
   test('agree under random faults, and continue afterwards', () => {
     fc.assert(
       fc.property(fc.nat(1_000_000), faults, actions, (seedOfRun, trouble, schedule) => {

@@ -90,7 +90,7 @@ describe('a replica that is catching up', () => {
     },
   );
 
-  test('works in the same way for a server that may not vote', () => {
+  test('also catches up if it is not allowed to vote', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
     bench.step(2, heartbeat(2));
     expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([2]);

@@ -124,7 +124,7 @@ describe('a cluster', () => {
     expect(leader.replica?.view().majority).toBe(false);
   });
 
-  test('continues after a candidate died that had promises', () => {
+  test('continues after the death of a candidate that had collected promises', () => {
     const cluster = new Cluster(3, 6).startAll();
     const leader = cluster.elect();
     const [one, two] = others(cluster, leader.id);

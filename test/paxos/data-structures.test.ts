@@ -45,12 +45,12 @@ describe('a quorum', () => {
     expect(quorum.reached).toBe(true);
   });
 
-  test('does not count a server without an incarnation', () => {
+  test('does not count a server that has no incarnation number yet', () => {
     expect(() => new Quorum(new Membership(1, [1, 2, 3])).add(2, 0)).toThrow(/incarnation/);
   });
 });
 
-describe('the log', () => {
+describe('the Paxos log', () => {
   test('holds rounds in any order, with gaps', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(40)), fc.integer({ min: 1, max: 5 }), (rounds, pageRounds) => {
@@ -160,7 +160,7 @@ describe("a replica's durable state", () => {
     expect(() => new Memory(0, 3, lacking)).toThrow(/missing from the log/);
   });
 
-  test('ignores entries of a crash vector that is too long', () => {
+  test('ignores the extra entries if a peer lists more incarnation numbers than there are servers', () => {
     const memory = new Memory(0, 3, undefined);
     memory.become('new', 1);
     expect(memory.merge([0, 0, 0, 7])).toBe(false);

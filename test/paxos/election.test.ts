@@ -91,7 +91,7 @@ describe('a follower', () => {
     expect(bench.replica.context.memory.log.get(0)).toBeUndefined();
   });
 
-  test('stands almost at once if the connection to its leader closes, and not for any other connection', () => {
+  test('starts an election almost at once if the connection to its leader closes, but not for other peers', () => {
     const bench = new Bench();
     bench.step(2, heartbeat(1, 2));
     bench.setConnection(3, 'down');

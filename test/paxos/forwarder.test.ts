@@ -71,7 +71,7 @@ describe('a follower', () => {
     expect(bench.replica.view().leader).toBe(0);
   });
 
-  test('sends the batch again later if the leader has no room', () => {
+  test("resends a batch of commands later if the leader's queue is full", () => {
     const bench = follower();
     bench.propose('a');
     bench.step(2, { type: 'NotLeader', serial: 1, leader: ballot(1, 2) });
@@ -80,7 +80,7 @@ describe('a follower', () => {
     expect(forwards(bench.wait(20))).toEqual(['1:a']);
   });
 
-  test('limits how many commands wait', () => {
+  test('limits how many commands wait to be forwarded to the leader', () => {
     const bench = follower({ backlogBytes: 1000, capacityBytes: 700 });
     bench.propose('a');
     bench.propose('x'.repeat(600));

@@ -253,7 +253,7 @@ describe('with connections that are cut in one direction', () => {
     expect(cluster.leader()).toBeDefined();
   });
 
-  test('servers that report being available do commit, a connected majority has one, and leaders are stable', () => {
+  test('a connected majority has an available server, available servers do commit, and the leader is stable', () => {
     for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
       const cluster = healthy(pick(random, [3, 5]), seed);

@@ -5,7 +5,7 @@ const accept = (inBallot: { counter: number; server: number }, round: number, te
 const heartbeat = (inBallot: { counter: number; server: number }, committed: number) =>
   ({ type: 'Heartbeat', ballot: inBallot, committed, beat: 1, clients: 0 }) as const;
 
-describe('the learner', () => {
+describe('a Paxos learner', () => {
   test('commits when a majority voted in one ballot, followers at the same time as the leader', () => {
     const bench = new Bench();
     bench.step(2, accept(ballot(1, 2), 0, 'a'));
@@ -105,7 +105,7 @@ describe('the learner', () => {
     expect(bench.replica.context.memory.log.get(0)?.ballot).toEqual(ballot(3, 2));
   });
 
-  test('ignores values after a gap', () => {
+  test('ignores fetched values that come after a missing round', () => {
     const bench = new Bench();
     const values = [accepted(1, ballot(1, 3), 'b')];
     bench.step(3, { type: 'Values', from: 0, values, committed: 2, first: 0 });

@@ -42,7 +42,7 @@ test.each([
   ['starting', 'first', 'second'],
   ['recovering', 'second', 'second'],
 ])(
-  'after a membership change, a server has the status "%s" if it runs on its %s disk and %s process',
+  'a server that consented to a membership change has the status "%s" if it learns of it on its %s disk and %s run',
   (standing, disk, process) => {
     const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
     bench.step(2, TOLD);
@@ -56,7 +56,7 @@ test('a server writes its ticket (consent to a membership change) to disk before
   expect(others).toEqual([]);
 });
 
-test('a member of a later generation gets no promise and no vote', () => {
+test('a server gives no promise and no vote to a peer with a newer cluster membership than its own', () => {
   const bench = server('first');
   const later = { ...NEW, server: 2 };
   expect(bench.sendRequest(2, { type: 'Prepare', ballot: later, from: 1 })).toMatchObject({
@@ -68,7 +68,7 @@ test('a member of a later generation gets no promise and no vote', () => {
   expect(bench.replica.view().behind).toBe(1);
 });
 
-test('a candidate requests a pre-vote again as soon as a member enters the new generation', () => {
+test('a candidate repeats its pre-vote request as soon as a peer adopts the new cluster membership', () => {
   const bench = server('first');
   bench.step(2, TOLD);
   const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0, busy: false });
@@ -111,6 +111,6 @@ test.each([
   expect(bench.replica.view().role).toBe('follower');
 });
 
-test('a formatted ballot is prefixed with its generation, except in generation 0', () => {
+test('a printed ballot is prefixed with the number of membership changes, unless there were none', () => {
   expect([OLD, NEW].map(showBallot)).toEqual(['1.2', '1:1.4']);
 });

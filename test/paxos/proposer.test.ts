@@ -3,7 +3,7 @@ import { accepted, Bench, ballot, ofType, sent } from './bench';
 const acceptsOf = (effects: Parameters<typeof sent>[0]) =>
   sent(effects, 'Accept').map(({ round, value }) => `${round}:${Buffer.from(value).toString() || 'nop'}`);
 
-describe('the proposer', () => {
+describe('a Paxos proposer', () => {
   test('when idle sends an Accept at once, but counts its own vote only after the disk write', () => {
     const bench = new Bench();
     const own = bench.lead();
@@ -154,7 +154,7 @@ describe('the proposer', () => {
     expect(bench.ignored('backlog full')).toBe(1);
   });
 
-  test('limits the number of tiny commands, too', () => {
+  test('limits the number of queued commands, even if they are tiny', () => {
     const bench = new Bench({ limits: { backlogBytes: 1000, batchBytes: 1000 } });
     bench.lead();
     bench.propose('a');
@@ -164,7 +164,7 @@ describe('the proposer', () => {
     expect(bench.replica.proposer.backlogBytes(1)).toBeLessThan(20);
   });
 
-  test('first proposes what phase 1 found, with Nops in the gaps, and then new commands', () => {
+  test('first proposes the values found in phase 1, with no-ops in the gaps, and then new commands', () => {
     const bench = new Bench({ limits: { windowRounds: 4, pipelineRounds: 2 } });
     const own = bench.becomeCandidate();
     const before = bench.done.length;

@@ -103,8 +103,8 @@ describe('a server with an empty disk', () => {
   });
 });
 
-describe('a recovering server', () => {
-  test('continues in the same incarnation after a restart, and asks for what is not committed', () => {
+describe('a server that is recovering from data loss', () => {
+  test('keeps its incarnation number after a restart, and requests only the uncommitted rounds', () => {
     const bench = recovering();
     expect(sent(bench.flush(), 'Recover')).toEqual([recover(2), recover(2)]);
   });
@@ -134,7 +134,7 @@ describe('a recovering server', () => {
     expect(sent(bench.flush(), 'Accepted')).toEqual([]);
   });
 
-  test('reads every page, and counts an answer after the last one', () => {
+  test("fetches every page of a peer's reply, and counts the reply only after the last page", () => {
     const bench = recovering();
     const vector = [2, 1, 1];
     bench.step(3, told(2, vector));
@@ -198,7 +198,7 @@ describe('a recovering server', () => {
     expect(requestsTo(bench.wait(80), 'RequestValue')).toEqual([2]);
   });
 
-  test('meanwhile learns what is committed, and answers others', () => {
+  test("still learns committed values, and answers its peers' requests", () => {
     const bench = recovering();
     bench.step(2, { type: 'Values', from: 0, values: [accepted(0, ballot(1, 2), 'a')], committed: 1, first: 0 });
     expect(bench.committed).toEqual(['a']);
@@ -373,10 +373,10 @@ describe('a server that gets a Recover request from a peer that lost its data', 
   });
 });
 
-describe('when too many servers lost their memory', () => {
+describe('when too many servers have lost their data,', () => {
   const lost = (standing: VoterStanding = 'recovering') => told(2, [2, 2, 1], { standing });
 
-  test('f+1 servers without memory halt once, and say what to do', () => {
+  test('the f+1 affected servers halt, and tell the operator once what to do', () => {
     const bench = recovering();
     for (let times = 0; times < 4; times += 1) {
       bench.step(2, lost());
@@ -495,7 +495,7 @@ describe('a cluster', () => {
   });
 });
 
-test('a candidate steps down if it learns of a later incarnation of its own', () => {
+test('a candidate steps down if a peer knows a higher incarnation number for it than its own', () => {
   const bench = new Bench({ state: { standing: 'voter', incarnation: 1, vector: [1, 1, 1] } });
   const own = bench.becomeCandidate();
   bench.promise(2, own, [], { vector: [2, 1, 1] });
@@ -507,7 +507,7 @@ test('a candidate steps down if it learns of a later incarnation of its own', ()
   expect(sent(bench.done, 'Accept')).toEqual([]);
 });
 
-test('a voter stops voting if it learns of a later incarnation of its own, which may have voted', () => {
+test('a server stops voting if a peer knows a higher incarnation number for it than its own', () => {
   const bench = new Bench({ state: { standing: 'voter', incarnation: 1, vector: [1, 1, 1] } });
   bench.flush();
   bench.step(2, { type: 'Accepted', ballot: ballot(5, 2), rounds: [], vector: [2, 1, 1], votes: 0 });
@@ -584,7 +584,7 @@ describe('a server that starts with its data', () => {
     },
   );
 
-  test('is told by a peer the ballot of its own earlier Prepare', () => {
+  test('learns from a peer the ballot of a Prepare that it sent before the restart', () => {
     const bench = new Bench();
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));

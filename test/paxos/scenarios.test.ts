@@ -27,7 +27,7 @@ const DASHES = '----';
 
 const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 
-test.each(files)('the scenario %s gives its recorded trace', (name) => {
+test.each(files)('the Paxos scenario %s produces its recorded message trace', (name) => {
   const path = join(FOLDER, name);
   const written = readFileSync(path, 'utf8');
   const played = play(written);
@@ -35,7 +35,7 @@ test.each(files)('the scenario %s gives its recorded trace', (name) => {
   else expect(played).toBe(written);
 });
 
-test('scenario files are found', () => {
+test('the folder of Paxos scenarios is not empty', () => {
   expect(files.length).toBeGreaterThanOrEqual(8);
 });
 

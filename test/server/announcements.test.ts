@@ -73,7 +73,7 @@ test("an announcements room refuses a member's batch of messages, and a post by 
   expect([new Set(codes), scene.lastEvent()?.text]).toEqual([new Set(['announcements']), 'news']);
 });
 
-test('a member reacts, replies with a text or a file, and edits the reply, unless they are muted', () => {
+test('in an announcements room, a member can react, reply with a text or file, and edit the reply, unless muted', () => {
   const scene = new Scene();
   const commands: Command[] = [
     { type: 'react', room, index: 1, emoji: '👍', on: true },

@@ -94,7 +94,7 @@ test("bots share their owner's rate limits, and do not slow down the owner's inv
   expect(done.get(HONEST)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);
 });
 
-test('a bot with a budget of its own has the full rate of a session', () => {
+test("a bot with its own budget gets a full rate limit, instead of sharing its owner's", () => {
   const crowd = new Crowd();
   crowd.does(ADMIN, { type: 'set-bot-budget', nick: nickOf(10), own: true });
   expect(crowd.race(crowd.greedy).get(10)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);

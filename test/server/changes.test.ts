@@ -301,7 +301,7 @@ test('a late duplicate of an erased post triggers another erasure', async () => 
   expect(scene.effects.filter((one) => one.type === 'files' && one.task.call === 'erase')).toHaveLength(2);
 });
 
-describe('a deleted text that a program sends again is erased again', () => {
+describe('a deleted text that a bot resends is erased from disk again', () => {
   const once: Command = {
     type: 'once',
     key: 'a'.repeat(32),
@@ -320,7 +320,7 @@ describe('a deleted text that a program sends again is erased again', () => {
   test.each([
     ['once', () => once],
     ['advance', advance],
-  ])('when it is wrapped in `%s`', async (_, carrier) => {
+  ])('when it is nested in the command `%s`', async (_, carrier) => {
     const scene = new Scene({ erasePauseMs: 0 }).does(BOB, { type: 'add-consumer', name: 'main' });
     const command = carrier(scene.core.status().position);
     scene.does(ANN, say('before')).does(BOB, command);

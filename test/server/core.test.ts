@@ -4,7 +4,7 @@ import { eventsOf } from '../../src/chat/messages/events';
 import { openRequest, salt, sessionId } from '../people';
 import { LIMITS, ServerHarness, say } from './harness';
 
-test('the welcome has everything that a client needs to resume its session', () => {
+test("the server's welcome message has everything that a client needs to resume its session", () => {
   const server = new ServerHarness();
   server.assign(7);
   server.open(7, 1, 'alice');
@@ -118,7 +118,7 @@ test('repeated commands have the same outcome, and are posted once', () => {
   ).toHaveLength(1);
 });
 
-test('repeated commands whose outcome the client knows are not proposed forever', () => {
+test('resent commands whose results the client has already confirmed are not proposed forever', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.submit(7, 1, 2, [say('one')]);
@@ -182,7 +182,7 @@ test('a caught-up client keeps getting live events after a duplicate `open`', ()
   expect(server.toldTo(7, 'deliver')).toHaveLength(length + 1);
 });
 
-test('a position in another log is refused with its own error code', () => {
+test('a client that resumes with a position from a different log is refused with a specific error code', () => {
   const server = new ServerHarness();
   server.assign(7);
   const resumed = { nick: 'alice', position: 9, logId: '00'.repeat(8), resume: true };
@@ -199,7 +199,7 @@ test('a request that cannot be decoded gets an answer, and changes nothing', () 
   expect(server.core.status().digest).toBe(before.digest);
 });
 
-test('a session that is opened on a second assignment leaves the first one', () => {
+test('a session that is reopened on a second connection is detached from the first', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.assign(8);
@@ -248,7 +248,7 @@ test('when the clock of a single server jumps, no room loses messages and nobody
   expect(told.filter(({ online }) => !online)).toEqual([]);
 });
 
-test('a request on an unknown assignment sends the client back to the balancer', () => {
+test('a request from a client that is not assigned to this server sends it back to the balancer', () => {
   const server = new ServerHarness();
   server.request(99, { type: 'read', after: 0 });
   expect(server.effects).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 99 } });
@@ -321,7 +321,7 @@ test('if a message with commands is lost, the client only has to send them again
   expect(lines).toEqual(['', 'first', 'second']);
 });
 
-test('a client that opens its session on another assignment is counted once', () => {
+test('a client that reopens its session on another connection is counted once', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   for (let assignment = 8; assignment < 18; assignment += 1) {
@@ -366,7 +366,7 @@ test('a client that posts too fast is told so, and all its messages are posted i
   expect(server.toldTo(7, 'error')).toEqual([]);
 });
 
-test('one assignment may open a limited number of sessions, one after the other', () => {
+test('one connection may open only a limited number of sessions in a row', () => {
   const server = new ServerHarness();
   server.assign(7);
   const nonce = server.nonce(7);
@@ -386,7 +386,7 @@ test('one assignment may open a limited number of sessions, one after the other'
   expect(length).toBeLessThanOrEqual(12);
 });
 
-test('a group with more commands than clients may send at once is refused', () => {
+test('a batch with more commands than a client may send at once is refused', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
   server.submit(
@@ -470,7 +470,7 @@ describe('a server with a budget of one query per tick', () => {
     expect(server.toldTo(7, 'history')).toHaveLength(1);
   });
 
-  test('does not delay a command that needs a lookup', () => {
+  test('does not delay a command that needs to look up a message', () => {
     const server = withQueries(2);
     server.submit(7, 1, 2, [{ type: 'delete', room: 'lobby', index: 1 }], 1);
     expect(server.toldTo(7, 'failed')).toHaveLength(1);

@@ -108,7 +108,7 @@ class Cluster {
 describe.each([
   ['the leader', 1],
   ['a follower', 2],
-])("the log's time ignores one wrong clock of three, that of %s", (_, id) => {
+])('log timestamps ignore one wrong clock of three, that of %s,', (_, id) => {
   test.each([60 * DAY_MS, -60 * DAY_MS])('when the clock is %d ms ahead', (aheadMs) => {
     const cluster = new Cluster(3);
     cluster.server(id).aheadMs = aheadMs;

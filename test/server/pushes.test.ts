@@ -81,7 +81,7 @@ const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ t
 const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
 const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
 
-describe('a message is pushed', () => {
+describe('a message causes a push notification', () => {
   test.each([
     ['mentions', ['lobby: Bob: look', '@ann: psst']],
     ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
@@ -108,7 +108,7 @@ describe('a message is pushed', () => {
     expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
   });
 
-  test('for @here only while online', () => {
+  test('for @here only while the recipient is online', () => {
     const story = new Story().does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
@@ -204,7 +204,7 @@ describe('access control for push notifications', () => {
   });
 });
 
-describe('while the person is active, a push waits', () => {
+describe('while the recipient is active on a device, a push notification waits', () => {
   test.each<[string, (story: Story) => unknown]>([
     ['has been idle for a while', (story) => story.pass(ACTIVE_MS)],
     ['has left a screen that goes dark much later', (story) => story.pass(ACTIVE_MS).active(false)],

@@ -37,7 +37,7 @@ interface Said {
   text: string;
 }
 
-test('a search finds what a scan of the present texts finds, newest first', async () => {
+test('an indexed search returns the same messages as a linear scan, newest first', async () => {
   const property = fc.asyncProperty(
     fc.array(fc.tuple(step, query), { size: 'medium', maxLength: 60 }),
     async (steps) => {
@@ -184,7 +184,7 @@ describe('in a cluster', () => {
     });
   });
 
-  test('while an index cannot be built, answers say so, and posts go on', async () => {
+  test('while the search index cannot be built, search results say so, and posting still works', async () => {
     const { cluster, leader } = await withMessages();
     const broken = jest
       .spyOn(cluster.index(leader), 'run')

@@ -111,12 +111,12 @@ const bad: readonly (readonly [string, Partial<History>, string])[] = [
     'a saw index 1 of attic, where it had not come',
   ],
   [
-    'a hole in a page',
+    'a gap in a history page',
     { transcripts: [{ ...seen('a', ...shown), pages: [page(true, message(5, 1, 'a1'), message(7, 3, 'a2'))] }] },
     'a page of a has index 3 of lobby after 1',
   ],
   [
-    'a page without its beginning',
+    'a history page without its start',
     { transcripts: [{ ...seen('a', ...shown), pages: [page(false, message(6, 2, 'b1'))] }] },
     'a page of a has index 2 of lobby after 0',
   ],

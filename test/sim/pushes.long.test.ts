@@ -14,7 +14,7 @@ const READERS = ['stuck', 'ann', 'bob', 'cy'];
 const MESSAGES = 8;
 const SEEDS = Array.from({ length: Number(process.env.PUSH_SEEDS ?? 3) }, (_, at) => at + 1);
 
-test.each(SEEDS)('no push is missed, and one service that hangs holds up no other: seed %d', async (seed) => {
+test.each(SEEDS)('no push is missed, and a hanging push service delays no other (seed %d)', async (seed) => {
   const run = new PushRun(seed);
   const { cluster, plan, pushed } = run;
   for (const place of [0, 1]) run.startGateway(place);

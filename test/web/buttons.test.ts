@@ -101,7 +101,7 @@ test('each slash command has a button in a dialog, or is listed as an exception'
   expect(missing).toEqual([]);
 });
 
-test('each replicated command is sent by a dialog, or is listed as an exception', () => {
+test('each chat command can be sent from a dialog of the web app, or is listed as an exception', () => {
   const all = readdirSync(DIALOGS).map(textOf).join('\n');
   const isSent = (type: string) => new RegExp(`\\b(post|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
   const types = GroupCommand.members.map(({ type }) => type as string);

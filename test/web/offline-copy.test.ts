@@ -35,7 +35,7 @@ test('cached rooms and messages are restored in order, and the messages are drop
   expect(shown(hear(withoutOfflineCopy(offline), [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
 });
 
-test('the last open room is not rejoined, because that would recreate a deleted room', () => {
+test('the web app does not rejoin its last open room at startup, which would recreate a deleted room', () => {
   const offline = withOfflineCopy(fresh(), kept(hear(fresh(), [welcome(['lobby', 'dev'])])));
   expect(run(offline, say('dev', 'late', 'message')).effects).toMatchObject([{ command: { text: 'late' } }]);
   expect(onEvent(offline, welcome([])).effects).toEqual([]);

@@ -42,7 +42,7 @@ test('a damaged zip file is refused', async () => {
   await expect(importZip(false, (zip) => zip.replace('hello', 'jello'))).rejects.toThrow('05-17.json: is damaged');
 });
 
-test('a dry run gives the same report, and a symbolic link is refused', async () => {
+test('a dry run of an import gives the same report as a real one, and a symbolic link is refused', async () => {
   const [{ from, report: expected }, report] = [await imported(FILES), new ImportReport()];
   await dryRun(from, { ...OPTIONS, report });
   expect(report.lines()).toEqual(expected);
@@ -65,7 +65,7 @@ test.each([
   });
 });
 
-test('a list is parsed as JSON.parse does it, and no prefix of it is accepted', () => {
+test('the streaming parser reads a JSON array as JSON.parse does, and rejects a truncated one', () => {
   const parsed = (json: string) => [...parseList(z.unknown(), Buffer.from(json), 'file')];
   fc.assert(
     fc.property(fc.array(fc.jsonValue()), fc.nat(2), fc.nat(), (list, indent, cut) => {

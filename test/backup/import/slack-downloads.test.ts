@@ -54,13 +54,13 @@ test.each([
   ['too large', new Response('x'.repeat(11))],
   ['no longer', status(404)],
   ['failed', new Response(new ReadableStream({ pull: (stream) => stream.error(new Error('reset')) }))],
-])('a response that is not the file is not kept: %s', async (why, response) => {
+])('a Slack file download that fails with "%s" is not cached', async (why, response) => {
   const { get, folder } = slackWith([response]);
   expect(await get()).toMatch(why);
   expect(await slackWith([new Response('hi')], folder).get()).toBe('content: hi');
 });
 
-test('an unreachable host is given up', async () => {
+test('a Slack import stops downloading from an unreachable host', async () => {
   const { get, log, downloads } = slackWith([]);
   for (let file = 0; file < 20; file += 1) await get();
   expect([log.filter((one) => typeof one === 'string').length, downloads.isIncomplete]).toEqual([16, true]);

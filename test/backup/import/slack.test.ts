@@ -161,7 +161,7 @@ test('reactions are imported with their message, and those of unlisted users are
   expect(report).toContain('reactions: 4 read, 2 imported, 2 skipped');
 });
 
-test('people keep their profiles, and gain no rights', async () => {
+test('people imported from Slack keep their profiles, and gain no rights', async () => {
   const user = (name: string, more: object) => ({ id: name, name, team_id: 'T1', ...more });
   const profile = { display_name: '', real_name: 'Ann Lee', title: 'Cook', email: 'Ann@example.org' };
   const twin = { email: 'twin@example.org' };
@@ -228,7 +228,7 @@ test('imported replies and reactions keep their targets despite missing, repeate
   await fc.assert(property, { numRuns: 15 });
 });
 
-test('a room keeps its latest pins', async () => {
+test('a room imported from Slack keeps its latest pins', async () => {
   const { chat, report } = await imported({
     'users.json': users,
     'channels.json': [{ id: 'C1', name: 'a', pins: [{ id: '1715938250.0', user: 'U1' }, { id: '1.0' }] }],
@@ -326,7 +326,7 @@ test("the workspaces of an Enterprise Grid are imported without access to each o
   expect(report).toContain('  2 as private rooms, since the export has several workspaces');
 });
 
-test('a later run uses the finished downloads, even without a token', async () => {
+test('a repeated Slack import reuses the finished downloads, even without a token', async () => {
   const files = {
     'users.json': users,
     'channels.json': [{ id: 'C1', name: 'a' }],

@@ -288,7 +288,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.options]).toEqual([['hall'], ['archived']]);
   });
 
-  test('an export from before 0.3.0 is refused in one line that names the way forward', async () => {
+  test('an export from before 0.3.0 is refused with a one-line error that says what to do', async () => {
     const all = jsonl(
       { type: 'synod', version: 1 },
       { type: 'person', nick: 'ann', role: 'operator' },
@@ -473,7 +473,7 @@ describe('in JSON Lines exports and imports,', () => {
     await expect(imported({ all })).rejects.toMatchObject({ status: 65, message: expect.stringContaining(what) });
   });
 
-  test('a folder must be a Slack export', async () => {
+  test('a folder that is not a Slack export is refused', async () => {
     await expect(imported({ 'a.jsonl': jsonl(message({})) })).rejects.toThrow('is not a Slack export');
   });
 
@@ -492,7 +492,7 @@ test('sorting on disk gives what a stable sort in memory gives', () => {
   expect([...sorter.sorted()]).toMatchObject(items.sort((a, b) => a.key - b.key));
 });
 
-test('a line may be longer than the read buffer, up to a limit', () => {
+test("the import's line reader accepts a line longer than its buffer, up to a limit", () => {
   const file = path.join(newFolder(), 'file');
   const lines = ['a', '€'.repeat(100_000), '', 'b'];
   writeFileSync(file, lines.join('\n'));

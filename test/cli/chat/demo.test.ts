@@ -10,7 +10,7 @@ import { view } from '../../../src/client/terminal/view/view';
 const parent = mkdtempSync(path.join(os.tmpdir(), 'synod-demos-'));
 afterAll(() => rmSync(parent, { recursive: true }));
 
-test('a wrong flag is refused before anything is created', async () => {
+test('synod demo refuses an invalid flag before it creates anything', async () => {
   const before = readdirSync(os.tmpdir());
   await expect(demo({ nick: 'a b' })).rejects.toMatchObject({ status: 2 });
   expect(readdirSync(os.tmpdir()).filter((name) => /^synod-\w{6}$/.test(name) && !before.includes(name))).toEqual([]);

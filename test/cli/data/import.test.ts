@@ -45,7 +45,7 @@ test.each([
   },
 );
 
-test('the folders of all hosts get the same snapshot, and one host cannot import alone', async () => {
+test('an import writes the same snapshot for all hosts, and is refused for only one of them', async () => {
   const [out, { from }] = [newFolder(), await imported(FILES)];
   await init({ hosts: 'h1,h2,h3', basePort: 7400, out });
   const flags = { config: out, me: 'ann', download: false };

@@ -25,14 +25,11 @@ test.each([
   ['remove', 'b c', '2 3'],
   ['add', 'c d', '3=c:7402 6=d:7402'],
   ['replace', '3 9=d:7420', '3 9=d:7420'],
-])(
-  'synod members with the action %s and the hosts %s picks the servers %s, without reusing an ID',
-  (action, words, expected) => {
-    expect(serverWordsOf(action, words.split(' '), config, [1, 2, 3, 5]).join(' ')).toBe(expected);
-  },
-);
+])('"synod members %s %s" resolves the host names to the server IDs and addresses %s', (action, words, expected) => {
+  expect(serverWordsOf(action, words.split(' '), config, [1, 2, 3, 5]).join(' ')).toBe(expected);
+});
 
-test('a host without a server cannot leave', () => {
+test('removing a host that runs no server is refused', () => {
   expect(() => serverWordsOf('remove', ['d'], config, [1, 2, 3])).toThrow('d: has no server');
 });
 

@@ -84,7 +84,7 @@ const CHANGES: readonly (readonly [string, number, (servers: Written['servers'])
 ];
 
 test.each(CHANGES)(
-  'commands refuse a configuration with %s before anything is written',
+  'commands refuse a server list that was edited by hand to have %s, before writing anything',
   async (_, size, edit, words) => {
     await begun(size);
     const before = readFileSync(config, 'utf8');
@@ -120,7 +120,7 @@ test.each([
   ['5=127.0.0.1:40004', 'server 2 has that port or the next one; choose two free ports'],
   ['5=127.0.0.1:39999', 'a balancer has that port or the next one; choose two free ports'],
   ['5=127.0.0.1', 'write it like 4=node4:7420'],
-])('after an unfinished change, the refusal of %s names the next step', async (newcomer, nextStep) => {
+])('during a membership change, the new server %s is refused with the advice "%s"', async (newcomer, nextStep) => {
   await init({ servers: 3, basePort: 40_000, out });
   const written = JSON.parse(readFileSync(config, 'utf8')) as Written;
   const unfinished = {
@@ -140,7 +140,7 @@ test("a hand-edited member list is also detected on a host with only one server'
   expect(await otherMembers(loadConfig(config))).toMatch(/put those ids back, and change them with synod members/);
 });
 
-test('folders of other clusters, and those without an identity, are ignored', async () => {
+test('the check of the member list ignores data folders of other clusters, and those without an identity', async () => {
   await begun(3);
   change((servers) => [...servers, another(4), another(5)]);
   expect(await otherMembers({ ...loadConfig(config), cluster: 'other' })).toBeUndefined();

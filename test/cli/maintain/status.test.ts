@@ -32,18 +32,18 @@ test("synod status shows the balancer's state, clients, servers, uptime and proc
   expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 61 s   pid 7');
 });
 
-test('several balancers are shown with their ids', async () => {
+test('synod status lists several balancers with their IDs', async () => {
   const lines = showReport(await fetchReport(ofTwo, answering(INFO)));
   expect(lines.slice(1, 3).map((line) => line.split('   ')[0])).toEqual(['balancer 1 serving', 'balancer 2 serving']);
 });
 
-test('the balancer of another cluster is reported as such', async () => {
+test('synod status reports a balancer that belongs to another cluster', async () => {
   const report = await fetchReport(config, answering({ ...INFO, cluster: 'theirs' }));
   expect(report.balancer).toEqual({ id: 1, phase: 'other-cluster', cluster: 'theirs' });
   expect(showReport(report)[1]).toMatch(/^balancer belongs to another cluster, theirs;/);
 });
 
-test('a server that cannot reach its own address uses its own status', async () => {
+test('a server that cannot reach its own address reports its status from memory', async () => {
   const { servers } = await fetchReport(config, answering(INFO), { servers: true, balancer: false }, server(2));
   expect(servers.map(({ state }) => state)).toEqual(['unreachable', 'follower', 'unreachable']);
 });

@@ -143,7 +143,7 @@ function flip(file: string): void {
   writeFileSync(file, bytes);
 }
 
-test('three intact folders agree', async () => {
+test('synod verify finds that three intact folders agree', async () => {
   await filled();
   const report = await verified();
   expect(report).toMatchObject({ ok: true, problems: [] });
@@ -192,7 +192,7 @@ describe('if nothing is wrong, verify reports', () => {
   });
 });
 
-test('finds a committed round whose value is missing', async () => {
+test('synod verify finds a committed round whose value is missing', async () => {
   const folder = configure();
   for (const id of SERVERS) {
     await fill(folder, id, id === 2 ? accepted(OLDER, 250).concat(accepted(251, rounds.length)) : undefined);
@@ -209,7 +209,7 @@ test.each([
   ['committed on one, and accepted by the other in the same ballot', lagging, BALLOT, false],
   ['committed on one, and accepted by the other in a higher ballot', lagging, higher, false],
   ['committed on one, and accepted by the other in a lower ballot', lagging, { counter: 0, server: 1 }, true],
-])('reports different values for a round only if Paxos forbids them: %s', async (_, state, ballot, ok) => {
+])('synod verify reports different values for a round only if Paxos forbids them: %s', async (_, state, ballot, ok) => {
   const folder = configure();
   for (const id of SERVERS) {
     await fill(folder, id);
@@ -219,7 +219,7 @@ test.each([
   expect((await verified()).problems).toEqual(pairs);
 });
 
-test('finds different snapshots of one round', async () => {
+test('synod verify finds servers with different snapshots of the same round', async () => {
   const folder = await filled();
   for (const at of [1, 0]) rmSync(fileOf(folder, 1, 'snapshots', at));
   const storage = await opened(folder, 1);
@@ -231,7 +231,7 @@ test('finds different snapshots of one round', async () => {
   expect((await verified()).problems.toSorted()).toEqual(pairs.toSorted());
 });
 
-test.each(['history', 'snapshots'] as const)('finds a flipped bit in a file of the %s', async (kind) => {
+test.each(['history', 'snapshots'] as const)('synod verify finds a flipped bit in a file of the %s', async (kind) => {
   for (const at of [0, 1]) {
     const folder = await filled();
     const file = fileOf(folder, 3, kind, at);
@@ -254,7 +254,7 @@ test('repair is refused in a cluster of several servers, which recover from each
   expect(readdirSync(path.join(folder, '2'), { recursive: true }).sort()).toEqual(before);
 });
 
-test('finds a missing segment', async () => {
+test('synod verify finds a missing history segment', async () => {
   const folder = await filled();
   const file = fileOf(folder, 2, 'history', 0);
   rmSync(file);
@@ -265,7 +265,7 @@ test('finds a missing segment', async () => {
   expect(others).toEqual([]);
 });
 
-test('accepts a history from which retention has deleted messages since the last snapshot', async () => {
+test('synod verify accepts a history from which retention has deleted messages since the last snapshot', async () => {
   const folder = configure();
   const retain = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true } as const;
   const group = { type: 'group', session: SESSION, firstSeq: MESSAGES + 2, settled: 0, commands: [retain] } as const;
@@ -286,7 +286,7 @@ test('accepts a history from which retention has deleted messages since the last
   expect(await verified()).toMatchObject({ ok: true });
 });
 
-test('reports a missing folder', async () => {
+test('synod verify reports a missing data folder', async () => {
   const folder = await filled();
   rmSync(path.join(folder, '2'), { recursive: true });
   const [problem] = (await verified()).problems;

@@ -62,7 +62,7 @@ test.each([
   ['older than the last membership change', [1, 2, 3], { generation: 0 }],
   ['now describes another cluster', [1, 2, 3], { cluster: 'other' }],
   ['changed without synod members', [1, 2, 4], { founders: undefined }],
-])('a changed configuration is ignored with a warning: %s', async (expected, ids, more) => {
+])('a changed configuration file is ignored with the warning "%s"', async (expected, ids, more) => {
   const { write, check, seen, warnings } = await following();
   write(ids, more);
   await check();
@@ -79,7 +79,7 @@ test('a new server whose address is corrected between two reads of the file is r
   expect([seen, warnings()]).toEqual([['1, 2, 3, 4', '1, 2, 3', '1, 2, 3, 4'], []]);
 });
 
-test('a new address needs a restart, and the log says so', async () => {
+test('a changed address in the configuration logs that a restart is needed', async () => {
   const { write, check, warnings } = await following();
   write([], { servers: [serverOf(1), serverOf(2), serverOf(3, 42_000)] });
   await check();

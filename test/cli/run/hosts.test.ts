@@ -33,7 +33,7 @@ test("the first start refuses another host's folder and an unknown name, and a l
   await refuseWrongHost(configIn('c'));
 });
 
-test('a host behind NAT, where no name leads to an interface, may start', async () => {
+test('a host behind NAT may start, although no configured name resolves to one of its interfaces', async () => {
   await init({ hosts: 'x,y,z', admin: 'A'.repeat(43), basePort: 7400, out: at('nat') });
   await refuseWrongHost(configIn('nat/y'));
 });

@@ -47,7 +47,7 @@ test("the user who runs init gets the admin's key, despite a leftover key for a 
   expect(keyText(signerFor(flags, targetOf({ config })).key)).toBe(loadConfig(config).access.firstAdmin);
 });
 
-test.each([1, 3, 5, 7])('a new cluster of %i can be loaded, and its data folders are empty', async (servers) => {
+test.each([1, 3, 5, 7])('synod init creates a valid cluster of %i servers with empty data folders', async (servers) => {
   const out = path.join(next(), 'below');
   const told = await init({ servers, basePort: 40_000, out });
   const file = path.join(out, 'cluster.json');
@@ -68,7 +68,7 @@ test.each([1, 3, 5, 7])('a new cluster of %i can be loaded, and its data folders
   await storage.close();
 });
 
-test('the printed commands can be pasted into a shell', async () => {
+test('the commands that synod init prints can be pasted into a shell', async () => {
   const out = path.join(next(), "it's mine");
   expect(await init({ servers: 1, basePort: 40_000, out })).toContain(
     `synod run --config '${path.join(out, 'cluster.json').replace("'", "'\\''")}'\n`,
@@ -90,7 +90,7 @@ test.each([
   expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstAdmin, anonymousUsers: false });
 });
 
-test('an existing configuration is not overwritten', async () => {
+test('synod init does not overwrite an existing configuration', async () => {
   const out = next();
   mkdirSync(out);
   writeFileSync(path.join(out, 'cluster.json'), 'mine');
@@ -109,7 +109,7 @@ test('a new cluster does not get the data of an older one', async () => {
   expect(readdirSync(out)).toEqual(['server-2']);
 });
 
-test.each([0, 2, 4, 9, 1.5])('%d servers are a usage error', async (servers) => {
+test.each([0, 2, 4, 9, 1.5])('synod init with %d servers is a usage error', async (servers) => {
   const out = next();
   const { status, message } = await failure(init({ servers, basePort: 40_000, out }));
   expect([status, message]).toEqual([2, `--servers ${servers}: a cluster can have 1, 3, 5, 7 servers`]);
@@ -128,7 +128,7 @@ test('an invalid cluster name is a usage error', async () => {
   expect([status, message]).toEqual([2, expect.stringMatching(/^--cluster a b: allowed: a name of/)]);
 });
 
-test('a folder that cannot be created is reported', async () => {
+test('synod init reports a folder that it cannot create', async () => {
   const file = next();
   writeFileSync(file, '');
   for (const out of [file, path.join(file, 'below'), '/proc/synod']) {

@@ -67,7 +67,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-describe('supervise', () => {
+describe('the process supervisor', () => {
   const all: Running[] = [];
   const supervised = (args: readonly string[], env: Record<string, string> = {}) => {
     const one = new Running(process.execPath, [...SUPERVISE.slice(1), ...args], env);
@@ -117,7 +117,7 @@ describe('supervise', () => {
     expect(one.named('started')).toHaveLength(3);
   });
 
-  it.each([0, 2, 78])('does not start again after status %d, and exits with it', async (status) => {
+  it.each([0, 2, 78])('passes on the exit status %d without a restart', async (status) => {
     const one = supervised(['exit', String(status)]);
     expect(await one.ended).toBe(status);
     expect(one.named('started')).toHaveLength(1);
@@ -239,7 +239,7 @@ describe('supervise', () => {
     rmSync(path.dirname(log), { recursive: true });
   });
 
-  it('survives the terminal if it was started in its background', async () => {
+  it('keeps running after its terminal closes if it was started in the background', async () => {
     const log = path.join(mkdtempSync(path.join(tmpdir(), 'synod-')), 'log');
     const said = (event: string) => new RegExp(`"${event}","pid":(\\d+)`).exec(readFileSync(log, 'utf8'))?.[1];
     writeFileSync(log, '');

@@ -19,7 +19,7 @@ test.each([
   ['yesterday 14:05', { type: 'time', time: at(2026, 10, 22, 14, 5) }],
   ['2026-02-28', { type: 'time', time: at(2026, 1, 28) }],
   ['2026-02-28 23:59', { type: 'time', time: at(2026, 1, 28, 23, 59) }],
-])('parses %s as a location in the history', (text, place) => {
+])('/goto accepts %s as a message number, position, link or time', (text, place) => {
   expect(parsePlace(text, NOW)).toEqual(place);
 });
 
@@ -39,7 +39,7 @@ test.each([
   '1e3',
   '1 2',
   'yesterday14:05',
-])('rejects "%s" as a location in the history', (text) => {
+])('/goto rejects the invalid target "%s"', (text) => {
   expect(parsePlace(text, NOW)).toBeUndefined();
 });
 

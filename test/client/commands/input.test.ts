@@ -32,7 +32,7 @@ function problem(message: string) {
 
 const query = (what: string, args: object) => ({ type: 'query', query: { type: 'query', what, args } });
 
-describe('a line typed in #lobby', () => {
+describe('the chat input parser', () => {
   test.each([
     ['hello', say('lobby', 'hello')],
     ['  two  words ', say('lobby', '  two  words ')],
@@ -137,7 +137,7 @@ describe('a line typed in #lobby', () => {
     ['/retain 90m', retain({ ageMs: 90 * 60_000 })],
     ['/retain forever', retain({})],
     ['/topic -', command({ type: 'topic', room: 'lobby', text: '' })],
-  ])('is parsed into the action that it stands for: %s', (line, expected) => {
+  ])('turns the typed line "%s" into the matching command, post or usage error', (line, expected) => {
     expect(parseInput(line, 'lobby', 'window')).toEqual(expected);
   });
 });
@@ -187,7 +187,7 @@ test('a direct conversation has no topic', () => {
   });
 });
 
-test('without a room nothing is posted', () => {
+test('text typed while no room is open is not posted', () => {
   for (const line of ['hello', '/me waves', '/topic x', '/retain 1d', '/names', '/leave']) {
     expect(parseInput(line, '', 'window')).toEqual(problem('join a room first: /join NAME'));
   }
@@ -260,7 +260,7 @@ test('parsing never throws, whatever the input line', () => {
   );
 });
 
-describe('a JSON line', () => {
+describe('the parser of --json input', () => {
   function parsed(value: object | string) {
     return parseJsonInput(typeof value === 'string' ? value : JSON.stringify(value), 'lobby');
   }
@@ -337,7 +337,7 @@ describe('a JSON line', () => {
     ],
     ['plain words', { action: say('lobby', 'plain words'), id: '' }],
     ['/join dev', { action: command({ type: 'join', room: 'dev' }), id: '' }],
-  ])('parses %j', (value, expected) => {
+  ])('turns the object %j into the matching action', (value, expected) => {
     expect(parsed(value)).toEqual(expected);
   });
 
@@ -368,11 +368,11 @@ describe('a JSON line', () => {
     [{ type: 'post', text: 'hi', id: {} }, '', 'id has to be a string or a number'],
     [{ type: 'post', text: 'hi', id: 'x'.repeat(MAX_ID_UNITS + 1) }, '', `id has more than ${MAX_ID_UNITS} characters`],
     [{ type: 'join' }, '', 'room is missing'],
-  ])('rejects %j', (value, id, message) => {
+  ])('rejects the invalid input %j with an explanation', (value, id, message) => {
     expect(parsed(value)).toEqual({ action: problem(message), id });
   });
 
-  test('is rejected if it has a __proto__ field', () => {
+  test('rejects an object with a __proto__ field', () => {
     expect(parsed('{"type":"post","text":"hi","__proto__":{"room":"x"}}').action).toMatchObject({ type: 'problem' });
   });
 });

@@ -185,7 +185,7 @@ test('a typed /delete-room deletes messages only when it is entered again', asyn
   expect(told).toEqual([expect.stringMatching(requested), expect.stringMatching(requested)]);
 });
 
-test('lines follow their room to its new name, also if another room takes the old one', async () => {
+test('input lines are still posted to a renamed room, even if another room takes its old name', async () => {
   const [model, input] = [new ModelTransport(), new PassThrough()];
   const ended = run(input, { room: 'old' }, model);
   input.write('one\n/rename new\n');
@@ -283,7 +283,7 @@ describe('a headless client that reaches no server', () => {
   });
 });
 
-test('exits with status 1 and an explanation if the nick is taken', async () => {
+test('a headless client exits with status 1 and an explanation if the nick is taken', async () => {
   const model = new ModelTransport(2);
   const input = new PassThrough();
   const first = run(input, { stay: true }, model);

@@ -173,7 +173,7 @@ test('/help lists the commands', () => {
   expect(plainFormat(TIME).help('')).toMatch(/^\/join ROOM .*\n[\s\S]*\n$/);
 });
 
-describe('an ignored person', () => {
+describe('in --plain output, an ignored person', () => {
   const messages = [
     message({ nick: 'Bob', text: 'hi' }),
     message({ nick: 'zoe', text: 'ho' }),
@@ -188,7 +188,7 @@ describe('an ignored person', () => {
     expect(show(history, 'alice')).toBe('09:10 #lobby <zoe> ho\n');
   });
 
-  test('is left out of search results, which count the messages', () => {
+  test('is left out of search results and their count', () => {
     const { show } = plainFormat(TIME);
     show(ignoring('bob'), 'alice');
     const [rubbish, sense] = [message({ text: 'x rubbish' }), message({ nick: 'zoe', text: 'x' })];
@@ -219,7 +219,7 @@ describe('an ignored person', () => {
     expect(show({ type: 'history', room: AUDIT_ROOM, messages, more: false }, 'alice')).toContain('bob ban eve');
   });
 
-  test('is announced only if the list changes while the client is online', () => {
+  test('is announced only if the ignore list changes while the client is online', () => {
     const { show } = plainFormat(TIME);
     expect(show(ignoring('bob'), 'alice')).toBe('');
     show({ type: 'welcome', session: '', server: 1, nick: 'alice', person: 1, position: 0, rooms: [] }, 'alice');

@@ -67,7 +67,7 @@ class Log {
   }
 }
 
-test('events without replies advance the saved position in one batch, even during a slow handler', async () => {
+test('an event consumer saves its position once for many events without replies, even during a slow handler', async () => {
   const log = new Log();
   log.say('a', 'b', 'c', '!slow');
   log.copy(({ text }) => text === '!slow' && sleep(5000));
@@ -77,7 +77,7 @@ test('events without replies advance the saved position in one batch, even durin
   expect([log.position, log.advances, log.answers]).toEqual([4, 2, ['!slow']]);
 });
 
-test('a second instance stays on standby, and takes over when the first one stops', async () => {
+test('a second instance of an event consumer stays on standby, and takes over when the first one stops', async () => {
   const log = new Log();
   const [first, second] = [log.copy(), log.copy(() => sleep(10))];
   for (const text of ['!1', 'a', '!2', 'b', 'c', 'd', 'e', '!3']) {
@@ -93,7 +93,7 @@ test('a second instance stays on standby, and takes over when the first one stop
   expect(log.answers).toEqual(['!1', '!2', '!3', '!4', '!5']);
 });
 
-test('if another instance saves an earlier position first, the events after it are handled again', async () => {
+test('if another consumer instance saves an earlier position first, the events after it are handled again', async () => {
   const log = new Log();
   log.say('a', 'b', '!c');
   const { handled } = log.copy(() => {
@@ -103,7 +103,7 @@ test('if another instance saves an earlier position first, the events after it a
   expect([handled, log.answers]).toEqual([['a', 'b', '!c', 'b', '!c'], ['!c']]);
 });
 
-test('two instances with slow handlers reply to each event exactly once', async () => {
+test('two consumer instances with slow handlers reply to each event exactly once', async () => {
   const log = new Log();
   const texts = ['!1', '!2', 'a', '!3', '!4', '!5'];
   log.say(...texts);

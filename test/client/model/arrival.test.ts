@@ -41,8 +41,8 @@ describe('an incoming message costs two lookups by ID and one room update', () =
     ['with a mention', message({ room: 'Dev', index: 2, text: 'hi @alice' }), []],
     ['after a gap', message({ room: 'Dev', index: 9 }), ['query']],
     ['in a direct conversation', message({ room: '@Bob', index: 2 }), []],
-    ['for a join event', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
-  ])('in this case: %s', (_, message, wanted) => {
+    ['as a join event', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
+  ])('when it arrives %s', (_, message, wanted) => {
     const before = online();
     const key = findRoom(before, message.room)?.key ?? -1;
     jest.mocked(fold).mockClear();

@@ -9,7 +9,7 @@ const ofType = (client: TestClient, wanted: string) => client.effects().filter((
 const away = () => TestClient.online().focus(false);
 
 describe('mentions:', () => {
-  test('@channel in a large room is sent only at the second Enter', () => {
+  test('@channel in a large room is sent only after a second Enter confirms it', () => {
     const joins = Array.from({ length: 10 }, (_, at) =>
       roomEvent({ event: 'join', nick: `n${at}`, position: 10 + at }),
     );

@@ -6,7 +6,7 @@ import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/s
 import { message, roomEvent, sidebar } from '../events';
 import { TestClient } from './driver';
 
-test('s/old/new/ that corrects nothing stays in the input', () => {
+test('an s/old/new/ correction that matches no message is not sent, and stays in the input', () => {
   const client = TestClient.online().enter('s/other/else/');
   expect([client.effects(), client.chat.current.draft]).toEqual([[], 's/other/else/']);
 });
@@ -73,11 +73,11 @@ test('retention spares the first message after the deleted ones', () => {
   expect(dump(TestClient.online().hear(SECRET, sidebar({ floor: 1, read: 2 })))).toContain('secret');
 });
 
-test('an erasure spares what the person wrote after their account was recovered', () => {
+test('erasing a person keeps the messages that they wrote after their account was recovered', () => {
   expect(dump(TestClient.online().hear(SECRET, erasures(1)))).toContain('secret');
 });
 
-test('after an erasure, messages with reactions are fetched again, once, and four at a time', () => {
+test('after a person is erased, messages with reactions are refetched once, four at a time', () => {
   const client = TestClient.online();
   for (let index = 2; index <= 6; index += 1)
     client.hear(message({ index }), about('reaction', index, { emoji: '🎉', on: true, author: 7 }));

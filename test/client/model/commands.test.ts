@@ -112,7 +112,7 @@ test('a deleted room closes with a notice, and its draft is kept', () => {
   expect(client.notices.join('\n')).toMatch(/your draft in #dev is saved.*\n.*bob deleted #dev/);
 });
 
-test('a new password is on a line of its own', () => {
+test('a generated IRC password is printed on a line of its own', () => {
   const client = TestClient.online().hear({ type: 'invited', what: 'add-password', nick: 'alice', code: 'ABCD-EFGH' });
   expect(client.notices.join('\n')).toMatch(/log in to IRC as alice with this password.*\n *ABCD-EFGH$/);
 });

@@ -57,11 +57,11 @@ test.each([
   ['zzz', 'zzz|'],
   [':', ':|'],
   ['', '|'],
-])('completing "%s" gives "%s"', (text, expected) => {
+])('tab completion turns the input "%s" into "%s" (| is the cursor)', (text, expected) => {
   expect(typed(tab(text))).toBe(expected);
 });
 
-test('people who spoke last come first, silent ones last', () => {
+test('nick completion offers the people who posted most recently first', () => {
   const client = among()
     .hear(message({ nick: 'Bobby', index: 6 }), message({ nick: 'carla', index: 7 }))
     .type('b')

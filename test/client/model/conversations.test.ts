@@ -26,7 +26,7 @@ describe('direct conversations', () => {
     expect(names).not.toContain('@n1');
   });
 
-  test('have missing messages fetched, as rooms have', () => {
+  test('fetch the missing messages when a gap appears in their message numbers', () => {
     const client = TestClient.online().hear(message({ room: '@bob', index: 1 }), message({ room: '@bob', index: 9 }));
     const query = { type: 'history', room: '@bob', before: 9, limit: 7 };
     expect(client.effects().slice(1)).toEqual([

@@ -129,7 +129,7 @@ describe('a direct conversation', () => {
     },
   );
 
-  test('gives up its name when a post is refused because the nick has a new owner', () => {
+  test('is kept under a different name when a post is refused because another user now has the nick', () => {
     const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
     client.show(2).enter('secret').hear({ type: 'error', code: 'nick-reassigned', message: '', id: '1' });
     expect(client.enter('/msg gus').rooms.slice(1)).toMatchObject([

@@ -30,7 +30,7 @@ test('a client opened with a message link joins the room and resolves the link',
   ]);
 });
 
-test('a link leads to the room that had its name, also if a newer room has taken that', () => {
+test('a message link leads to its renamed room, even if a newer room has taken the old name', () => {
   const client = TestClient.online().enter('/goto synod://lobby/7');
   client.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 0 }).effects();
   expect(client.answer('jump', linked('lobby', 7, 'attic')).effects()).toMatchObject([
@@ -75,14 +75,14 @@ describe('/goto', () => {
     expect(told(empty)).toBe('#lobby has no messages yet');
   });
 
-  test('reports a room that cannot be joined once', () => {
+  test('shows only one error if the linked room cannot be joined', () => {
     const client = TestClient.online().enter('/goto synod://%20bad/5');
     client.hear({ type: 'error', code: 'bad-room', message: 'no name' });
     client.answer('jump', { type: 'error', code: 'no-such-room', message: 'there is none' });
     expect(told(client)).toBe('error: no name');
   });
 
-  test('asks again if the page was cut short before the wanted message', () => {
+  test('fetches another history page if the first one lacks the target message', () => {
     const client = TestClient.online()
       .hear(...messages(9000, 9060))
       .enter('/goto #5');

@@ -29,7 +29,7 @@ describe('earlier messages', () => {
   const query = { type: 'history', room: 'lobby', before: 51, limit: 100 };
   const requested = { type: 'query', query, id: '', purpose: expect.objectContaining({ type: 'earlier' }) };
 
-  test('are fetched once, before they are visible', () => {
+  test('are requested only once when the user scrolls up repeatedly', () => {
     const client = late().pageUp().pageUp();
     expect(client.effects()).toEqual([requested]);
   });

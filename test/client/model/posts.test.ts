@@ -169,7 +169,7 @@ describe('/retry', () => {
 });
 
 describe('/cancel', () => {
-  test('takes back the last unsent post, all of them, or one', () => {
+  test('withdraws the last unsent post, all unsent posts, or a chosen one', () => {
     const client = TestClient.online().enter('a').enter('b').enter('c');
     client.hear({ type: 'sent', posts: [{ id: '1' }] }).effects();
     expect(client.enter('/cancel').effects()).toEqual([{ type: 'cancel', id: '3' }]);
@@ -184,7 +184,7 @@ describe('/cancel', () => {
     expect(echoes(client)).toEqual(['a sent', 'c queued']);
   });
 
-  test('says so when nothing can be taken back', () => {
+  test('shows a notice if no post can be withdrawn', () => {
     const client = TestClient.online();
     expect(client.enter('/cancel').notices.at(-1)).toBe('/cancel: nothing is waiting to be sent here');
     client.enter('a').hear({ type: 'sent', posts: [{ id: '1' }] });

@@ -20,7 +20,7 @@ function nicks(client: TestClient): readonly string[] {
   return room(client).people.map(({ nick }) => nick);
 }
 
-test('the client first joins its room', () => {
+test('a starting client first sends a join for its initial room', () => {
   const client = new TestClient();
   expect(client.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: FIRST_JOIN }]);
   expect(client.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, connection: { state: 'connecting' } });
@@ -126,7 +126,7 @@ describe("a room's members", () => {
   });
 });
 
-describe('rooms', () => {
+describe("in the client's room list,", () => {
   function two(): TestClient {
     return TestClient.online()
       .enter('/join dev')
@@ -150,7 +150,7 @@ describe('rooms', () => {
     expect(client.current).toBe('lobby');
   });
 
-  test('a room gets its name as the log spells it', () => {
+  test('a joined room takes the spelling of its name from the server', () => {
     const client = new TestClient();
     client.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
     client.hear(roomEvent({ room: 'Lobby', nick: 'alice', session: OWN }));
@@ -164,7 +164,7 @@ describe('rooms', () => {
     expect(client.current).toBe('lobby');
   });
 
-  test('without a room the client says what to do, and shows the next one that is joined', () => {
+  test('with no room open, the client shows a hint, and then switches to the next room that is joined', () => {
     const client = TestClient.online();
     client.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     expect(client.current).toBe('');

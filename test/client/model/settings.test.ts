@@ -76,7 +76,7 @@ test.each([
   ).toEqual(command);
 });
 
-test('a change of the settings is announced, but not those that the person already had', () => {
+test('a settings change shows a notice, but loading the settings at startup does not', () => {
   expect(new TestClient().hear(ignoring('bob')).notices.at(-1)).toBeUndefined();
   expect(TestClient.online().hear(ignoring('bob')).notices.at(-1)).toBe('ignored: bob');
 });

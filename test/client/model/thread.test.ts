@@ -113,7 +113,7 @@ test('the draft of a thread survives the renaming and the deletion of its room',
   expect(model).toMatchObject({ orphanedDraft: { text: 'unsent' }, drafts: [] });
 });
 
-test('a reply opens its thread, whether it is loaded or not', () => {
+test('jumping to a reply opens its thread, whether or not the reply is loaded', () => {
   expect(new Scene().open(77).thread).toMatchObject({ root: 2, highlighted: 77, isFollowed: true });
   expect(new Scene().hear(reply(3)).apply((model) => goToPlace(model, '#3')).thread).toMatchObject({
     root: 2,
@@ -161,7 +161,7 @@ test('the thread summary counts each reply once, and is fetched again when one i
   expect(messageAt(client.chat.current, 2)?.thread).toEqual(thread);
 });
 
-test('a room that has only hidden replies loaded fetches earlier messages', () => {
+test('a room fetches earlier messages if all its loaded messages are thread-only replies', () => {
   const client = TestClient.online().enter('/clear').hear(reply(900));
   expect(client.effects()).toContainEqual(
     expect.objectContaining({ query: { type: 'history', room: 'lobby', before: 900, limit: 500 } }),

@@ -83,7 +83,7 @@ test('read markers are sent for visible messages, but only after the stored ones
   expect(client.effects().filter(({ type }) => type === 'read')).toEqual([]);
 });
 
-test('what was read on another machine is not unread here, until it is marked unread there', () => {
+test('the unread count follows a read marker that another device moves forward or back', () => {
   const client = coming().hear(join);
   markers(client, 9);
   client.hear(...[1, 2, 3].map((index) => message({ room: '@bob', index })));

@@ -186,7 +186,7 @@ test('a slow network causes no failover: large frames and slow probes extend the
   expect([told, sockets[1]?.isClosed]).toEqual([[], true]);
 });
 
-test('a balancer that answers pings is left after a stall, but only for one that has a server', () => {
+test('a stalled client leaves a balancer that still answers pings only for one that has a server', () => {
   const { dealer, first, told, reachOther } = assigned();
   const stallThenHear = (phase: BalancerInfo['phase']) => {
     dealer.onStall?.();

@@ -41,7 +41,7 @@ function leaseOf(isTaken = false) {
 
 const LOCKED = { type: 'room-event', event: 'locked', lock: 'staging' } as ClientEvent;
 
-test('a lease is given up two thirds of its length after the last confirmed renewal was sent', async () => {
+test('a client gives up a lock when two thirds of the lease have passed since its last confirmed renewal', async () => {
   const world = leaseOf();
   await pass(999);
   world.delayMs = 2000;
@@ -68,7 +68,7 @@ test('a lock is held while renewals are confirmed, and lost when one is refused'
   expect(world.told).toEqual([7, 'no-claim']);
 });
 
-test.each(['other-log', 'log-rolled-back'])('lock holder and waiter stop at the error %s', async (code) => {
+test.each(['other-log', 'log-rolled-back'])("a lock's holder and waiter both give up on the error %s", async (code) => {
   const [holder, waiter] = [leaseOf(), leaseOf(true)];
   await pass(1);
   for (const { lease } of [holder, waiter]) lease.onEvent({ type: 'error', code, message: '' });
@@ -77,7 +77,7 @@ test.each(['other-log', 'log-rolled-back'])('lock holder and waiter stop at the 
   expect([waiter.told, holder.sent]).toEqual([['waits for bob', code], ['lock']]);
 });
 
-test('a waiter renews its claim, queues again if it expires, and is told when it gets the lock', async () => {
+test('a client waiting for a lock renews its place, queues again if that expires, and learns when it has the lock', async () => {
   const world = leaseOf(true);
   await pass(1500);
   world.claims = ['bob'];
@@ -102,7 +102,7 @@ test('a lock granted with an expired lease is renewed before it is reported as h
   expect(world.told).toEqual(['waits for bob', 7]);
 });
 
-test('when stopped, a waiter leaves the queue, but a holder keeps the lock until it is released', async () => {
+test("when aborted, a client leaves a lock's queue, but keeps a lock that it holds until it releases it", async () => {
   const [waiter, holder] = [leaseOf(true), leaseOf()];
   await pass(1);
   for (const { lease } of [waiter, holder]) lease.stop({ type: 'error', code: 'closed', message: '' });

@@ -35,7 +35,7 @@ test('a user in no room learns of a nick change on another device after catching
   expect(script.session.nick).toBe('foo');
 });
 
-test('a nick change in the log after the welcome overrides the nick in the welcome', () => {
+test("a nick change that is logged after login overrides the nick in the server's welcome message", () => {
   const script = new Script().online().deliver(ownJoin(1, 0));
   script.assigned(2, 'moved').welcome(FOO);
   const events = [

@@ -46,7 +46,7 @@ test("an outage starts at the last delivery, if that is later than the server's 
   expect(outages(script)).toMatchObject([{ reason: 'lost', afterMs: 130 }]);
 });
 
-describe('the outage summary', () => {
+describe('the notice shown after a reconnect', () => {
   /** The summary after a reassignment for this reason, 100 ms after the last payload from server 1. */
   function outageAfter(why: AssignReason, unservedMs: number, to = 2): string {
     const script = chatting();
@@ -63,7 +63,7 @@ describe('the outage summary', () => {
     ['lagged', 0, 1, 'reconnected after 0.10 s (this client fell behind)'],
     ['moved', 0, 2, 'reconnected after 0.00 s (moved away from server 1)'],
     ['balancer-restarted', 0, 1, 'reconnected after 0.00 s (the connection was lost)'],
-  ] as const)('explains the reassignment reason "%s"', (why, unservedMs, to, expected) => {
+  ] as const)('explains in words why the client was reassigned (reason code: %s)', (why, unservedMs, to, expected) => {
     expect(outageAfter(why, unservedMs, to)).toBe(`${expected}; ${NOTHING}`);
   });
 });
@@ -293,7 +293,7 @@ test('a message that is missing while online is reported at once', () => {
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ room: 'lobby', after: 3, before: 5, missing: 1 }]);
 });
 
-test('own messages that share a sequence number within one round do not count as duplicates', () => {
+test("the user's messages that share a sequence number in one log round are not reported as duplicates", () => {
   const script = chatting().post('a', 'b').assigned(2, 'moved').welcome({ server: 2 });
   script.page({
     after: 4,

@@ -28,7 +28,7 @@ test.each([
   ['WebP', 'RIFF\n\x80..WEBPEXIF....'],
   ['HEIC', '\0\0\0\x18ftypheic'],
   ['TIFF', ''],
-])('%s loses the GPS directory of each image in it, and nothing else', async (_, start) => {
+])('removing the location from a %s photo clears its Exif GPS data, and changes nothing else', async (_, start) => {
   const [first, second] = [exif('II'), exif('MM')];
   const zeros = '\0'.repeat(first[1].length);
   const clean = `${start}${first[0]}${zeros}pixels${second[0]}${zeros}pixels`;
@@ -56,7 +56,7 @@ test('metadata is removed from a PNG as whole chunks, so that its checksums stay
   expect(await cleaned(png(...kept))).toBeUndefined();
 });
 
-test('other files are left alone, and a truncated photo keeps its length', async () => {
+test('location removal leaves other file types unchanged, and keeps the length of a truncated photo', async () => {
   const photo = JPEG + exif('II').join('');
   expect(await cleaned(`PK${photo}`)).toBeUndefined();
   for (let length = 0; length < photo.length; length += 1)

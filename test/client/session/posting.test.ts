@@ -12,7 +12,7 @@ jest.mock('../../../src/chat/features/pins', () => {
   return actual;
 });
 
-describe('posting', () => {
+describe('when a client posts,', () => {
   test('posts from one event loop turn are sent as one group, and acknowledged individually', () => {
     const script = new Script().online();
     script.look();
@@ -99,7 +99,7 @@ describe('posting', () => {
     expect(script.session.unconfirmed).toBe(1);
   });
 
-  test('a group has a limited number of commands and bytes', () => {
+  test('each batch is limited in its number of commands and bytes', () => {
     const script = new Script().online();
     script.look();
     const many = script.post('1', '2', '3', '4', '5').look();
@@ -144,7 +144,7 @@ describe('posting', () => {
     ['bad-nick', { type: 'direct', nick: 'n'.repeat(257), text: 'x', kind: 'message' }],
     ['no-such-nick', { type: 'direct', nick: 'nickserv', text: 'IDENTIFY sesame', kind: 'message' }],
     ['no-such-nick', { type: 'direct', nick: 'Q@services.example.org', text: 'AUTH bob sesame', kind: 'message' }],
-  ] as const)('an invalid command is refused before it is sent: %s', (code, command) => {
+  ] as const)('an invalid command is refused with the error %s before it is sent', (code, command) => {
     const script = new Script().online();
     script.look();
     expect(eventsIn(script.command(command, 'bad').post('good').look(), 'error')).toMatchObject([{ code, id: 'bad' }]);

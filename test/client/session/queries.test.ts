@@ -2,11 +2,11 @@ import { MAX_PROFILE_NICKS } from '../../../src/chat/limits';
 import { queryOf } from '../../../src/chat/queries';
 import { eventsIn, requestsIn, Script } from './script';
 
-describe('queries', () => {
+describe('in a client session,', () => {
   const names = (script: Script) =>
     script.did(script.session.sendQuery({ type: 'query', what: 'names', args: { room: 'garden' } }, script.nowMs));
 
-  test('a query waits for the outcome of the changes before it', () => {
+  test("a query is held back until the client's earlier state-changing commands are answered", () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'garden' }).flush();
     script.post('a line');
@@ -53,7 +53,7 @@ describe('queries', () => {
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
   });
 
-  test('a query is sent if the change before it is refused', () => {
+  test('a held-back query is sent even if the command before it is refused', () => {
     const script = new Script().online();
     script.command({ type: 'nick', nick: 'root' }).flush();
     names(script).look();

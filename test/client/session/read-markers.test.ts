@@ -36,7 +36,7 @@ test('the first read marker is sent at once; later ones are throttled to the new
   expect(readIn(script.pass(10 * READ_MARKER_MS).look())).toEqual([]);
 });
 
-test('the markers of all rooms are sent together', () => {
+test('the read markers of all rooms are sent together', () => {
   const script = online();
   const rooms = ['attic', 'cellar', 'garden', 'lobby'];
   for (const room of rooms) script.session.markRead(room, 5);
@@ -73,7 +73,7 @@ test('a read marker emits no event, does not count as a message, and delays no q
   expect(script.session.unconfirmed).toBe(0);
 });
 
-test('all markers are sent before the session ends', () => {
+test('all pending read markers are sent before the session ends', () => {
   const script = online();
   script.session.markRead('lobby', 1);
   script.pass(100).look();
@@ -106,7 +106,7 @@ test('read markers are resent in a new session, but not after the log was replac
   }
 });
 
-test('a marker that was not sent is sent once in the next session', () => {
+test('an unsent read marker is sent once in the next session', () => {
   const script = online({ limits: { window: 1, resendMs: 60_000 } }).post('a');
   script.session.markRead('lobby', 3);
   script.pass(100);
@@ -142,7 +142,7 @@ test('read markers saved by an earlier process are sent after a restart, without
   expect(eventsIn(gone.assigned(1).refused('session-gone').look(), 'error')).toEqual([]);
 });
 
-test('the number of markers is limited, and so are those sent at one time', () => {
+test('the client limits how many read markers it keeps, and how many it sends at once', () => {
   const script = online({ limits: { window: 2048, queue: 2048, resendMs: 600_000 } });
   for (let room = 0; room <= MAX_READ_MARKERS; room += 1) script.session.markRead(`room${room}`, 1);
   const turns = Array(MAX_READ_MARKERS / READ_MARKERS_AT_ONCE).fill(READ_MARKERS_AT_ONCE);

@@ -3,8 +3,8 @@ import { runOf } from '../../../src/chat/messages/events';
 import { idOfRoom, syncOf } from '../rows';
 import { eventsIn, message, ownJoin, requestsIn, Script, SESSION } from './script';
 
-describe('reading', () => {
-  test('an event is shown once', () => {
+describe('when a client receives events,', () => {
+  test('an event that arrives twice is emitted once', () => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), message(2, 1));
     script.look();
@@ -81,7 +81,7 @@ describe('reading', () => {
     expect(requestsIn(page, 'read')).toEqual([{ type: 'read', after: 500 }]);
   });
 
-  test('a payload that comes twice or late leads to no further read', () => {
+  test('a duplicate or late delivery triggers no catch-up request', () => {
     const script = new Script().assigned(1).welcome();
     script.look();
     const first = script.page({ after: 0, through: 500, live: false }).look();
@@ -107,7 +107,7 @@ describe('reading', () => {
     expect(eventsIn(rest, 'message').map(({ index }) => index)).toEqual([2, 3]);
   });
 
-  test('a page that begins after the last position is ignored', () => {
+  test('a catch-up page that would leave a gap is ignored', () => {
     const script = new Script().online();
     script.look();
     expect(script.page({ after: 5, through: 9, live: true, events: [message(6, 1)] }).look()).toEqual([]);
@@ -199,7 +199,7 @@ describe('history', () => {
   });
 });
 
-describe('a session with the option `after`', () => {
+describe('a session told to start after a given log position (`after`)', () => {
   const firstRead = (script: Script) => requestsIn(script.look(), 'read').map(({ after }) => after);
 
   test('reads from that position, and from its latest position after a change of server', () => {

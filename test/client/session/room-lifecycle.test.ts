@@ -75,7 +75,7 @@ describe.each([
   ['online', true],
   ['offline', false],
   ['offline', true],
-])('for a user who is %s during the change (onlyJoined: %s)', (alice, onlyJoined) => {
+])('for a user who is %s while a room changes (client option onlyJoined: %s),', (alice, onlyJoined) => {
   test('a renamed room keeps its place, messages, draft and unread count', async () => {
     const { story, events, bobDoes, meanwhile, told, untilTold, troubles } = await withBob(onlyJoined);
     meanwhile(alice, say('old', 'two'), rename('old', 'next'), say('next', 'three'), rename('next', 'new'));

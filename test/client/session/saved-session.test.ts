@@ -32,7 +32,7 @@ function reopened(saved: SavedSession, options: ConstructorParameters<typeof Scr
 const texts = ({ commands }: SavedSession) =>
   commands.map((command) => ('text' in command ? command.text : command.type));
 
-describe('the session is saved', () => {
+describe('the client saves its session state', () => {
   test('when a command is queued, and again before it is sent', () => {
     const script = new Script({ outbox: NOTHING }).post('early');
     const early = lastSaved(script);
@@ -54,7 +54,7 @@ describe('the session is saved', () => {
     expect(savedIn(script.acks(3, 1, 3).look())).toMatchObject([{ settled: 3, sent: 3, commands: [] }]);
   });
 
-  test('a few seconds later when only positions or some outcomes changed', () => {
+  test('a few seconds later if only the read position changed or only some posts were acknowledged', () => {
     const script = new Script({ outbox: NOTHING }).online();
     script.post('a', 'b').look();
     expect(savedIn(script.deliver(ownJoin(3, 0)).acks(2, 1, 2).pass(4000).look())).toEqual([]);
@@ -89,7 +89,7 @@ describe('the size limit of a saved session', () => {
   });
 });
 
-describe('closing', () => {
+describe('closing a client session', () => {
   test('waits until every post has an outcome, then deletes the saved session', () => {
     const script = new Script({ outbox: NOTHING }).online().post('a');
     script.look();

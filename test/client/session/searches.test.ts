@@ -72,7 +72,7 @@ test('a room that does not exist ends the search with an error', () => {
   expect(script.session.unanswered).toBe(0);
 });
 
-test('a text that cannot be sent is refused at once', () => {
+test('a search with an invalid text is refused without being sent', () => {
   const script = new Script().online();
   script.look();
   for (const text of [

@@ -19,7 +19,7 @@ import {
 /** The end of an empty log. */
 const END = { after: 0, through: 0, live: true };
 
-describe('finding a server', () => {
+describe('while connecting to a server,', () => {
   test('a client says hello, opens its session, reads to the end and is online', () => {
     const script = new Script();
     expect(framesIn(script.look())).toEqual(['hello']);
@@ -78,7 +78,7 @@ describe('finding a server', () => {
     expect(framesIn(script.pass(3000).look())).toEqual(['ping', 'ping', 'ping']);
   });
 
-  test("the balancer's token is echoed at once, and in later pings", () => {
+  test("the client echoes the balancer's flow-control token at once, and in later pings", () => {
     const script = new Script().online();
     script.look();
     const pings = () => script.look().flatMap((effect) => (effect.type === 'send' ? [effect.frame] : []));
@@ -140,7 +140,7 @@ describe('finding a server', () => {
     expect(framesIn(script.frame({ type: 'unknown' }).look())).toEqual([]);
   });
 
-  test('an assignment that is announced twice is opened once', () => {
+  test('a duplicate server assignment opens the session only once', () => {
     const script = new Script().assigned(1);
     script.look();
     const frame = {
@@ -160,7 +160,7 @@ describe('finding a server', () => {
     expect(requestsIn(script.pass(4000).look(), 'open')).toHaveLength(1);
   });
 
-  test('messages of an earlier assignment are ignored', () => {
+  test('the client ignores messages from its previous server assignment', () => {
     const script = new Script().online();
     script.assigned(2, 'moved');
     script.look();
@@ -224,7 +224,7 @@ test('if its key belongs to another nick, the client retries the login with a se
   expect(groupsIn(script.welcome({ session }).look())).toEqual([{ session, firstSeq: 1, texts: ['hi'] }]);
 });
 
-test('a refused signature is reported and tried again', () => {
+test('the client reports that its login signature was refused, and retries', () => {
   const script = new Script().assigned(1);
   script.look();
   const effects = script.refused('bad-proof').look();
@@ -419,7 +419,7 @@ describe('when a client resumes its session,', () => {
     expect(statesIn(script.acks(2, 1, 2).look())).toEqual(['online 1']);
   });
 
-  test('a room whose join was acknowledged but not read yet is joined again', () => {
+  test('if the session has ended, a room whose join was acknowledged but not yet delivered is joined again', () => {
     const script = new Script().online().command({ type: 'join', room: 'dev' });
     script.flush().acks(1, 1, 1).refused('session-gone').look();
     expect(groupsIn(script.welcome({ position: 1 }).look())).toMatchObject([{ firstSeq: 1, texts: ['join'] }]);
@@ -462,7 +462,7 @@ describe('when a client resumes its session,', () => {
     },
   );
 
-  test('no message is emitted twice if the session after a rollback ends too', () => {
+  test('no message is emitted twice if the log is rolled back and the replacement session ends too', () => {
     const script = new Script().online();
     const events = [ownJoin(1, 0), message(40, 9), message(50, 10)];
     script.page({ after: 0, through: 50, live: true, epoch: 'one', events }).assigned(2, 'lost').look();
@@ -497,8 +497,8 @@ describe('when a client resumes its session,', () => {
   });
 });
 
-describe('majority', () => {
-  test('posts without a majority wait until there is one', () => {
+describe('without a majority of servers,', () => {
+  test('posts wait until the majority is back', () => {
     const script = new Script().online();
     script.look();
     script.says({ type: 'state', majority: false, reason: 'too few' }).post('a');
@@ -511,8 +511,8 @@ describe('majority', () => {
   });
 });
 
-describe('ending', () => {
-  test('a session ends by a command in the log, after all posts', () => {
+describe('when a client quits,', () => {
+  test('it sends the command that closes its session after all its posts', () => {
     const script = new Script().online().post('a');
     script.look();
     expect(groupsIn(script.did(script.session.close(0)).look())).toEqual([]);
@@ -545,7 +545,7 @@ describe('ending', () => {
   });
 });
 
-test('the session keeps no state for each sender of a direct message', () => {
+test("a session's state does not grow with the number of people who send it direct messages", () => {
   const script = new Script().online().deliver(ownJoin(1, 0), message(2, 1));
   for (let from = 0; from < 50; from += 1) script.deliver(message(3 + from, 1, { room: `@stranger ${from}` }));
   script.pass(200).look();

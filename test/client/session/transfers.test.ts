@@ -34,7 +34,7 @@ test("an upload fails if the server's count of stored chunks goes down", async (
   expect(await outcomeOf((index) => (index < 4 ? index : 1))).toMatchObject({ type: 'error', code: 'no-such-file' });
 });
 
-test('after a lost chunk, only those in flight are sent twice', async () => {
+test('after an upload loses a chunk, only the chunks that were in flight are resent', async () => {
   let chunks = 0;
   const sent: number[] = [];
   await outcomeOf((index) => {

@@ -71,7 +71,7 @@ test('padTo pads or truncates any text to exactly the given width', () => {
   );
 });
 
-describe('wrapping', () => {
+describe('line wrapping', () => {
   test.each([
     ['one two three', 8, 2, ['one two', '  three']],
     ['one two three', 7, 2, ['one two', '  three']],

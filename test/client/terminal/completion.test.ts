@@ -28,7 +28,7 @@ function tab(text: string): Story {
   return among().type(text).press('tab');
 }
 
-test('Tab and Shift-Tab cycle through the candidates', () => {
+test('Tab and Shift-Tab cycle through the completion suggestions', () => {
   const story = tab('b');
   expect(typed(story.press('tab'))).toBe('Bobby: |');
   expect(typed(story.press('tab'))).toBe('bob: |');
@@ -36,7 +36,7 @@ test('Tab and Shift-Tab cycle through the candidates', () => {
   expect(typed(story)).toBe('Bobby: |');
 });
 
-test('Esc restores the draft, any other key accepts the candidate', () => {
+test('during tab completion, Esc restores the draft, and any other key accepts the suggestion', () => {
   const story = tab('b').press('tab', 'escape');
   expect(typed(story)).toBe('b|');
   expect(story.chat.menu).toBeUndefined();
@@ -46,7 +46,7 @@ test('Esc restores the draft, any other key accepts the candidate', () => {
   expect(tab('b').press('return').effects().at(-1)).toMatchObject({ command: { text: 'bob: ' } });
 });
 
-test('names among the candidates cannot control the terminal', () => {
+test('escape sequences in a suggested name do not reach the terminal', () => {
   const story = Story.online().hear(
     roomEvent({ nick: 'bo\u202eb\u001b[31m', index: 2 }),
     roomEvent({ nick: 'bod', index: 3 }),
@@ -63,7 +63,7 @@ test('completion keeps the text after the cursor', () => {
   expect(typed(story)).toBe('x carla| there');
 });
 
-describe('the candidates', () => {
+describe('completion suggestions', () => {
   const conversation = (story: Story) =>
     view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 

@@ -37,7 +37,7 @@ function openedWith(drafts: Drafts, size: Size = { columns: 80, rows: 24 }): Sto
 }
 
 describe('the drafts file', () => {
-  test('only its owner can read it, and the next window takes it over', () => {
+  test('is readable only by its owner, and is taken over by the next client that starts', () => {
     expect(open().save(DRAFTS)).toBe('');
     const [file = ''] = readdirSync(folder);
     expect(file).toMatch(/^drafts-owner-/);
@@ -52,7 +52,7 @@ describe('the drafts file', () => {
     ['{', 'the file is not JSON'],
     [JSON.stringify({ version: 5, content: [['lobby', 7]] }), 'text: not a text'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
-  ])('is put aside if it is damaged: %.40s', (content, why) => {
+  ])('is moved aside if it has the damaged content %.40s', (content, why) => {
     open().save(DRAFTS);
     writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), content);
     const { found, warnings } = open();
@@ -90,7 +90,7 @@ describe('the drafts file', () => {
   });
 });
 
-describe('a window', () => {
+describe('a terminal client with saved drafts', () => {
   test('restores unfinished text and open conversations', () => {
     const story = openedWith([...DRAFTS, { name: 'dev', text: 'later' }]);
     expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@bob']);
@@ -116,7 +116,7 @@ describe('a window', () => {
     expect(editorOf(story.state).before.join('')).toBe('abc');
   });
 
-  test('skips names that are too long, and saves the others', () => {
+  test('does not save drafts whose room name is too long, but saves the others', () => {
     const story = Story.online();
     for (const nick of ['bob', 'x'.repeat(255), 'y'.repeat(256)]) story.press('M-1').enter(`/query ${nick}`).type('hi');
     const saved = draftsToSave(story.press('M-1').type('half').state);

@@ -42,7 +42,7 @@ function keyOf(name: string): Key {
   return isTyped ? { sequence: bare } : { name: bare, ctrl: !!ctrl, meta: !!meta, sequence: '\u001b' };
 }
 
-describe('editing keys', () => {
+describe('the line editor', () => {
   test.each([
     ['ab|cd', 'x', 'abx|cd'],
     ['ab|cd', 'left', 'a|bcd'],
@@ -99,15 +99,15 @@ describe('editing keys', () => {
     ['größe 漢字|', 'M-b', 'größe |漢字'],
     ['a_1 snake_case|', 'M-b', 'a_1 |snake_case'],
     ['नमस्ते हिन्दी|', 'M-b', 'नमस्ते |हिन्दी'],
-  ])('act on the text and cursor (|) as in readline: input "%s", key %s', (before, key, after) => {
+  ])('edits the text "%s" (| is the cursor) with the key %s, which gives "%s"', (before, key, after) => {
     expect(shown(pressed(line(before), key))).toBe(after);
   });
 
-  test.each(['C-q', 'M-x', 'f5', 'insert', 'M-y'])('do not include the key %s', (name) => {
+  test.each(['C-q', 'M-x', 'f5', 'insert', 'M-y'])('does not handle the key %s', (name) => {
     expect(edit(EMPTY_EDITOR, EMPTY_KILL_RING, keyOf(name), WIDTH)).toBeUndefined();
   });
 
-  test.each(['\u001b[31m', '\u0007', '\u009b', '\u007f', ''])('insert no text for the key %j', (sequence) => {
+  test.each(['\u001b[31m', '\u0007', '\u009b', '\u007f', ''])('inserts no text for the key %j', (sequence) => {
     expect(edit(EMPTY_EDITOR, EMPTY_KILL_RING, { sequence }, WIDTH)).toBeUndefined();
   });
 });
@@ -210,7 +210,7 @@ describe('undo', () => {
     expect(editor.undos).toHaveLength(4);
   });
 
-  test('Ctrl-X with another key does nothing', () => {
+  test('is not triggered by Ctrl-X followed by an unbound key', () => {
     expect(shown(pressed(line('a|'), 'C-x', 'b', 'c'))).toBe('ac|');
   });
 });
@@ -227,7 +227,7 @@ test("Up and Down keep the cursor's column, then continue into the input history
   expect(shown(pressed(editor, 'up', 'up', 'up', 'up', 'down'))).toBe(`${wide}\nab\nabcdef|`);
 });
 
-test('up from the end of a full row goes to the row above', () => {
+test('the Up key at the end of a full-width input row moves the cursor to the row above', () => {
   expect(shown(pressed(line(`${'x'.repeat(80)}|`), 'up'))).toBe(`${'x'.repeat(39)}|${'x'.repeat(41)}`);
 });
 
@@ -277,7 +277,7 @@ describe('the input history', () => {
   });
 });
 
-test('a long text has the same graphemes as if it were segmented at once', () => {
+test('splitting a long text into graphemes chunk by chunk gives the same result as all at once', () => {
   const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
   const unit = fc.constantFrom(
     'a',
@@ -303,7 +303,7 @@ test('a long text has the same graphemes as if it were segmented at once', () =>
   expect(graphemes(`e${'\u0301'.repeat(100)}x`)).toHaveLength(2);
 });
 
-test('characters that bypass the segmenter are split as it would split them', () => {
+test('the fast path for simple characters gives the same graphemes as Intl.Segmenter', () => {
   const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
   for (let code = 0; code < 0x3100; code += 1) {
     const text = `a${String.fromCharCode(code, code)}\n`;
@@ -314,7 +314,7 @@ test('characters that bypass the segmenter are split as it would split them', ()
   }
 });
 
-test('a long text is segmented in chunks', () => {
+test('a long text is passed to the grapheme segmenter in chunks', () => {
   const segment = jest.spyOn(Intl.Segmenter.prototype, 'segment');
   expect(graphemes('ab'.repeat(100))).toHaveLength(200);
   for (const [part] of segment.mock.calls) expect(part.length).toBeLessThan(100);

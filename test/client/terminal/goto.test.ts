@@ -387,7 +387,7 @@ test('a user who switches rooms while /goto is pending stays in the new room', (
   expect(rows(story.press('M-1'))[0]).toBe('09:10      ▸ bob: line 300');
 });
 
-test('messages that were fetched last are not dropped when there are too many', () => {
+test('at the limit of loaded messages, the history page that was just fetched is kept', () => {
   const story = Story.online()
     .hear(...messages(90_000, 90_060))
     .press('pageup', 'pageup');

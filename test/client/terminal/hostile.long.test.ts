@@ -33,9 +33,9 @@ const amongPeople = (row: number, column: number) => row > 0 && row < 22 && colu
 
 const PLACES: Readonly<Record<string, TextSite>> = {
   'a message': { isSaid: true, tell: (story, text) => story.hear(message({ text, index: 3 })) },
-  'an action': { isSaid: true, tell: (story, text) => story.hear(message({ text, action: true, index: 3 })) },
+  'a /me action': { isSaid: true, tell: (story, text) => story.hear(message({ text, action: true, index: 3 })) },
   'a nick': { isSaid: true, tell: (story, nick) => story.hear(message({ nick, index: 3 })) },
-  'who comes': {
+  'the nick of a joining user': {
     isSaid: true,
     own: amongPeople,
     tell: (story, nick) => story.hear(roomEvent({ nick, index: 2, position: 3 })),
@@ -45,15 +45,15 @@ const PLACES: Readonly<Record<string, TextSite>> = {
     own: inTitle,
     tell: (story, text) => story.hear(roomEvent({ event: 'topic', text, index: 2, position: 3 })),
   },
-  'a last word': {
+  'a leave message': {
     isSaid: true,
     tell: (story, text) => story.hear(roomEvent({ event: 'leave', text, index: 2, position: 3 })),
   },
-  'a room': {
+  'a name in the room list': {
     own: (row, column) => row === 2 && column < CONVERSATION.from - 1,
     tell: (story, text) => story.hear(message({ room: `@${text}`, index: 1, position: 3 })),
   },
-  'the room that is shown': {
+  'the current room name': {
     own: (row, column) => row === 0 || row === 22 || (row === 2 && column < CONVERSATION.from - 1),
     // Later messages go to the room with this name.
     tell: (story, text) => {
@@ -61,7 +61,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
       story.change({ current: story.rooms.at(-1) ?? story.chat.current });
     },
   },
-  'a reason': {
+  'a connection error': {
     own: (row) => row === 1,
     // The banner shows the reason only while the first connection fails.
     tell: (story, reason) => {
@@ -70,12 +70,12 @@ const PLACES: Readonly<Record<string, TextSite>> = {
     },
   },
   'an error': { isSaid: true, tell: (story, text) => story.hear({ type: 'error', code: 'x', message: text }) },
-  'an answer': {
+  'a query result': {
     isSaid: true,
     tell: (story, name) =>
       story.hear({ type: 'answer', what: 'rooms', args: {}, rows: [{ name, topic: '', members: 2, private: false }] }),
   },
-  'what was found': {
+  'a search result': {
     own: (row, column) => row === 2 && column >= CONVERSATION.from,
     tell: (story, text) =>
       story.enter('/search x').answer('search', {
@@ -210,15 +210,15 @@ async function checkAll(place: TextSite, size: Size, texts: readonly string[]): 
   }
 }
 
-test('there are at least 200 hostile texts', () => {
+test('the corpus of terminal injection attacks has at least 200 texts', () => {
   expect(new Set(HOSTILE).size).toBeGreaterThanOrEqual(200);
 });
 
-test.each(Object.keys(PLACES))('hostile text in %s changes nothing outside its own cells', (name) =>
+test.each(Object.keys(PLACES))('malicious text in %s changes nothing elsewhere on the terminal screen', (name) =>
   checkAll(PLACES[name] as TextSite, WIDE, HOSTILE),
 );
 
-test('a hostile message changes nothing outside its own cells in a narrow window', () =>
+test('a malicious message changes nothing elsewhere on a narrow terminal screen', () =>
   checkAll(PLACES['a message'] as TextSite, NARROW, HOSTILE));
 
 test('a hostile message cannot control the terminal in the copy view (F3)', async () => {
@@ -240,6 +240,7 @@ test('a hostile message cannot control the terminal in the copy view (F3)', asyn
   }
 });
 
-test.each(['a message', 'a topic', 'a reason'])('long hostile text in %s stays in its own cells', (name) =>
-  checkAll(PLACES[name] as TextSite, WIDE, LONG),
+test.each(['a message', 'a topic', 'a connection error'])(
+  'long malicious text in %s changes nothing elsewhere on the terminal screen',
+  (name) => checkAll(PLACES[name] as TextSite, WIDE, LONG),
 );

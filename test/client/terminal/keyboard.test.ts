@@ -31,7 +31,7 @@ function keyboardOf(terminal: Terminal): { keyboard: Keyboard; heard: string[] }
   return { keyboard, heard };
 }
 
-test('reads keys and pastes while it is on, in raw mode', async () => {
+test('the keyboard reader puts the terminal in raw mode and reports keys and pastes while it is enabled', async () => {
   const terminal = new Terminal();
   const { keyboard, heard } = keyboardOf(terminal);
   keyboard.start();
@@ -44,7 +44,7 @@ test('reads keys and pastes while it is on, in raw mode', async () => {
   expect(terminal.modes).toEqual([true, false]);
 });
 
-test('the mouse clicks, drags and scrolls, in both forms that terminals send', async () => {
+test('mouse clicks, drags and scrolling are decoded in both terminal encodings', async () => {
   const terminal = new Terminal();
   const { keyboard, heard } = keyboardOf(terminal);
   keyboard.start();
@@ -80,7 +80,7 @@ test('five lines at once are a paste, even if the terminal does not mark it', as
   ]);
 });
 
-test("does not change the terminal's mode while another program is using it", () => {
+test("the keyboard reader does not change the terminal's mode while another program is using it", () => {
   const terminal = new Terminal();
   const { keyboard } = keyboardOf(terminal);
   keyboard.start();
@@ -88,7 +88,7 @@ test("does not change the terminal's mode while another program is using it", ()
   expect(terminal.modes).toEqual([true]);
 });
 
-test('the loss of the terminal is reported while it is read, and ignored afterwards', () => {
+test('a closed terminal is reported only while the keyboard reader is enabled', () => {
   const terminal = new Terminal();
   const { keyboard, heard } = keyboardOf(terminal);
   keyboard.start();

@@ -19,7 +19,7 @@ test.each([
   ['HTTPS://[::1]:80/', ['HTTPS://[::1]:80/']],
   ['file:///etc/passwd javascript:alert(1) https:// http://. xhttp://a.org 10:30', []],
   [`https://a${')'.repeat(100_000)}`, ['https://a']],
-])('finds only the valid links in %.80j', (text, links) => {
+])('link detection finds only the valid URLs in the text %.80j', (text, links) => {
   expect(linksIn(text)).toEqual(links);
 });
 
@@ -65,7 +65,7 @@ describe('/open', () => {
   });
 });
 
-test("the download ticket is added to an attachment's link, but never to a link to another host", () => {
+test("the download token is added to an attachment's link, but never to a link to another host", () => {
   const plain = 'https://chat.example/files/f/a';
   const [url, foreign] = [`${plain}?ticket=1.x`, `https://evil.example/?${plain}`];
   const text = `${foreign} ${plain}`;
@@ -73,7 +73,7 @@ test("the download ticket is added to an attachment's link, but never to a link 
   expect(withLinks([markLinks(text)], url)[0]?.match(/(?<=id=synod;)[!-~]+/g)).toEqual([foreign, url]);
 });
 
-test.each(['\ufeff', '\u2028'])('an invisible %j cannot attach the download ticket to another link', (gap) => {
+test.each(['\ufeff', '\u2028'])('an invisible %j cannot leak the download token to another link', (gap) => {
   const plain = 'https://chat.example/files/f/a';
   const file = { id: 'f', name: 'a', bytes: 1, type: '', url: `${plain}?ticket=1.x` };
   const line = sanitizeLine(shownText({ text: `https://evil.example/?${gap}${plain}`, file }));

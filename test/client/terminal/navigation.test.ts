@@ -106,7 +106,7 @@ describe('a thread', () => {
     expect(story.press('escape')).toMatchObject({ room: { unread: 0 }, chat: { thread: undefined } });
   });
 
-  test('sends a read marker that was held back, even if nothing else happens', () => {
+  test('sends a throttled read marker at the next timer tick', () => {
     const story = inThread().hear(reply(4));
     expect(needsTick(story.state)).toBe(true);
     story.happen({ type: 'tick', time: TIME + 1000 });

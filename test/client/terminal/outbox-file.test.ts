@@ -78,7 +78,7 @@ test('a saved session is read back unchanged', () => {
   );
 });
 
-test('only its owner can read the file, which is replaced as a whole and then deleted', () => {
+test('the outbox file is readable only by its owner, is replaced atomically, and can be deleted', () => {
   const outbox = open(NAME);
   const { warnings } = outbox;
   expect([outbox.found, warnings, files()]).toEqual([undefined, [], []]);
@@ -93,7 +93,7 @@ test('only its owner can read the file, which is replaced as a whole and then de
   expect(files()).toEqual([]);
 });
 
-test('the file of a process that has ended is taken over, and that of a running one is not', () => {
+test('a client takes over the outbox file of a dead process, but not of a running one', () => {
   const start = readFileSync(`/proc/${process.ppid}/stat`, 'latin1').split(') ')[1]?.split(' ')[19];
   const alive = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, position: 1 }), process.ppid);
   renameSync(alive, alive.replace('-1.json', `-${start}.json`));
@@ -103,7 +103,7 @@ test('the file of a process that has ended is taken over, and that of a running 
   expect(files()).toContain(path.basename(alive).replace('-1.json', `-${start}.json`));
 });
 
-describe('a process on another host, in another container or before the last boot', () => {
+describe('the outbox file of a process on another host, in another container or from before a reboot', () => {
   function elsewhere(silentMs: number, content = KEPT): string {
     const file = abandoned(encodeFile(OUTBOX_FILE, content), process.ppid);
     const there = file.replace(/-[0-9a-f]+-(\d+-\d+\.json)$/, `-0123456789ab-$1`);
@@ -113,12 +113,12 @@ describe('a process on another host, in another container or before the last boo
     return path.basename(there);
   }
 
-  test('its file is taken over when it was not touched for a while', () => {
+  test('is taken over if it was not modified for a while', () => {
     elsewhere(60_000);
     expect(open(NAME)).toMatchObject({ found: KEPT, warnings: [] });
   });
 
-  test('a recently touched file is left alone, and a warning says what it contains', () => {
+  test('is left alone if it was modified recently, and a warning says what it contains', () => {
     const file = elsewhere(1000);
     expect(open(NAME)).toMatchObject({ found: undefined, warnings: [OUTBOX_FILE.warnings.elsewhere] });
     expect(files()).toEqual([file]);
@@ -127,7 +127,7 @@ describe('a process on another host, in another container or before the last boo
     expect(open(NAME).warnings).toEqual([]);
   });
 
-  test("a running window keeps its file's modification time fresh", () => {
+  test('has its modification time refreshed while that process runs', () => {
     const window = open(NAME);
     window.touch();
     window.save(KEPT);
@@ -165,7 +165,7 @@ test.each<[Partial<SavedSession>, boolean]>([
   },
 );
 
-test('a file that was being written when its process was killed is deleted', () => {
+test('an outbox file that was half written when its process was killed is deleted', () => {
   const alone = abandoned('half', GONE, 1);
   renameSync(alone, `${alone}.next`);
   for (const content of [encodeFile(OUTBOX_FILE, KEPT), 'damaged'])
@@ -178,12 +178,12 @@ test('a file that was being written when its process was killed is deleted', () 
   expect(files().filter((file) => !file.endsWith('.damaged'))).toEqual([others]);
 });
 
-test("a file is taken over even if its owner's process ID has been reused", () => {
+test("a dead process's outbox file is taken over even if its process ID has been reused", () => {
   abandoned(encodeFile(OUTBOX_FILE, KEPT), process.ppid);
   expect(open(NAME).found).toEqual(KEPT);
 });
 
-test('files of other clusters and people are left alone', () => {
+test('outbox files of other clusters and people are left alone', () => {
   abandoned(encodeFile(OUTBOX_FILE, KEPT));
   const others = [ownerOf('d', 'tcp://127.0.0.1:7300', person(1).key), ownerOf('c', 'x', person(2).key)];
   for (const other of others) expect(open(other).found).toBeUndefined();
@@ -198,7 +198,7 @@ test.each([
   [KEPT_TEXT.replace('[0,"lobby', '[99,"lobby'), 'commands: unknown kind'],
   [KEPT_TEXT.replace('"bob",1', '"bob",9'), 'role: unknown kind'],
   [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],
-])('a damaged file is put aside: %.30s', (content, why) => {
+])('an outbox file is moved aside if it has the damaged content %.30s', (content, why) => {
   const file = abandoned(content);
   const outbox = open(NAME);
   const { warnings } = outbox;
@@ -210,13 +210,13 @@ test.each([
   expect(open(NAME).warnings).toEqual([]);
 });
 
-test('a file of a later version stays where it is', () => {
+test('an outbox file written by a newer version is left untouched', () => {
   const file = abandoned(KEPT_TEXT.replace('"version":5', '"version":6'));
   expect(open(NAME).warnings[0]).toContain('written by a newer version of synod');
   expect(files()).toContain(path.basename(file));
 });
 
-test('a folder that cannot be made gives a warning', () => {
+test('a warning is shown if the outbox folder cannot be created', () => {
   writeFileSync(folder, '');
   const outbox = open(NAME);
   const { warnings } = outbox;

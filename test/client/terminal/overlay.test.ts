@@ -21,7 +21,7 @@ function everyRow(story: Story): ReadonlySet<string> {
   return rows;
 }
 
-test.each(['f1', 'help'])('%s shows all commands and keys, in windows of any size', (how) => {
+test.each(['f1', 'help'])('the help screen, opened with %s, lists all commands and keys at any window size', (how) => {
   for (const [columns, rows] of [
     [80, 24],
     [120, 40],
@@ -39,7 +39,7 @@ test.each(['f1', 'help'])('%s shows all commands and keys, in windows of any siz
   }
 });
 
-test.each(['escape', 'f1'])('%s closes the help, and types nothing', (key) => {
+test.each(['escape', 'f1'])('the key %s closes the help screen, and types nothing', (key) => {
   const story = Story.online().type('draft').press('f1', 'down', key);
   expect(story.state.overlay).toBeUndefined();
   expect(view(story.state, UNICODE_GLYPHS).input).toEqual(['> draft']);
@@ -88,7 +88,7 @@ test('leaving, redrawing and suspending work while the help is open', () => {
   expect(story.effects()).toEqual([{ type: 'repaint' }, { type: 'suspend' }, { type: 'close' }]);
 });
 
-test('in a narrow window each explanation is below its command or key', () => {
+test('in a narrow window, the help screen puts each explanation below its command or key', () => {
   const narrow = Story.online({ columns: 20, rows: 24 }).press('f1');
   expect(conversation(narrow).slice(1, 4)).toEqual(['Write', 'Enter, Alt-Enter', '  send the message;']);
   const wide = conversation(Story.online({ columns: 80, rows: 300 }).press('f1'));

@@ -87,7 +87,7 @@ test('a plain message is written without escape sequences inside it', async () =
   expect(written.join('')).toContain('can you read this');
 });
 
-test('struck text reaches the terminal between one pair of escape sequences', () => {
+test('strikethrough text is written between one pair of escape sequences', () => {
   const shown = new Shown(
     Story.online({ columns: 80, rows: 8 }).hear(message({ index: 2, text: 'on ~~next Monday~~ Friday' })),
   );

@@ -1,7 +1,7 @@
 /** The window yields to the event loop, so that a flood of events cannot block the keyboard. */
 import { Pauses } from '../../../src/client/terminal/window';
 
-test('after 8 ms of events the next one waits for another turn of the event loop', async () => {
+test('after handling events for 8 ms, the terminal client yields to the event loop', async () => {
   let nowMs = 1000;
   const pauses = new Pauses(() => nowMs);
   await pauses.next();

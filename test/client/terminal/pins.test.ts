@@ -25,7 +25,7 @@ test('the pin key toggles the selected message; without a selection, /pin takes 
   ]);
 });
 
-test('/pins lists the messages, and a deleted one leaves neither its text nor its mark', () => {
+test('/pins lists the pinned messages, and deleting one removes its text and its pin badge', () => {
   const story = Story.online().hear(second, third, about('pin', 2)).enter('/pins');
   expect(story.effects()).toMatchObject([{ query: { what: 'pins', args: { room: 'lobby' } } }]);
   story.hear({ type: 'answer', what: 'pins', args: { room: 'lobby' }, rows: [{ index: 2 }], messages: [second] });

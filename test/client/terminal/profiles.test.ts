@@ -46,7 +46,7 @@ function inLargeRoom() {
   return { story, people, server, settle, screen };
 }
 
-test('names are fetched once, only for those on screen, and follow changes', () => {
+test('display names are fetched once, only for people on screen, and are updated when they change', () => {
   const { story, people, server, screen } = inLargeRoom();
   story.hear(message({ nick: 'bob', author: 2, index: 1, text: '@bob', mentions: [{ person: 2, from: 0, to: 4 }] }));
   story.hear(message({ nick: 'bob', author: undefined, index: 2, text: 'imported' }));

@@ -27,13 +27,13 @@ function markers(story: Story, index: number, room = 'lobby'): Story {
   return story.hear(sidebar({ room, read: index }));
 }
 
-test.each(['before', 'behind'])(
-  'a new window has the divider where the person stopped reading, also when markers come %s the messages',
+test.each(['before', 'after'])(
+  'a new window puts the unread divider at the read marker, if that arrives %s the messages',
   (when) => {
     const story = coming(['lobby']);
     if (when === 'before') markers(story, 7);
     story.hear(...earlier(6, 7, 8, 9), join);
-    if (when === 'behind') markers(story, 7);
+    if (when === 'after') markers(story, 7);
     expect(rows(story).slice(-5)).toEqual([
       '09:10        bob: line 7',
       ' -- new --',
@@ -96,13 +96,13 @@ describe('a room with 300 unread messages', () => {
     expect(story.enter('/latest').room).toMatchObject({ unread: 0, readThrough: 401 });
   });
 
-  test.each(['here', 'elsewhere'])(
-    'stays marked as unread until the user returns to it (where it was marked: %s)',
+  test.each(['on this device', 'on another device'])(
+    'stays marked as unread until the user returns to it, if it was marked %s',
     (where) => {
       const story = opened()
         .enter('/latest')
         .hear(sidebar({ read: 400 }));
-      if (where === 'here')
+      if (where === 'on this device')
         expect(posted(story.enter('/unread #398'))).toEqual([
           { type: 'read', room: 'lobby', index: 400 },
           { type: 'mark-unread', room: 'lobby', index: 398 },
@@ -123,7 +123,7 @@ describe('a room with 300 unread messages', () => {
     expect(shown(story.enter('/latest')).at(-1)).toBe(400);
   });
 
-  test('is read by /readall, as are rooms that were never shown and their threads', () => {
+  test('is marked read by /readall, as are rooms that were never shown and their threads', () => {
     expect(posted(opened().enter('/readall'))).toEqual([
       { type: 'read', room: 'lobby', index: 400 },
       { type: 'read', room: 'dev', index: 9 },

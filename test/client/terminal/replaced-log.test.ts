@@ -35,7 +35,7 @@ test.each(['other-log', 'log-rolled-back'])(
   },
 );
 
-test('messages of the old log stay on the screen, before those of the new log, without a gap between', () => {
+test("after the cluster's log is replaced, old messages stay on screen directly above the new ones", () => {
   const story = renewed().press('M-1');
   const history = messages(1, 2, { nick: 'carol' }).map((message) => ({
     ...message,

@@ -27,7 +27,7 @@ function searching(): Story {
   return story.enter('/search tea');
 }
 
-test('results show room, date and highlighted match; Enter jumps there, and /search returns', () => {
+test('search results show room, date and highlighted match; Enter jumps to one, and /search returns', () => {
   const story = searching();
   expect(queries(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
   story.answer('search', found([50, 30])).press('down');
@@ -52,7 +52,7 @@ test('reaching the last result fetches older ones, and results of an earlier sea
   expect(rows(story.enter('/search milk').answer('search', found([1]), 0)).slice(1)).toEqual(['  searching']);
 });
 
-test('an incomplete index is reported, and the results do not hide an error', () => {
+test('the search view reports an incomplete index, and its results do not hide an error', () => {
   expect(rows(searching().answer('search', found([], { indexed: 40 })))[1]).toContain('the index is only 40 % built');
   const failed = searching().answer('search', {
     type: 'error',

@@ -64,11 +64,11 @@ test.each(['f2', 'escape'])('%s closes the server pane, and stops the polling', 
   expect(bare(shown(story.hear(CLUSTER)).conversation).join('\n')).not.toContain('servers');
 });
 
-describe('when posting has stopped', () => {
+describe('when the cluster cannot accept posts,', () => {
   const LOST = { type: 'status', state: 'no-majority', server: 2, reason: 'too few servers are connected' } as const;
   const paneOf = (story: Story) => bare(shown(story).conversation).slice(1);
 
-  test('F2 says for how long, with the latest report', () => {
+  test('the server pane (F2) shows for how long, with the latest cluster status', () => {
     const [leader, own, silent] = CLUSTER.servers;
     if (!leader || !own || !silent) throw new Error('there are three');
     const story = open().hear(LOST);
@@ -81,7 +81,7 @@ describe('when posting has stopped', () => {
     ]);
   });
 
-  test('without a server F2 says what the balancer reports, above the latest report', () => {
+  test("the server pane (F2) shows the balancer's status first if the client has no server", () => {
     const reason = '1 of 3 servers connected, 2 needed; what you post waits';
     const story = open().hear(CLUSTER, { ...LOST, server: 0, reason });
     story.happen({ type: 'tick', time: TIME + 12_000 });

@@ -195,7 +195,7 @@ describe("the title of the terminal's window", () => {
   });
 });
 
-test('errors of files are shown in the window', () => {
+test('a local file error, such as a full disk, is shown as a notice', () => {
   const story = Story.online().happen({ type: 'notice', text: 'error: the disk is full', time: TIME });
   expect(lastNotice(story)).toBe('error: the disk is full');
 });

@@ -47,8 +47,9 @@ async function looksOf(story: Story): Promise<string> {
 
 function storyOf(name: string, size: keyof typeof SIZES): Story {
   const [columns, rows] = SIZES[size];
-  const story = Story.online({ columns, rows });
-  return STORIES[name]?.(story) ?? story;
+  const play = STORIES[name];
+  if (!play) throw new Error(`there is no story "${name}"`);
+  return play(Story.online({ columns, rows }));
 }
 
 const LOOKED_AT = [
@@ -58,13 +59,12 @@ const LOOKED_AT = [
   ['no majority', USUAL],
   ['no majority', SMALL],
   ['no majority', TINY],
-  ['a history that differs', USUAL],
-  ['one server lost', SMALL],
-  ['the majority lost', SMALL],
-  ['candidates of a completion', SMALL],
-  ['a gap', SMALL],
+  ['the server pane with one server down', SMALL],
+  ['the server pane without a majority', SMALL],
+  ['completion suggestions', SMALL],
+  ['a gap in the loaded messages', SMALL],
   ['new messages', SMALL],
-  ['an answer while scrolled back', SMALL],
+  ['command output while scrolled back', SMALL],
   ['after /goto', SMALL],
   ['posts queued, sent and failed', USUAL],
   ['Ctrl-C pressed once', TINY],

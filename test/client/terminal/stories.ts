@@ -21,7 +21,7 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
       message({ index: 4, nick: 'a-very-long-nick-of-somebody', text: 'word '.repeat(30) }),
       roomEvent({ index: 4, position: 5, event: 'topic', text: `${LONG_WORD} and more` }),
     ),
-  'wide characters and pictures': (story) =>
+  'wide characters and emoji': (story) =>
     story.hear(
       message({ index: 2, text: '漢字かな交じり文と한국어 '.repeat(4) }),
       message({ index: 3, text: `${'👍'.repeat(30)} 👨‍👩‍👧 🇩🇪 ❤️ 👋🏽` }),
@@ -34,20 +34,21 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'no majority': connectionIs({ state: 'no-majority', server: 2, reason: '1 of 3 servers answers' }),
   'posting too fast': connectionIs({ state: 'slowed', server: 2, reason: 'you post faster than the server takes' }),
   'a long line being typed': (story) => story.type(`the beginning ${'of a long line '.repeat(12)}ends`),
-  'the cursor in the middle of it': (story) => story.type('word '.repeat(60)).press('home', 'M-f', 'M-f'),
+  'the cursor in the middle of a long draft': (story) => story.type('word '.repeat(60)).press('home', 'M-f', 'M-f'),
   'Ctrl-C pressed once': (story) => story.type('a draft').press('C-c'),
   'a server lost': (story) => evening(story).hear(outage({ resent: 1 })),
   'a server lost, and a message lost with it': (story) => evening(story).hear(outage({ lost: 1 })),
   'messages that were not delivered': (story) =>
     evening(story).hear({ type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 }),
-  'all servers': (story) => clusterOf(story, []),
-  'one server lost': (story) => clusterOf(story, [3]),
-  'the majority lost': (story) => clusterOf(story, [1, 3]),
-  'the messages alone': (story) => evening(story).press('f3'),
+  'the server pane with all servers up': (story) => clusterOf(story, []),
+  'the server pane with one server down': (story) => clusterOf(story, [3]),
+  'the server pane without a majority': (story) => clusterOf(story, [1, 3]),
+  'the copy view (F3)': (story) => evening(story).press('f3'),
   help: (story) => story.press('f1'),
-  'candidates of a completion': (story) => evening(story).press('C-u').type('/re').press('tab', 'tab'),
+  'completion suggestions': (story) => evening(story).press('C-u').type('/re').press('tab', 'tab'),
   'a long paste': (story) => evening(story).happen({ type: 'paste', text: 'x\n'.repeat(6), time: TIME }),
-  'a gap': (story) => story.hear(message({ index: 2 }), message({ index: 5002, text: 'much later' })),
+  'a gap in the loaded messages': (story) =>
+    story.hear(message({ index: 2 }), message({ index: 5002, text: 'much later' })),
   'new messages': (story) => {
     story.hear(message({ index: 2, text: 'seen' })).happen({ type: 'focus', focused: false });
     story.hear(message({ index: 3, text: 'unseen' })).happen({ type: 'focus', focused: true });
@@ -57,7 +58,7 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
     story
       .hear(...Array.from({ length: 60 }, (_, at) => message({ index: 2 + at, text: `line ${2 + at}` })))
       .enter('/goto #20'),
-  'an answer while scrolled back': (story) =>
+  'command output while scrolled back': (story) =>
     story
       .hear(...Array.from({ length: 60 }, (_, at) => message({ index: 2 + at, text: `line ${2 + at}` })))
       .press('pageup')

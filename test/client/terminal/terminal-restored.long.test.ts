@@ -174,7 +174,7 @@ test('after another process stopped and continued it, the window is drawn again 
   expect(shell.text.split('\n')[10]).toMatch(/^ alice \| #lobby/);
 });
 
-test('after the terminal was tiny and large again, every cell is as before', async () => {
+test('shrinking the terminal and enlarging it again restores the same screen', async () => {
   const [shell] = await started();
   shell.write('/me says 漢字 and é to nobody in particular, at some length, so that it takes more than one row\r');
   await shell.until(/one\n.*row \(said\)/, true);

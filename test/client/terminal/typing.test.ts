@@ -104,7 +104,7 @@ describe('a draft', () => {
     expect(rooms(story)).toEqual(['1 #dev']);
   });
 
-  test('text that was cut in one room can be inserted in another', () => {
+  test('can take text that was cut in another room', () => {
     const story = two().type('one two').press('C-w', 'M-2').type('three').press('C-u');
     expect(input(story.press('C-y', 'M-y'))).toEqual(['> two']);
     expect(input(two().type('a b').press('C-w', 'pageup', 'C-u', 'C-y'))).toEqual(['> a ']);

@@ -39,14 +39,14 @@ describe("a room's members", () => {
   });
 });
 
-describe('rooms', () => {
+describe('in the room list,', () => {
   function two(): Story {
     return Story.online()
       .enter('/join dev')
       .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
   }
 
-  test('keys switch between rooms', () => {
+  test('Ctrl-N, Ctrl-P, Alt-number and Alt-arrows switch between rooms', () => {
     const story = two();
     expect(story.press('C-n').current).toBe('lobby');
     expect(story.press('C-n').current).toBe('dev');
@@ -57,7 +57,7 @@ describe('rooms', () => {
     expect(story.press('M-down').current).toBe('dev');
   });
 
-  test('Alt-/ returns to the room before, and back', () => {
+  test('Alt-/ toggles between the current and the previous room', () => {
     const story = two().enter('/query bob');
     expect(story.press('M-/').current).toBe('dev');
     expect(story.press('M-/').current).toBe('@bob');
@@ -91,7 +91,7 @@ describe('earlier messages', () => {
   });
 });
 
-test('the number of kept messages is limited, also while somebody reads far above', () => {
+test('the number of messages in memory is limited, even while the user is scrolled far up', () => {
   const story = Story.online();
   for (let index = 2; index <= MAX_ENTRIES + 10; index += 1) story.hear(message({ index }));
   expect(room(story).entries).toHaveLength(MAX_ENTRIES);
@@ -129,7 +129,7 @@ describe('quitting', () => {
   });
 });
 
-test('each room has its own draft and history', () => {
+test('each room has its own draft and input history', () => {
   const story = Story.online()
     .enter('said in the lobby')
     .type('a draft')
@@ -144,7 +144,7 @@ test('each room has its own draft and history', () => {
   expect(typed(story.press('M-2'))).toBe('said in dev|');
 });
 
-describe('other keys', () => {
+describe('in the terminal client,', () => {
   test.each([
     ['C-z', { type: 'suspend' }],
     ['C-l', { type: 'repaint' }],
@@ -162,7 +162,7 @@ describe('other keys', () => {
     expect(Story.online().enter('  ').effects()).toEqual([]);
   });
 
-  test('a wrong command is explained, and is in the history', () => {
+  test('an unknown command shows an explanation, and is kept in the input history', () => {
     const story = Story.online().enter('/jion dev');
     expect(notices(story)).toEqual([
       'there is no command /jion; /help lists the commands; to post it as text, begin with //',

@@ -212,7 +212,7 @@ describe('the status line', () => {
   });
 });
 
-describe('the banner', () => {
+describe('the connection banner', () => {
   const bannerOf = (story: Story) => shownOf(story.state).banner.map((row) => bare(row).trimEnd());
   /** The first row of the cluster pane (F2), to which the banner refers. */
   const detailsOf = ({ state }: Story) => {
@@ -349,7 +349,7 @@ describe('a message', () => {
     expect(bare(rowWith(story, 'theirs'))).toBe('09:10        bob: theirs');
   });
 
-  test('is recognized as an own message of an earlier session', () => {
+  test("is shown as the user's own if they sent it in an earlier session", () => {
     const story = Story.online().hear(message({ index: 2, text: 'long ago', nick: 'alice', session: 'old' }));
     expect(rowWith(story, 'long ago')).not.toContain(DIM);
   });
@@ -368,7 +368,7 @@ describe('a message', () => {
   });
 });
 
-test('the reason of a failed post cannot control the terminal', () => {
+test('escape sequences in the error of a failed post do not reach the terminal', () => {
   const story = Story.online().enter('hi');
   story.hear({ type: 'error', code: 'x', message: 'no\u001b[2J\u202e\nway', id: '1' });
   expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('                ┊ not posted: no ⏎ way');

@@ -60,7 +60,7 @@ describe('the cluster status', () => {
     expect(eventsIn(script.look(), 'cluster')).toMatchObject([{ leader: 0, ballot: '' }]);
   });
 
-  test('is a notice in the window', () => {
+  test('is shown as a notice in the terminal client', () => {
     const story = Story.online().hear(CLUSTER);
     const shown = JSON.stringify(story.rooms[0]);
     expect(shown).toContain('all 3 servers are up; one may fail');
@@ -71,7 +71,7 @@ describe('the cluster status', () => {
   });
 });
 
-test('the servers are a table below their summary', () => {
+test('the cluster status prints a summary line, followed by a table of the servers', () => {
   const [one, two, three] = CLUSTER.servers as [ServerSummary, ServerSummary, ServerSummary];
   const late = { ...three, state: 'silent', lag: 7, silentMs: 61_234 } as const;
   expect(clusterLines({ ...CLUSTER, servers: [one, two, late] })).toEqual([
@@ -93,7 +93,7 @@ test('the servers are a table below their summary', () => {
   );
 });
 
-describe('how many servers may fail', () => {
+describe("in the cluster's fault tolerance summary,", () => {
   const up = (there: number, all: number, other: SummaryState = 'silent') =>
     servers(...Array.from({ length: all }, (_, at) => (at < there ? 'follower' : other)));
 
@@ -113,7 +113,7 @@ describe('how many servers may fail', () => {
     [4, 7, '4 of 7 servers are up; one more failure stops posting'],
     [3, 7, 'posting has stopped: 3 of 7 servers are up, 4 are needed'],
     [1, 7, 'posting has stopped: 1 of 7 servers is up, 4 are needed'],
-  ])('with %d of %d servers up, reports "%s"', (there, all, expected) => {
+  ])('%d of %d servers being up is reported as "%s"', (there, all, expected) => {
     expect(clusterHealth({ servers: up(there, all), leader: 1 })).toBe(expected);
   });
 
@@ -125,7 +125,7 @@ describe('how many servers may fail', () => {
     expect(clusterHealth({ servers: up(2, 3, state), leader: 1 })).toContain('all 3');
   });
 
-  test('without a leader posting waits for an election', () => {
+  test('a cluster without a leader is reported as waiting for an election', () => {
     expect(clusterHealth({ servers: up(3, 3), leader: 0 })).toBe(
       'all 3 servers are up; one may fail; no leader yet: posting waits for an election',
     );

@@ -113,4 +113,4 @@ test.each([
   ['https://ann@www.example.org mailto:ann@example.org', ['https://ann@www.example.org', 'mailto:ann@example.org']],
   ['git@github.com:a/b.git ssh://git@a.example redis://a:b@c.example @ann@social.example', []],
   ['zod@4.1.0 logo@2x.png root@host /srv/www.example.org www.conf awww.so.cute', []],
-])('finds the links in %j', (text, links) => expect(linksIn(text)).toEqual(links));
+])('the Markdown parser finds the links in %j', (text, links) => expect(linksIn(text)).toEqual(links));

@@ -27,7 +27,7 @@ test.each([
   ['\ud800x\udfff', '\ufffdx\ufffd'],
   ['{red-fg}x{/}', '{red-fg}x{/}'],
   ['👨‍👩‍👧 漢字 é', '👨‍👩‍👧 漢字 é'],
-])('keeps only the printable text of %j', (text, expected) => {
+])('sanitizing the text %j for the terminal keeps only its printable characters', (text, expected) => {
   expect(sanitize(text)).toBe(expected);
 });
 

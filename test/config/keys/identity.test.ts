@@ -36,7 +36,7 @@ function problemOf(file: string): string {
   return '';
 }
 
-test('a key is created on first use, and stays the same', () => {
+test('a device key is created on first use, and reused afterwards', () => {
   const file = next();
   const first = readOrMakeIdentity(file);
   expect([file, path.dirname(file)].map((each) => statSync(each).mode & 0o777)).toEqual([0o600, 0o700]);

@@ -318,7 +318,7 @@ describe('a keyring', () => {
     expect(keyring.binding(config.balancers[0].servers).domain).toBe('servers');
   });
 
-  it('notices a change between reading the list and the first check', async () => {
+  it('notices that the key list changed between loading it and the first poll', async () => {
     const keyring = new Keyring(config, readPublicKeys(config), { clients: newKeyPair() });
     await makeKeyFor(config, 'server-2');
     const told: string[] = [];
@@ -407,7 +407,7 @@ test("the balancer's key is admitted neither to server ports nor to client ports
   expect(['servers', 'clients'].filter((domain) => isAdmitted(config, 'balancer', domain))).toEqual([]);
 });
 
-(process.getuid?.() === 0 ? test : test.skip)('the user of the servers can read what root writes', async () => {
+(process.getuid?.() === 0 ? test : test.skip)('the service user can read keys written by root', async () => {
   chownSync(config.keys, 1234, 1234);
   chownSync(publicKeysFile(config), 0, 4321);
   rmSync(keyFileOf(config, CLIENT));

@@ -17,7 +17,7 @@ test('after a restart, learned balancer addresses are tried first, then the conf
   expect(next.all()).toEqual(['tcp://b:1', 'tcp://c:1', 'tcp://a:1', 'https://chat/', 'https://c/']);
 });
 
-test('a damaged file, a folder that cannot be written and a report with an unusable address do no harm', () => {
+test('the cache of balancer addresses tolerates a damaged file, an unwritable folder and an invalid address', () => {
   const file = path.join(folder, 'damaged.json');
   writeFileSync(file, '{');
   const addresses = new KnownAddresses(GIVEN, file);

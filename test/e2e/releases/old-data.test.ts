@@ -43,11 +43,11 @@ async function expectRefusal(command: string, line = WAY_FORWARD, status = 65): 
 }
 
 test.each(['export BACKUP', 'restore BACKUP', 'backup BACKUP', 'import BACKUP', 'import EXPORT --out BACKUP'])(
-  'synod %s refuses an old backup',
+  'synod %s refuses a backup in an obsolete format',
   (command) => expectRefusal(command),
 );
 
-describe('an old data folder', () => {
+describe('a data folder in an obsolete format', () => {
   beforeEach(() => cpSync(path.join(RELEASE, 'data-folder'), paths.DATA, { recursive: true }));
   afterEach(() => cluster.wipe(1));
 

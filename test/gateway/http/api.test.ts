@@ -485,7 +485,7 @@ describe('in the HTTP API,', () => {
       expect(await call('renew', claim)).toMatchObject({ holds: true });
     }));
 
-  test('URL parameters are type-checked, repeated ones form a list, and `name` stands for the first one', () =>
+  test('URL parameters are type-checked, repeated ones form a list, and `name` is an alias of the first argument', () =>
     withPrograms(async ({ call, room }) => {
       const { nick, person } = await call('me');
       for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
@@ -637,7 +637,7 @@ describe('in the HTTP API,', () => {
     }));
 });
 
-describe('bad input', () => {
+describe('given bad HTTP input,', () => {
   test('each kind of invalid request gets its status code and an explanation', () =>
     withPrograms(async ({ request, webhook, url, room }) => {
       const post = (body: string | Uint8Array, headers = {}) => request('post', { method: 'POST', body, headers });
@@ -758,7 +758,7 @@ describe('bad input', () => {
       socket.destroy();
     }));
 
-  test('the many tokens of one member do not keep out another webhook', () =>
+  test("one member's many tokens cannot starve another webhook", () =>
     withPrograms(async ({ url, webhook, room, make, raw, waiting }) => {
       const add = (at: number) => make({ type: 'add-webhook', nick: `many${runs}x${at}`, room, renew: false });
       const paths = await Promise.all(Array.from({ length: 10 }, (_, at) => add(at)));

@@ -25,6 +25,6 @@ test.each([
   [Buffer.from('inline; filename="Grüße.png"').toString('latin1'), 'Grüße.png'],
   ['attachment; filename="../../x"', 'x'],
   ['', 'file'],
-])('takes a safe file name from the Content-Disposition %j', (disposition, name) => {
+])('an upload gets a safe file name from the Content-Disposition header %j', (disposition, name) => {
   expect(nameIn(disposition)).toBe(name);
 });

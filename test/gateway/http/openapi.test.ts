@@ -2,7 +2,7 @@
 import { JSON_FORMS } from '../../../src/client/commands/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
 
-test('each input of --json is an operation with the same fields, unless it needs a session', () => {
+test('each --json input type has an HTTP API operation with the same fields, unless it needs a session', () => {
   const missing = JSON_FORMS.filter(({ type, fields }) => {
     const operation = OPERATIONS.find(({ name }) => name === type);
     return !operation || Object.keys(fields).some((field) => !(field in operation.fields));

@@ -159,7 +159,7 @@ test("the cluster's client key is sent to a browser only after it has logged in"
 
 const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
 
-test('a browser that says hello again and again is closed', () => {
+test('a browser that keeps repeating its hello message is disconnected', () => {
   const { connection } = assigned();
   const gone = Array.from({ length: 9 }, () => {
     connection.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));

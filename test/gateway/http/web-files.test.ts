@@ -7,7 +7,7 @@ const app = webAppFiles(
   { addresses: () => ({ balancers: [], gateways: [] }) },
 );
 
-test('a file is read once a second, however many ask for it, and an invented name is never read', async () => {
+test('a static web file is read from disk at most once a second, and an unknown name causes no read', async () => {
   jest.useFakeTimers();
   const readdir = jest.spyOn(fs, 'readdir').mockResolvedValue(['main.js'] as never);
   const readFile = jest.spyOn(fs, 'readFile').mockResolvedValue(Buffer.from('old'));

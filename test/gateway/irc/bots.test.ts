@@ -145,7 +145,7 @@ test.each([
   ['senpai', 'draft/chathistory labeled-response', true],
   ['a client that supports deletion', 'draft/chathistory draft/message-redaction', false],
   ['a bot', 'labeled-response', false],
-])('a reply is preceded by a quote only if the client needs one: %s', (_, capabilities, isQuoted) =>
+])('a reply is preceded by a quote only if the IRC client (%s) needs one', (_, capabilities, isQuoted) =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...caps(`batch echo-message message-tags ${capabilities}`), ...enter('ann'));
@@ -277,7 +277,7 @@ test('a nick with a space is refused as not valid', () =>
     expect(lines).toEqual([expect.stringMatching(/ 432 .*is not valid/)]);
   }));
 
-describe('a login', () => {
+describe('an IRC login', () => {
   const user = 'USER bot 0 * :bot';
 
   test('works with PASS in all its forms, with any nick, and in a cluster without anonymous users', () =>
@@ -327,7 +327,7 @@ describe('a login', () => {
     }));
 });
 
-test('a bot logs in with its token, and is marked; any client may mark itself', () =>
+test('a bot that logs in to IRC with its token gets the bot mode, which any client may also set', () =>
   withGateway(async (gateway, enter, room) => {
     const [nick, secret] = [`ci${runs}`, 'abcdefghjkmnpqrstuvwxyz2'];
     await withAdmin(async (does) => {

@@ -34,7 +34,7 @@ test('a refused batch and the MOTD carry the label of their command', () =>
     ]);
   }));
 
-test('the last lines of a client that has closed are posted', () =>
+test('the last messages that an IRC client sends before it disconnects are posted', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, script] = [gateway.client(), gateway.client()];
     await ann.does(...enter('ann'));
@@ -87,7 +87,7 @@ test('a message that an IRC client missed during a shutdown is replayed, even if
     expect([bob.texts(), again.texts()[0]]).toEqual([[], 'unseen']);
   }));
 
-test('after a crash a client with an account gets all that it had not confirmed', () =>
+test('after a gateway crash, a logged-in IRC client is sent all messages that it had not confirmed', () =>
   withGateway(async (gateway, enter, room) => {
     const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
     await gateway.client().does(...login);
@@ -182,7 +182,7 @@ test('a client that logs in later gets its rooms and the messages that it missed
     expect(bob.lines.join()).toMatch(/ 903 .* NICK .* JOIN .*missed/);
   }));
 
-test('others cannot pile up lines for a client that does not read', () =>
+test('other users cannot make the send queue of an IRC client that does not read grow without limit', () =>
   withGateway(async (gateway, enter) => {
     const [ann, bob] = [gateway.client(), gateway.client(false)];
     bob.send('CAP REQ setname', 'CAP END', ...enter('bob'));
@@ -192,7 +192,7 @@ test('others cannot pile up lines for a client that does not read', () =>
     expect(bob.lines.join('').length).toBeLessThan(257 * 1024);
   }));
 
-test('long tags are not repeated with each part of a text', () =>
+test('long IRC tags are not repeated on each line of a split message', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     ann.send('CAP REQ :message-tags echo-message', 'CAP END', ...enter('ann'));
@@ -222,7 +222,7 @@ test('guesses at a password are slowed down', () =>
     await bob.gets(' 001 ');
   }));
 
-test('long lists come whole, in several replies', () =>
+test('long IRC lists are sent in full, split over several replies', () =>
   withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     const names = Array.from({ length: 25 }, (_, at) => `${at + 10}`.padEnd(24, 'x'));

@@ -20,7 +20,7 @@ test.each(['', ' ', '@a=b', ':source', '@a=b '])('%j is not a valid IRC message'
   expect(parseMessage(line)).toBeUndefined();
 });
 
-test('tags survive formatting and parsing', () => {
+test('IRC tags survive formatting and parsing', () => {
   expect(Object.entries(parseTags('label=x;+y=a\\sb\\:c\\\\d\\q;z;;=w'))).toEqual([
     ['label', 'x'],
     ['+y', 'a b;c\\dq'],
@@ -31,7 +31,7 @@ test('tags survive formatting and parsing', () => {
 const word = fc.string({ minLength: 1 }).filter((text) => !/[\s\0]/u.test(text) && !text.startsWith(':'));
 const value = fc.string({ unit: 'grapheme' }).filter((text) => !text.includes('\0'));
 
-test('any message survives formatting and parsing', () => {
+test('any IRC message survives formatting and parsing', () => {
   const tags = fc.uniqueArray(fc.tuple(fc.stringMatching(/^\+?[a-z][a-z/-]{0,8}$/), value), {
     selector: ([name]) => name,
   });
@@ -72,7 +72,7 @@ function linesOf(chunks: readonly Uint8Array[]): readonly string[] {
   return lines;
 }
 
-test('lines are the same however their bytes arrive', () => {
+test('IRC input is split into the same lines however its bytes are chunked', () => {
   const lines = fc.array(fc.string({ unit: 'grapheme' }).map((text) => text.toWellFormed().replace(/[\r\n]/g, '')));
   fc.assert(
     fc.property(lines, fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (sent, sizes) => {
@@ -88,7 +88,7 @@ test('lines are the same however their bytes arrive', () => {
   );
 });
 
-test('a line that never ends takes little memory, and is still too long after it is cut', () => {
+test('an endless IRC line uses bounded memory, and is still recognized as too long', () => {
   const long = Buffer.alloc(100_000, 'x');
   expect(linesOf([Buffer.from('a\r\n'), long, long, Buffer.from('\r\nb\r\n')])).toEqual([
     'a',
@@ -98,7 +98,7 @@ test('a line that never ends takes little memory, and is still too long after it
   expect(IRC_LINE_BYTES).toBeGreaterThan(TAG_BYTES + LINE_BYTES);
 });
 
-test('neither a text nor the name of a tag can forge a line', () => {
+test('neither a message text nor a tag name can inject an IRC line', () => {
   const forged = ':boss PRIVMSG #a :pay';
   const tags = clientTags({ [`+a ${forged}`]: '', '+b\nc': '', '+example.org/re-act': 'x' });
   expect(formatMessage({ tags, source: 'eve', command: 'TOPIC', params: ['#a', `hi\n${forged}`] })).toBe(

@@ -57,7 +57,7 @@ test('a generated password works only with the current nick, and only until the 
     }),
   ));
 
-test('the display name is the real name, and SETNAME changes it', () =>
+test("a person's display name is their IRC real name, and SETNAME changes it", () =>
   withGateway(async (gateway, enter, room) => {
     const login = await register(gateway, enter('bob'));
     const [ann, bob, name] = [gateway.client(), gateway.client(), `Bob Okafor ${runs}`];

@@ -18,7 +18,7 @@ test.each([
     '\u0002bold\u0002 and \u000304,12red\u000f, \u0011code\u0011',
     { text: '**bold** and red, `code`', kind: 'message' },
   ],
-])('converts the IRC formatting and CTCP in %j', (text, read) => expect(readText(text, 'message')).toEqual(read));
+])('the IRC text %j is converted to %j', (text, read) => expect(readText(text, 'message')).toEqual(read));
 
 test('converted text has no control characters, which the chat would refuse', () => {
   fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => expect(plain(text)).not.toMatch(/(?![\t\n])\p{Cc}/u)));
@@ -39,6 +39,6 @@ test('a long line is split where words end, and nothing is lost', () => {
   );
 });
 
-test('splitting ends even if no character fits', () => {
+test('splitting a text into IRC lines terminates even if no character fits on a line', () => {
   expect(splitLine('語語', 2)).toEqual(['語', '語']);
 });

@@ -10,7 +10,7 @@ function configOf(more: object): OidcConfig {
     ?.oidc as OidcConfig;
 }
 
-test('the configuration must say who may join, and name a secure issuer', () => {
+test('the single sign-on configuration must say who may join, and name a secure issuer', () => {
   expect(() => configOf({})).toThrow(/say who may join/);
   expect(() => configOf({ anyone: true, groups: ['staff'] })).toThrow(/say who may join/);
   expect(() => configOf({ domains: [] })).toThrow(/at least one/);

@@ -109,7 +109,7 @@ test.each<[typeof replies, RegExp]>([
   [{ authorization: [302, '', '/sign-in/callback?error=invalid_scope'] }, /^problem.*invalid_scope$/],
   [{ '.well-known': [404, ''] }, /^problem: discovery.*404$/],
   [{ '.well-known': [200, { issuer: 'https://id.example.org' }] }, /^problem.*its issuer is "https:..id.example.org"/],
-])('synod doctor diagnoses a provider that responds with %j', async (given, expected) => {
+])('synod doctor says if single sign-on works, given the provider responses %j', async (given, expected) => {
   expect(await complaints(given)).toMatch(expected);
 });
 

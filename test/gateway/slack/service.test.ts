@@ -476,7 +476,7 @@ story('a bot gets the messages of webhooks', async ({ connect, admin, room, url 
   expect(bot.events()).toMatchObject([{ subtype: 'bot_message', username: 'alerts', bot_id: expect.any(String) }]);
 });
 
-story('without an acknowledgement, the second pong confirms an event', async ({ connect, say, hangUp, gateway }) => {
+story('an unacknowledged event counts as received after two pongs', async ({ connect, say, hangUp, gateway }) => {
   const first = await connect();
   for (const text of ['old', 'recent']) {
     await say(text);
@@ -492,7 +492,7 @@ story('without an acknowledgement, the second pong confirms an event', async ({ 
   await (await connect()).gets('recent');
 });
 
-story('the newest connection gets the events, and another takes over if it stalls or closes', async (scene) => {
+story("a bot's newest socket gets the events, and another takes over if it stalls or closes", async (scene) => {
   const { connect, say, atOther, gateway, consumers } = scene;
   const [older, newer] = [await connect(), await connect(atOther)];
   const confirm = async (bot: typeof older, text: string) => {
@@ -538,7 +538,7 @@ story("an owner's bots share one budget for parsing requests and for converting 
   expect(textsOf(await history)).toHaveLength(4000);
 });
 
-story("a bot that calls a host's own name gets its socket at that host, and not at the chat's name", async (scene) => {
+story('a bot that calls one host directly gets a socket URL for that host, not the shared address', async (scene) => {
   const own = scene.url.replace('http:', 'https:');
   scene.gateway.gateways = [`${own}/`];
   const { url } = await scene.call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });

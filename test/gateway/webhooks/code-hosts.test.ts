@@ -170,7 +170,7 @@ function altered(names: RegExp, value: fc.Arbitrary<unknown>) {
     });
 }
 
-test('no text in an event can mention, link or format', () => {
+test("text in a code host's webhook event cannot inject mentions, links or formatting", () => {
   const unit = fc.constantFrom(
     ...'a  \n`*_\\[]()>:\u202e\u001b',
     '```',
@@ -204,7 +204,7 @@ test('no text in an event can mention, link or format', () => {
   );
 });
 
-test('fields of the wrong type give a valid message or none', () => {
+test("a code host's event with fields of the wrong type gives a valid message or none", () => {
   const names = fc.constantFrom(
     /^(?:commits|issue|pull_request|review|comment|release|project|sender)$/,
     /url|id|total|ref|state/,

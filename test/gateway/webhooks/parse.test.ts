@@ -74,12 +74,12 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
   'slack-webhook-js': ['Deploy of release 7 (https://ci.example.org/7) done 🎉', 'Host: web1'],
 };
 
-test.each(requests)('a request from $sender is parsed with any Content-Type', ({ sender, contentType, body }) => {
+test.each(requests)('a webhook from $sender is parsed with any Content-Type', ({ sender, contentType, body }) => {
   for (const type of [contentType, FORM, JSON_TYPE, ''])
     expect(read(body, type)).toEqual({ text: LINES[sender]?.join('\n') });
 });
 
-test.each(requests)('a request from $sender is also parsed with the headers of a code host', ({ sender, body }) => {
+test.each(requests)("a webhook from $sender is parsed even with a code host's headers", ({ sender, body }) => {
   for (const host of ['gitea', 'gitlab'] as const)
     expect(outcomeOf(Buffer.from(body), JSON_TYPE, 65_536, { host, name: 'push' })).toBe(LINES[sender]?.join('\n'));
 });
@@ -146,7 +146,7 @@ test.each([
     '{"username":"ann","ok":false,"none":null,"jobs":[{"id":1,"log":"a\\nb"},"c"],"__proto__":1}',
     'username: ann\nok: false\njobs:\n  - id: 1\n    log:\n      a\n      b\n  - c\n__proto__: 1',
   ],
-])('extracts the message text from a body with %s', (_, body, text) => {
+])('the message text is extracted from a webhook body with %s', (_, body, text) => {
   expect(read(body, JSON_TYPE)).toEqual({ text });
 });
 
@@ -166,7 +166,7 @@ test.each([
   ['{"text":"a","replace_original":true,"delete_original":false,"enforce_nonce":false}', FORM, 'a'],
   ['{"text":"a","priority":{"priority":"urgent"}}', FORM, 'a'],
   ['{"message":"a","priority":5}', FORM, 'a\npriority: 5'],
-])('parses the body %j with the type %s', (body, type, text) => {
+])('the message text is extracted from the webhook body %j with the Content-Type %s', (body, type, text) => {
   expect(read(body, type)).toEqual({ text });
 });
 
@@ -183,7 +183,7 @@ test.each([
   ['<alert>full</alert>', 'application/xml', 'unsupported-type'],
   ['--x\r\n\r\na\r\n--x--', 'multipart/mixed; boundary=x', 'unsupported-type'],
   ['--x\r\nContent-Disposition: form-data; name="text"\r\n\r\na\r\n--x--\r\n', JSON_TYPE, 'unsupported-type'],
-])('a body that is not understood is refused: %#', (body, type, code) => {
+])('a malformed or unsupported webhook body is refused (case %#)', (body, type, code) => {
   expect(read(body, type)).toEqual({ problem: expect.stringContaining(code) });
 });
 
@@ -194,12 +194,12 @@ test('a webhook form with files may have no text, and its attachment metadata is
 });
 
 test.each(['', ' \r\n', '\u001b[0m', '{}', '[]', '{"text":" ","username":"a"}', '{"content":"","embeds":[]}'])(
-  '%j is refused as empty',
+  'the webhook body %j is refused as empty',
   (body) => expect(read(body)).toEqual({ problem: expect.stringContaining('empty') }),
 );
 
 test.each(['{', '{"text":"a', '{"text":"a\nb"}', "{'text':'a'}", '[{"a"', 'payload=%7B%22text', '{text: a}'])(
-  '%j is refused as malformed JSON',
+  'the webhook body %j is refused as malformed JSON',
   (body) => expect(read(body, JSON_TYPE)).toEqual({ problem: expect.stringContaining('like JSON') }),
 );
 
@@ -226,7 +226,7 @@ test.each<[string, () => string]>([
   expect(read(body())).toEqual({ text: expect.stringMatching(/^a.*\n\[the rest was left out\]$/s) });
 });
 
-test('any body gives a valid message, or a problem', () => {
+test('any webhook body gives either a valid message or an error', () => {
   const key = fc.constantFrom(
     ...['title', 'message', 'text', 'blocks', 'attachments', 'content', 'embeds', 'alerts'],
     ...['labels', 'annotations', 'status', 'fields', 'elements', 'toString', '__proto__'],

@@ -28,7 +28,7 @@ test.each([
     `std::thread::id 1:100:2 ${URL}/:x:/ \`\`\`\n\`:x:\n\`\`\``,
     `std::thread::id 1:100:2 ${URL}/:x:/ \`\`\`\n\`:x:\n\`\`\``,
   ],
-])('converts the Slack markup in %s', (text, expected) => {
+])('the Slack markup %s is converted to chat text', (text, expected) => {
   expect(read({ text })).toEqual({ text: expected, leftOut: [] });
 });
 
@@ -116,7 +116,7 @@ test.each<[string, object, string]>([
     { is_share: true, from_url: `${URL}/archives/C9/p1`, author_name: 'ann', text: 'a\nb' },
     '> ann: a\n> b',
   ],
-])('converts an attachment with %s', (_, attachment, text) => {
+])('a Slack attachment with %s is converted to text', (_, attachment, text) => {
   expect(read({ text: URL.replace('/a', '/z'), attachments: [attachment] })).toEqual({
     text: `https://example.org/z\n${text}`,
     leftOut: [],
@@ -142,7 +142,7 @@ test.each<[string, object]>([
   expect(read({ text: URL, ...more })).toEqual({ text: URL, leftOut: [what] });
 });
 
-test('arbitrary JSON is converted without throwing', () => {
+test('converting arbitrary JSON as a Slack message never throws', () => {
   const key = fc.constantFrom(
     'type',
     'text',

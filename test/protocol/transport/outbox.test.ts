@@ -34,7 +34,7 @@ function outboxWith(limits: OutboxLimits, maxBytes = 100) {
 
 const numbers = (from: number, to: number) => Array.from({ length: to - from }, (_, n) => String(from + n));
 
-describe('an outbox', () => {
+describe("a socket's send queue", () => {
   it('sends one message at a time, in order', async () => {
     const { socket, outbox } = outboxWith({ outboxMessages: 5000, outboxBytes: 1_000_000 });
     for (const number of numbers(0, 3000)) outbox.send([bytes(number)]);

@@ -72,7 +72,7 @@ describe('the ZeroMQ transport', () => {
   });
 
   const hasIpv6 = Object.values(networkInterfaces()).some((each) => each?.some((one) => one.address === '::1'));
-  (hasIpv6 ? it : it.skip)('speaks IPv6 where an address is one', async () => {
+  (hasIpv6 ? it : it.skip)('works over IPv6 addresses', async () => {
     address = address.replace('127.0.0.1', '[::1]');
     const { heard } = await recordingRouter(create());
     create()
@@ -409,7 +409,7 @@ describe('the ZeroMQ transport', () => {
     expect(requests).toEqual(['0', 'last']);
   });
 
-  it('sends everything that is queued before it closes, if it gets the time', async () => {
+  it('flushes its queued messages on close, if it is given enough time', async () => {
     // A heartbeat to the closed socket would reset the connection (findings/zeromq-linger.sh).
     const withoutHeartbeats = { zmtpHeartbeatMs: 0 };
     const { heard } = await recordingRouter(create({ ...withoutHeartbeats, receiveHighWaterMark: 10 }));

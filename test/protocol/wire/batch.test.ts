@@ -37,8 +37,8 @@ function decodeEntry(bytes: Uint8Array): Entry | { readonly bad: string } {
 /** Classifies a group by its first command. */
 const commandKinds = ({ commands }: Group) => commands[0]?.type ?? '';
 
-describeCodec('groups', { values: groups, kindOf: commandKinds, encode: encodeEntry, decode: decodeGroup });
-describeCodec('entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
+describeCodec('command groups', { values: groups, kindOf: commandKinds, encode: encodeEntry, decode: decodeGroup });
+describeCodec('log entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
 
 describe('decoding a command group', () => {
   test('refuses a log entry of another type', () => {
@@ -89,7 +89,7 @@ test('texts round-trip at each MessagePack length boundary, up to 64 KiB', () =>
   expect(decodeGroup(encodeEntry(group([say('x'.repeat(65_537))])))).toHaveProperty('bad');
 });
 
-test('a `touch` entry with too many sessions is refused', () => {
+test('a keep-alive log entry (`touch`) with too many sessions is refused', () => {
   const touch = (count: number) => ({
     type: 'touch' as const,
     server: 1,

@@ -8,7 +8,7 @@ const bytes = fc.uint8Array().map((some) => Buffer.from(some));
 const parcel = fc.record({ routes: fc.array(fc.record({ channel: u32, route: bytes })), payload: bytes });
 const bundle = fc.record({ connectionId: u32, number: u32, parcels: fc.array(parcel) });
 
-test('a bundle round-trips through encoding, and is refused if its last byte is missing', () => {
+test('a bundle of messages round-trips through encoding, and is refused if its last byte is missing', () => {
   const property = fc.property(bundle, (written) => {
     const [header, body] = encodeBundle(written);
     expect(decodeBundle([header, body])).toEqual(written);

@@ -9,20 +9,20 @@ import { packed, unpacked } from './hostile';
 
 const { encodeRequest, decodeRequest, encodeMessage, decodeMessage } = createClientCodec('synod');
 
-describeCodec('requests', {
+describeCodec('client requests', {
   values: requests,
   kindOf: ({ type }) => type,
   encode: encodeRequest,
   decode: decodeRequest,
 });
-describeCodec('messages', {
+describeCodec('server messages', {
   values: messages,
   kindOf: ({ type }) => type,
   encode: encodeMessage,
   decode: decodeMessage,
 });
-describeHead('requests', encodeRequest({ type: 'read', after: 1 }), decodeRequest);
-describeHead('messages', encodeMessage({ type: 'alive' }), decodeMessage);
+describeHead('client requests', encodeRequest({ type: 'read', after: 1 }), decodeRequest);
+describeHead('server messages', encodeMessage({ type: 'alive' }), decodeMessage);
 
 function message(at: number, more: Partial<WireEvent> = {}): WireEvent {
   return {
@@ -56,12 +56,12 @@ function runsOf(events: readonly WireEvent[]): readonly unknown[][] {
   );
 }
 
-test('unknown requests and messages are refused', () => {
+test('decoding refuses requests and messages of an unknown type', () => {
   expect(decodeRequest(packed([PROTOCOL_VERSION, 'synod', [99]]))).toEqual({ bad: 'message: unknown kind' });
   expect(decodeMessage(packed([PROTOCOL_VERSION, 'synod', [99]]))).toEqual({ bad: 'message: unknown kind' });
 });
 
-test('rejects a cluster status with more than 16 servers', () => {
+test('decoding rejects a cluster status with more than 16 servers', () => {
   const ballot = { counter: 1, server: 2 };
   const glance = { id: 1, state: 'leader', committed: 1, lag: 0, clients: 0, silentMs: 0, erased: 0 } as const;
   const servers = new Array(17).fill(glance);

@@ -27,7 +27,7 @@ const UNIONS = [
   decode(bytes: Uint8Array): { readonly type: string } | undefined;
 }[];
 
-describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
+describe.each(UNIONS)('for routing frames from $name,', ({ frames, encode, decode }) => {
   test('every frame round-trips through encoding', () => {
     fc.assert(
       fc.property(frames, (frame) => expect(decode(encode(frame))).toEqual(frame)),
@@ -95,7 +95,7 @@ test('a cluster name over 64 characters and a reason over 255 are refused', () =
   expect(refused('x'.repeat(256))).toBeUndefined();
 });
 
-test('text that is not UTF-8, and an unknown name, are refused', () => {
+test('a routing frame with invalid UTF-8 or an unknown name is refused', () => {
   const refused = encodeToClient({ type: 'refused', reason: 'abc' });
   const at = refused.indexOf(0x62);
   expect(decodeToClient(refused.with(at, 0x7a))).toEqual({ type: 'refused', reason: 'azc' });

@@ -17,7 +17,7 @@ const text = fc
   .map(([first, middle, more]) => first + middle + 'x'.repeat(more));
 const leaf = fc.oneof(text, fc.nat());
 
-test.each([true, false])('every string round-trips (native add-on: %s)', (hasAddOn) => {
+test.each([true, false])('every string round-trips through MessagePack (native add-on: %s)', (hasAddOn) => {
   const { pack, unpack } = load(hasAddOn);
   const property = fc.property(fc.array(fc.oneof(leaf, fc.array(leaf))), (row) => {
     expect(unpack(pack(row), (read) => read)).toEqual(row);

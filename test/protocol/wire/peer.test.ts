@@ -27,7 +27,7 @@ describeCodec('payloads between servers', {
 });
 describeHead('payloads between servers', encodePeer(envelope({ type: 'StatusRequest' })), decodePeer);
 
-test('an unknown message is refused', () => {
+test('a message of an unknown type from another server is refused', () => {
   const fields = unpacked(encodePeer(envelope({ type: 'StatusRequest' })));
   fields[6] = [PeerMessage.members.length];
   expect(decodePeer(packed(fields))).toEqual({ bad: 'message: unknown kind' });
@@ -57,7 +57,7 @@ test('a range of rounds that is reversed or lacks its end is refused', () => {
   expect(withRounds(4, 5, 6)).toHaveProperty('bad');
 });
 
-test('a crash vector with more than 16 entries is refused', () => {
+test("a peer's message with the incarnation numbers of more than 16 servers is refused", () => {
   const accepted = (length: number) => {
     const vector = new Array<number>(length).fill(1);
     return decodePeer(encodePeer(envelope({ type: 'Accepted', ballot, rounds: [], vector, votes: 0 })));

@@ -33,7 +33,7 @@ test('the MessagePack scanner accepts nil, booleans, integers, doubles, strings,
   expect(look(0x93, 0x90, 0x91, 0x90, 0x90)).toBe('');
 });
 
-test('refuses extension types, maps and 32-bit floats at any position', () => {
+test('the MessagePack scanner refuses extension types, maps and 32-bit floats at any position', () => {
   const refused = [0xc1, 0xc7, 0xc8, 0xc9, 0xca, 0xd4, 0xd5, 0xd6, 0xd7, 0xd8, 0xde, 0xdf];
   for (let first = 0x80; first <= 0x8f; first += 1) refused.push(first);
   for (const first of refused) {
@@ -45,14 +45,14 @@ test('refuses extension types, maps and 32-bit floats at any position', () => {
   }
 });
 
-test('refuses arrays that are nested too deeply', () => {
+test('the MessagePack scanner refuses arrays that are nested too deeply', () => {
   expect(look(...nested(MAX_DEPTH))).toBe('');
   expect(look(...nested(MAX_DEPTH + 1))).toMatch('nested deeper');
   // Sibling arrays do not add to the depth.
   expect(look(0x9f, ...Array.from({ length: 15 }, () => nested(MAX_DEPTH - 1)).flat())).toBe('');
 });
 
-test('refuses too many values, counting both arrays and their elements', () => {
+test('the MessagePack scanner refuses too many values, counting both arrays and their elements', () => {
   const three = Uint8Array.from([0x92, 0xc0, 0xc0]);
   expect(scan(three, 3)).toBe('');
   expect(scan(three, 2)).toBe('more than 2 values');
@@ -61,7 +61,7 @@ test('refuses too many values, counting both arrays and their elements', () => {
   expect(scan(seven, 6)).toBe('more than 6 values');
 });
 
-test('refuses a declared count or length that exceeds the remaining bytes', () => {
+test('the MessagePack scanner refuses a declared count or length that exceeds the remaining bytes', () => {
   const headsOfTwo = [
     ...[[0x92], [0xdc, 0, 2], [0xdd, 0, 0, 0, 2]],
     ...[[0xa2], [0xd9, 2], [0xda, 0, 2], [0xdb, 0, 0, 0, 2]],
@@ -77,7 +77,7 @@ test('refuses a declared count or length that exceeds the remaining bytes', () =
   }
 });
 
-test('refuses truncated input and trailing bytes', () => {
+test('the MessagePack scanner refuses truncated input and trailing bytes', () => {
   const whole = [0x96, 0x01, 0xcd, 1, 2, 0xcb, 1, 2, 3, 4, 5, 6, 7, 8, ...text('lobby'), 0xc5, 0, 2, 9, 9, 0x91, 0xc0];
   expect(look(...whole)).toBe('');
   for (let end = 0; end < whole.length; end += 1) expect(look(...whole.slice(0, end))).not.toBe('');
@@ -87,7 +87,7 @@ test('refuses truncated input and trailing bytes', () => {
   expect(look(0x91, 0xcb, 1, 2, 3, 4, 5, 6, 7)).toBe('truncated');
 });
 
-test('refuses invalid UTF-8 at any position in a string', () => {
+test('the MessagePack scanner refuses invalid UTF-8 at any position in a string', () => {
   const broken = ['\x80', '\xc3', '\xc0\x80', '\xe2\x82', '\xed\xa0\x80', '\xed\xbf\xbf', '\xf5\x80\x80\x80', '\xff'];
   for (const bytes of broken) {
     for (const before of ['', '\0', '\0\0\0', 'a', 'ab', 'abc', 'abcd', 'abcde', 'abcdefghijkl']) {
@@ -102,7 +102,7 @@ test('refuses invalid UTF-8 at any position in a string', () => {
   }
 });
 
-test('refuses a string that is too long', () => {
+test('the MessagePack scanner refuses a string that is too long', () => {
   const long = (length: number) =>
     Uint8Array.from([
       0xdb,

@@ -27,7 +27,7 @@ test("every balancer is told the server's total client count as soon as it chang
   for (const at of [0, 1]) expect(lastBeat(at)).toMatchObject({ frame: { clients: 3 } });
 });
 
-test('a balancer that restarts, or loses a client, ends only its own assignments', () => {
+test('when one balancer restarts or loses a client, the server keeps the clients of other balancers', () => {
   const [restarted, left] = [withTwo(), withTwo()];
   restarted.beat(0, 'second');
   left.core.onBalancer({ type: 'gone', assignment: 7 }, 1);
@@ -47,7 +47,7 @@ test("a silent balancer's clients are unassigned, and it is told so when it retu
   expect(beat(1)).toEqual([]);
 });
 
-test('one heartbeat in four is padded, and every one to a balancer that does not answer', () => {
+test('a server pads every fourth heartbeat to test large packets, and all of them if the balancer is silent', () => {
   const { server, beat } = withTwo();
   const paddedShareOf = (at: number) => {
     const beats = server.effects.flatMap((effect) =>

@@ -61,7 +61,7 @@ test.each<[Command, string]>([
   [{ type: 'kick', room, who: 'bob', text: '' }, 'no-such-file'],
   [{ type: 'remove-person', who: 'bob', text: '' }, 'bad-token'],
   [{ type: 'recover', nick: 'bob', code: code('new') }, 'bad-token'],
-])('download links and cookies stop working after %j', (command, error) => {
+])("a user's download links and cookies stop working after the command %j", (command, error) => {
   const { does, get, link, file } = scene();
   const results = () => [link(BOB, file), cookie(BOB), link(ANN, file)].map((ticket) => get(file, ticket));
   expect(results()).toEqual(['salaries', 'salaries', 'salaries']);

@@ -25,7 +25,7 @@ function outcomeOf(shown: PasskeyProof | string, registered = addPasskey(PASSKEY
   return server.toldTo(2, 'welcome')[0]?.nick ?? server.toldTo(2, 'refused')[0]?.code;
 }
 
-test('EdDSA, ES256 and RS256 sign in, and other keys do not', () => {
+test('passkeys with EdDSA, ES256 or RS256 can sign in, and those with other algorithms cannot', () => {
   const outcomes = [
     generateKeyPairSync('ec', { namedCurve: 'P-256' }),
     generateKeyPairSync('rsa', { modulusLength: 1024 }),

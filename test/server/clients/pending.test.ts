@@ -41,7 +41,7 @@ test('command groups stay pending until they are in the log', () => {
   expect(taken(pending)).toEqual([]);
 });
 
-test('a group that is already waiting is not proposed again', () => {
+test('a command group that is already pending is not proposed again', () => {
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 0, 1, 3, bytes('one'));
   expect(pending.add('a', 0, 1, 3, bytes('one'))).toBe(false);
@@ -96,7 +96,7 @@ test('pending commands are limited per session and in total', () => {
   expect(pending.add('c', 0, 2, 1, bytes('c', 10))).toBe(true);
 });
 
-test('groups are proposed up to the byte budget, round-robin across sessions', () => {
+test('command groups are proposed up to the byte budget, round-robin across sessions', () => {
   const pending = new Pending(LIMITS, unlimited());
   for (let seq = 1; seq <= 4; seq += 1) pending.add('a', 0, seq, 1, bytes(`a${seq}`, 20));
   for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20));
@@ -107,7 +107,7 @@ test('groups are proposed up to the byte budget, round-robin across sessions', (
   expect(taken(pending)).toEqual(['b2', 'a4']);
 });
 
-test('a group without an outcome is proposed again, with exponential backoff', () => {
+test('a command group that is not committed is proposed again, with exponential backoff', () => {
   const pending = new Pending(LIMITS, unlimited());
   pending.add('a', 0, 1, 1, bytes('one'));
   pending.add('a', 0, 2, 1, bytes('two'));
@@ -190,7 +190,7 @@ describe('a session that posts too fast', () => {
     expect(proposed(pending, 10_000)).toEqual(['a7', 'a8', 'a9', 'a10']);
   });
 
-  test('may send a group that is larger than a burst, and pays for it afterwards', () => {
+  test('may send a batch larger than its burst limit, and is throttled for it afterwards', () => {
     const { pending } = paced();
     pending.add('a', 0, 1, 10, bytes('ten'));
     pending.add('a', 0, 11, 1, bytes('next'));
@@ -229,7 +229,7 @@ describe('a session that posts too fast', () => {
     expect(later).toBe(SESSIONS_AT_FULL_RATE * 2 * 3);
   });
 
-  test('pays for long commands by their bytes', () => {
+  test('is charged for long commands by their size in bytes', () => {
     const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
     for (const seq of [1, 2]) pending.add('a', 0, seq, 1, bytes('long', 32 * 1024));
     expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);

@@ -47,7 +47,7 @@ test('a session at its limit of waiting queries is refused more until one is ans
   expect(enqueue('a', 'a7')).toBe(false);
 });
 
-test('a session that got large answers has to wait, and the others do not', () => {
+test('a session that received large query results is throttled, and other sessions are not', () => {
   const { queue, started, enqueue, end } = setUp();
   for (const name of ['a1', 'a2', 'a3']) enqueue('a', name);
   end('a1', 400_000);
@@ -61,7 +61,7 @@ test('a session that got large answers has to wait, and the others do not', () =
   expect(started).toEqual(['a1', 'a2', 'b1', 'a3']);
 });
 
-test('over a long time no session gets more than its bytes per second', () => {
+test('over time, no session receives query results faster than its byte rate limit', () => {
   const { queue } = setUp();
   let answered = 0;
   for (let ms = 0; ms <= 10_000; ms += 10) {

@@ -35,7 +35,7 @@ test('a session belongs to its key, and cannot be opened with another key or wit
   expect(server.toldTo(7, 'acks')).toHaveLength(1);
 });
 
-test('a signature for one assignment is not valid on another one', () => {
+test('a login signature made for one connection is not valid on another', () => {
   const nonces = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
   const server = new ServerHarness({}, () => nonces.shift() ?? new Uint8Array(32));
   server.assign(7);
@@ -49,7 +49,7 @@ test('a signature for one assignment is not valid on another one', () => {
   expect(server.toldTo(7, 'welcome')).toHaveLength(1);
 });
 
-test("opening a session fails before a challenge was requested, and an assignment's challenge is stable", () => {
+test("opening a session fails before a challenge was requested, and a connection's challenge does not change", () => {
   let made = 0;
   const server = new ServerHarness({}, (count) => {
     made += 1;
@@ -62,7 +62,7 @@ test("opening a session fails before a challenge was requested, and an assignmen
   expect(server.nonce(7)).toEqual(server.nonce(7));
 });
 
-test('a burst of session openings is verified gradually, one per assignment, in order of arrival', () => {
+test('a burst of logins is verified gradually, one per connection, in order of arrival', () => {
   const many = Array.from({ length: 50 }, (_, at) => at + 1);
   const server = assigned(...many);
   const requests = many.map((number) => openRequest(number, server.nonce(number), { nick: `n${number}` }));

@@ -61,7 +61,7 @@ test('paging through the sidebar skips no room when the person leaves a room bet
   ]);
 });
 
-test('only a message moves a conversation up, or reopens it', () => {
+test('only a new message moves a direct conversation up in the sidebar, or reopens it', () => {
   const { does, row } = team();
   does(BOB, direct('alice'));
   const latest = row('@bob')?.latest ?? 0;
@@ -72,7 +72,7 @@ test('only a message moves a conversation up, or reopens it', () => {
   expect(row('@bob')?.latest).toBeGreaterThan(latest);
 });
 
-test("a moved marker is reported only to its person's clients that have subscribed", () => {
+test("a changed read marker is sent only to its owner's subscribed clients", () => {
   const { server, does, page } = team();
   does(CLEO, say('hi'));
   page();

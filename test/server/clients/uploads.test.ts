@@ -40,7 +40,7 @@ test("only one file's chunks are in flight at a time, so a post overtakes waitin
   expect(order).toHaveLength(4);
 });
 
-test('any part of a file can be read once it is whole', () => {
+test('any byte range of a file can be read once its upload is complete', () => {
   const server = uploading([1]);
   const read = (offset: number, length: number) =>
     server.request(1, { type: 'content', id: 1, file: idOfSecret(secretOf(1)), isPreview: false, offset, length });
@@ -129,7 +129,7 @@ test('queued upload chunks are batched fairly across uploaders, and only propose
   expect([1, 2].map((who) => server.toldTo(who, 'stored').length)).toEqual([12, 4]);
 });
 
-test('an upload may exceed the rate limit of frames', () => {
+test("upload chunks may exceed the balancer's rate limit for frames", () => {
   const { stored, fill, step, refunded } = longUploads({ chunkBytes: CHUNK });
   for (let ms = 0; ms < 300; ms += 10) {
     fill(8);
@@ -155,7 +155,7 @@ test('when the history is written too slowly, uploads wait and posts do not', as
   expect(stored(1)).toBeGreaterThan(before);
 });
 
-test('a chunk that waited long for its turn still has the full time to be committed', () => {
+test('the commit timeout of an upload chunk excludes the time that it spent queued', () => {
   const { server, stored, sendChunk, step } = longUploads();
   for (const who of [1, 2]) sendChunk(who, 1);
   step(LIMITS.server.retryMs - 20);

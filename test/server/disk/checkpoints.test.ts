@@ -147,7 +147,7 @@ test('an overloaded server takes no clients, even while it still leads', () => {
   expect(server.core.figures()).toMatchObject({ isServing: false, status: { leader: 1 } });
 });
 
-test('posts do not wait for a damaged segment', async () => {
+test('posts are not blocked by a damaged history segment', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const { requested } = damageSegments(server);
   for (let time = 0; time < 60; time += 1) {
@@ -188,7 +188,7 @@ test('the log is not truncated if the new snapshot cannot be read back', async (
   expect(cuts()).not.toEqual([]);
 });
 
-test('commands that a round defers are proposed again until all are applied', () => {
+test("commands that exceed a log round's work limit are proposed again until all are applied", () => {
   const server = new Server();
   for (let room = 0; room < 200; room += 1) server.post({ type: 'join', room: `room${room}` });
   const { position, applied } = server.core.status();

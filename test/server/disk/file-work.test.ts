@@ -29,7 +29,7 @@ function setUp() {
   return { files, requested, done, damaged, reading, start };
 }
 
-test('a read waits while the maximum number of reads is running', () => {
+test('a history read waits while the maximum number of reads is running', () => {
   const { files, requested, done, start } = setUp();
   expect(['one', 'two', 'three'].map((name) => start(name, 2))).toEqual([true, true, true]);
   expect(requested).toHaveLength(2);
@@ -38,7 +38,7 @@ test('a read waits while the maximum number of reads is running', () => {
   expect(requested).toHaveLength(6);
 });
 
-test('a read that needs no file finishes at once', () => {
+test('a history read that needs no file finishes at once', () => {
   const { done, start } = setUp();
   for (const name of ['one', 'two', 'three', 'four', 'five']) expect(start(name, 0)).toBe(true);
   expect(done).toHaveLength(5);

@@ -46,7 +46,7 @@ function setUp(): { storage: HeldStorage; commit: GroupCommit; durable: number[]
   return { storage, commit, durable, failures };
 }
 
-test('writes that arrive during a write become one write, in order', async () => {
+test('disk writes that arrive during another write are batched into one, in order', async () => {
   const { storage, commit, durable } = setUp();
   for (let at = 1; at <= 4; at += 1) commit.add(put(at), [numbered(at)]);
   expect(storage.writes.map((writes) => writes.length)).toEqual([1]);

@@ -107,7 +107,7 @@ test.each([
   ['is silent', silent],
   ['sends more than a file has', () => ({ bytes: new Uint8Array(951) })],
   ['says forever that it is busy', () => ({ waitMs: 50 })],
-] as const)('if a peer %s, the files come from another one', async (_, peer) => {
+] as const)('if a peer %s, missing files are fetched from another peer', async (_, peer) => {
   const { fetched, gone, logs, pass } = await setUp(FILES, [peer, honest]);
   await pass(30 * requestTimeoutMs);
   expect(fetched.toSorted()).toEqual(NAMES);
@@ -161,7 +161,7 @@ test('a large file arrives although a peer often does not answer in time', async
   expect(fetched).toEqual([large.name]);
 });
 
-test('a late answer to an earlier request changes nothing', async () => {
+test('a late response to an earlier file request is ignored', async () => {
   const [file] = FILES as [PeerFile];
   let fetching: Fetching | undefined;
   const repeating: Peer = (requested, one) => {

@@ -26,7 +26,7 @@ test.each([
   [{ connected: [2] }, 'has no connection to server 3'],
   [{ logId: 'b' }, FOREIGN_LOG],
   [{ logId: 'b', committed: 900, generation: 0 }, FOREIGN_LOG],
-])('a membership change waits for a new server that reports %j', (lack, reason) => {
+])('a membership change waits for a new server that is not ready (its status: %j)', (lack, reason) => {
   const step = new ChangeOfMembers([5], [4]).next([...reports([2, 3]), ...reports([5], lack)]);
   expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });
 });
@@ -37,7 +37,7 @@ test('a membership change is proposed once the new server has the rounds committ
   expect(change.next([...reports([2, 3], { committed: 120 }), ...reports([5])]).type).toBe('propose');
 });
 
-test('a membership change is done once all members report the new generation', () => {
+test('a membership change is complete once all members report the new membership', () => {
   const change = new ChangeOfMembers([5], [4]);
   const after = { generation: 2, members: [2, 3, 5], committed: 101 };
   expect(change.next([...reports([2, 5], after), ...reports([3])]).type).toBe('wait');

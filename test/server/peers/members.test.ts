@@ -48,7 +48,7 @@ test('a new log starts at the newest protocol version that all connected servers
   expect(members.foundingVersion).toBe(OLDEST_VERSION);
 });
 
-test('a new command is not proposed while the log is at an older version', () => {
+test('a command of a newer protocol version is not proposed while the log is at an older one', () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'ann');
   server.submit(1, 1, 2, [{ type: 'pin', room: 'lobby', index: 1 }]);

@@ -109,7 +109,7 @@ test.each([0, 40])('a restored server that starts %i rounds late joins the other
   expect(cluster.damaged.size).toBe(0);
 });
 
-test('servers that were given different backups begin no log together', async () => {
+test('servers that were restored from different backups do not form a cluster', async () => {
   const cluster = new VirtualCluster({ limits: LIMITS });
   await restore(cluster, [1], 5);
   await restore(cluster, [2], 6);

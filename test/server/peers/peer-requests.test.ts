@@ -36,7 +36,7 @@ function port() {
   };
 }
 
-test('an answer that is ready in time is sent once, with the number that the peer gave the request', () => {
+test("a response to a peer that is ready in time is sent once, with the peer's request number", () => {
   const { timers, requests, heard, receive } = port();
   const id = receive(2, 70) as number;
   requests.answer(2, id, ready('yes'));

@@ -77,7 +77,7 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
   return { numbers, logged };
 }
 
-test('each request has its own number, and an answer with this number is accepted', async () => {
+test('each request to a peer has a unique number, and a response with that number is accepted', async () => {
   // A request that times out is repeated under its number, so the peers get enough time to answer.
   const { numbers, logged } = await withPeers((number) => number, undefined, LIMITS);
   expect(numbers.every((number) => number > 0)).toBe(true);
@@ -85,12 +85,12 @@ test('each request has its own number, and an answer with this number is accepte
   expect(logged).toEqual([]);
 });
 
-test('an answer to another request is dropped', async () => {
+test("a peer's response with the wrong request number is dropped", async () => {
   const { logged } = await withPeers((number) => number - 1);
   expect(logged[0]).toMatch(/dropped a message from REP of server \d: it answers another request/);
 });
 
-test('peers that were not reached ten seconds after the start are named with their addresses', async () => {
+test('a server logs the peers that it has not reached ten seconds after its start, with their addresses', async () => {
   const network = new MemoryNetwork();
   await network.transport().bindPublisher('tcp://p:2');
   const logged: string[] = [];
@@ -112,7 +112,7 @@ test('peers that were not reached ten seconds after the start are named with the
   ]);
 });
 
-test('the vote of a server with another number of members is dropped and logged', async () => {
+test('a vote from a server that assumes a different cluster size is dropped and logged', async () => {
   const network = new MemoryNetwork();
   const publisher = await network.transport().bindPublisher('tcp://p:2');
   const logged: string[] = [];
@@ -143,7 +143,7 @@ test('the vote of a server with another number of members is dropped and logged'
   ]);
 });
 
-test('an answer in the name of another server is dropped', async () => {
+test("a peer's response that claims to come from another server is dropped", async () => {
   const { logged } = await withPeers(
     (number) => number,
     (id) => 5 - id,
@@ -170,7 +170,7 @@ async function alone() {
   return { logged, others: network.transport() };
 }
 
-test('an answer carries the number of its request, and a request from a stranger gets none', async () => {
+test('a response carries the number of its request, and a request from an unknown server gets none', async () => {
   const { logged, others } = await alone();
   const requester = others.connectRequester('tcp://r:1');
   const sendRequest = (from: number, requestId: number) => {

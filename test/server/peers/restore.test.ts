@@ -33,7 +33,7 @@ function followers(cluster: VirtualCluster): [number, number] {
   return [one, other];
 }
 
-test('all servers write the same segments and snapshots, and cut the log before the last snapshot but one', async () => {
+test('all servers write the same segments and snapshots, and truncate the log at the second newest snapshot', async () => {
   const { cluster } = await started();
   await cluster.until('equal servers', () => cluster.equal());
   await cluster.pass(1000);
@@ -125,7 +125,7 @@ async function everyMessageOf(
 
 test.each([
   ['comes back wiped', true],
-  ['was away while the log was cut', false],
+  ['was down during a log truncation', false],
 ])('a server that %s fetches all messages from its peers, and votes again', async (_, wiped) => {
   const cluster = await VirtualCluster.start({ limits: LIMITS });
   const server = cluster.leader();
@@ -356,7 +356,7 @@ test("a server writes no snapshot while it waits for a damaged file, and ends up
   expect([...ownFiles.keys()]).toEqual([...others.keys()]);
 });
 
-test('if all servers have lost a file, they go on, and refuse only what was in it', async () => {
+test('if all servers have lost a history file, they keep running, and refuse only reads of its messages', async () => {
   const { cluster, server } = await started();
   await cluster.until('equal servers', () => cluster.equal());
   const [first] = await cluster.disk(server).list('history');

@@ -46,7 +46,7 @@ function crowd(people: number) {
 }
 
 // A table that changed a row in place would fail here: its part would be reused with the old content.
-test('reusing parts gives the same files as writing all of them, also after a restart', async () => {
+test('an incremental snapshot gives the same files as a full one, also after a restart', async () => {
   const property = fc.asyncProperty(logs, fc.constantFrom(1, 400), async (log, partBytes) => {
     const { storage, write } = newStore(partBytes);
     let chat = new ChatMachine();
@@ -145,14 +145,14 @@ test('a backup of a stopped server uses the other copy of a lost part, and does 
   expect(await server.storage.names('parts')).not.toContain(server.part);
 });
 
-test('planning a repair hashes each part once', async () => {
+test('planning a repair hashes each snapshot part only once', async () => {
   const { storage, part } = await stopped();
   const hashing = jest.spyOn(storage, 'hasItsHash');
   expect(await planRepair(storage)).toBeUndefined();
   expect(hashing.mock.calls.filter(([name]) => name === part)).toHaveLength(1);
 });
 
-test('a part with the content of another one is found and repaired, although its checksum is right', async () => {
+test("a snapshot part that holds another part's content is detected and repaired, despite a valid checksum", async () => {
   const { disk, storage, world, part } = await stopped();
   world.state.table(People).update(keyFor(id(1)), { nick: 'alike' });
   const [other] = await finish(

@@ -25,11 +25,11 @@ const problemsOf = (...of: Parameters<typeof check>) => {
   return [...holes.map(({ from, to }) => `messages ${from} to ${to} are missing`), ...problems];
 };
 
-test.each([0, 1, MESSAGES / 2, MESSAGES])('a history pruned up to position %d passes the check', (floor) => {
+test.each([0, 1, MESSAGES / 2, MESSAGES])('a history pruned up to position %d passes the integrity check', (floor) => {
   expect(problemsOf(floor)).toEqual([]);
 });
 
-test('a fully pruned history passes the check if its last event was not a message', () => {
+test('a fully pruned history passes the integrity check if its last event was not a message', () => {
   expect(problemsOf(MESSAGES, { messages: { ...room, lastPosition: MESSAGES - 1 } })).toEqual([]);
 });
 

@@ -12,7 +12,7 @@ const shape = fc.record({
   late: fc.nat(3),
 });
 
-test('a page is the same however its messages are split between memory and segments', () => {
+test('a history page is the same however its messages are split between memory and segment files', () => {
   const query = fc.record({
     room: fc.nat(ROOMS.length - 1),
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),

@@ -37,7 +37,7 @@ function withMessage() {
   return { world, store, history, edit, editAndErase, finish, textBy };
 }
 
-test('an erasure that damage has delayed does not undo a later edit', () => {
+test('erasing an old text late, because of a damaged file, does not undo a later edit', () => {
   const { history, editAndErase, finish, textBy } = withMessage();
   editAndErase('second');
   editAndErase('third');

@@ -45,7 +45,7 @@ const incompleteIn = (later: Page['runs']) =>
 const briefly = (events: readonly ChatEvent[]) =>
   events.map(({ position, target, details }) => [position, target, details]);
 
-test('a page includes exactly the later events that refer to its messages, wherever they are stored', () => {
+test('a history page includes exactly the later events that refer to its messages, wherever they are stored', () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 40 }), fc.nat()), { minLength: 1, maxLength: 25 });
   const filling = fc.record({ every: fc.integer({ min: 20, max: 200 }), late: fc.nat(2) });
   fc.assert(
@@ -62,7 +62,7 @@ test('a page includes exactly the later events that refer to its messages, where
   );
 });
 
-test('an old page takes the same number of reads however many events were added since', () => {
+test('an old history page takes the same number of disk reads however many events were added since', () => {
   const reads = [2, 40].map((segments) => {
     const room = new Room().say(200).mark(7);
     for (let left = segments; left > 0; left -= 1) room.say(200).mark(room.messages - 50);
@@ -74,7 +74,7 @@ test('an old page takes the same number of reads however many events were added 
   expect(reads).toEqual([3, 3]);
 });
 
-test('a page includes reactions that arrive while it is being read', () => {
+test('a history page includes reactions that arrive while it is being read', () => {
   const room = new Room().say(10).mark(3).say(30);
   const { history, store } = filled(room.events, { every: 20, late: 0 });
   const work = readPageWithLater(history, pageOf(6, 5));
@@ -120,7 +120,7 @@ test('too many reactions mark a message as incomplete; a long thread neither doe
   expect(laterOf(2).filter(({ kind }) => kind !== 'reply')).toMatchObject([{ kind: 'tags' }]);
 });
 
-test('a page has an `omitted` marker where it leaves out join events', () => {
+test('a history page has an `omitted` marker where it leaves out join events', () => {
   const room = new Room().say(1);
   for (let left = 50; left > 0; left -= 1) room.add({ kind: 'join', text: '' });
   const { history, store } = filled(room.events, { every: 7, late: 0 });
@@ -165,7 +165,7 @@ test('a fully pruned segment is deleted even if it holds many indexes', () => {
   expect(history.segments).toEqual([]);
 });
 
-test('many reactions do not push other events out of a page', () => {
+test('many reactions do not push other events out of a history page', () => {
   const room = new Room().say(1).add({ kind: 'topic', text: 'new' });
   for (let left = 50; left > 0; left -= 1) room.mark(1);
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
@@ -220,7 +220,7 @@ test('many long superseded edits add few bytes to a read, even after a restart',
   }
 });
 
-test('skipping long edits loses no message, latest text or reaction', () => {
+test('a history read that skips long superseded edits loses no message, latest text or reaction', () => {
   const step = fc.tuple(fc.constantFrom(0, 0, 0, 0, 9), fc.nat(), fc.constantFrom(9, 9000, 65_000, 65_000), fc.nat());
   const steps = fc.array(step, { minLength: 60, maxLength: 80 });
   fc.assert(
@@ -262,7 +262,7 @@ test('frequent erasures of new messages rewrite little, and leave few files', ()
   expect(history.segments.map(({ after, through }) => through - after)).toEqual([1000, 16, 8, 4, 2, 1]);
 });
 
-test('a message comes with the indexes of its replies', () => {
+test('a message read from the history lists the numbers of its replies', () => {
   const room = new Room().say(300);
   room.messages += 1;
   room.add({ kind: 'message', text: 'an answer', target: 2 }).say(100);

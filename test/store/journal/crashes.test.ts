@@ -146,7 +146,7 @@ test('a power loss at any disk call of the first start leaves a usable folder', 
   }
 });
 
-describe('an erasure', () => {
+describe('erasing deleted data from the journal', () => {
   const atOnce: CallRunner = async (call) => call.run();
   const holding = (files: VirtualFiles, text: string) =>
     files.paths().filter((path) => files.get(path).read(0, Infinity).includes(text));
@@ -187,7 +187,7 @@ describe('an erasure', () => {
     expect(holding(files, 'secret')).toEqual([]);
   });
 
-  test('that is repeated keeps damaged data that was set aside since, and only a new erasure deletes it', async () => {
+  test('a second time keeps damaged data that was set aside since, which only a new erasure deletes', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.erase(0, 'first');

@@ -83,7 +83,7 @@ test('the undamaged test folder loads, and has several journal files and a trunc
   expect(stored?.first).toBeGreaterThan(0);
 });
 
-test('a flipped bit in any byte is detected or harmless', async () => {
+test('a flipped bit in any byte of a data folder is detected or harmless', async () => {
   const bytes = paths().flatMap((path) => Array.from({ length: sizeOf(path) }, (_, at) => ({ path, at })));
   await expectNoHarm(bytes, ({ path, at }) => (files) => {
     const file = files.get(path);

@@ -28,34 +28,30 @@ function smallDisk(): string | undefined {
 }
 
 const disk = smallDisk();
-(disk ? test : test.skip)(
-  'a full disk: nothing more is written, and all that was acknowledged is found again',
-  async () => {
-    const folder = path.join(disk ?? '', 'server-1');
-    const ballast = path.join(disk ?? '', 'ballast');
-    const storage = await folders.open(folder);
-    await storage.load();
-    writeFileSync(ballast, Buffer.alloc(3_000_000));
-    let acknowledged = 0;
-    const write = () =>
-      storage.write([{ state: hardState(1), accepted: [value(acknowledged, 'words '.repeat(5000))] }]);
-    const fill = async () => {
-      for (; acknowledged < 1000; acknowledged += 1) await write();
-    };
-    await expect(fill()).rejects.toMatchObject({
-      code: 'failed',
-      message: expect.stringMatching(/ENOSPC.*free space/),
-    });
-    expect(acknowledged).toBeGreaterThan(5);
-    writeFileSync(ballast, '');
-    await expect(write()).rejects.toThrow('must be idle before a write, but is failed');
-    await folders.close(storage);
-    const found = await read(folder);
-    // The failed write may have reached the disk too, although it was never acknowledged.
-    expect(found?.accepted.length).toBeGreaterThanOrEqual(acknowledged);
-    expect(found?.accepted.length).toBeLessThanOrEqual(acknowledged + 1);
-  },
-);
+(disk ? test : test.skip)('on a full disk the journal stops writing, and no acknowledged write is lost', async () => {
+  const folder = path.join(disk ?? '', 'server-1');
+  const ballast = path.join(disk ?? '', 'ballast');
+  const storage = await folders.open(folder);
+  await storage.load();
+  writeFileSync(ballast, Buffer.alloc(3_000_000));
+  let acknowledged = 0;
+  const write = () => storage.write([{ state: hardState(1), accepted: [value(acknowledged, 'words '.repeat(5000))] }]);
+  const fill = async () => {
+    for (; acknowledged < 1000; acknowledged += 1) await write();
+  };
+  await expect(fill()).rejects.toMatchObject({
+    code: 'failed',
+    message: expect.stringMatching(/ENOSPC.*free space/),
+  });
+  expect(acknowledged).toBeGreaterThan(5);
+  writeFileSync(ballast, '');
+  await expect(write()).rejects.toThrow('must be idle before a write, but is failed');
+  await folders.close(storage);
+  const found = await read(folder);
+  // The failed write may have reached the disk too, although it was never acknowledged.
+  expect(found?.accepted.length).toBeGreaterThanOrEqual(acknowledged);
+  expect(found?.accepted.length).toBeLessThanOrEqual(acknowledged + 1);
+});
 
 filesContract('faulty, while all is well', {
   create: async () => new FaultyStorage(memoryStorage()),

@@ -192,7 +192,7 @@ describe('in a large SQLite search index,', () => {
     database.close();
   }
 
-  test('erasing a message writes a few pages', () => {
+  test('erasing a message writes only a few database pages', () => {
     fill(MESSAGES, (index) => (index === 7 ? 'all secret' : `all ${index}${'x'.repeat(50)} ${index}${'y'.repeat(50)}`));
     const { exec } = Database.prototype;
     let bytes = 0;
