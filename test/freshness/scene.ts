@@ -6,7 +6,7 @@ import type { ChatSession } from '../../src/client/session/chat-session';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { type Random, seededRandom } from '../../src/lib/prng';
 import { code } from '../chat/world';
-import { WARDEN } from '../sim/config';
+import { FIRST_ADMIN } from '../sim/config';
 import { planOf } from '../sim/plan';
 import { PushRun } from '../sim/push-run';
 import { inventCommand, pick } from './commands';
@@ -62,7 +62,7 @@ export class Scene {
 
   constructor(servers: number) {
     this.run = new PushRun(1, { ...planOf(1, { servers, kinds: [] }), balancers: 1 }, LIMITS);
-    this.sessions = PEOPLE.map((nick, at) => this.run.enter(nick, WARDEN.number + at));
+    this.sessions = PEOPLE.map((nick, at) => this.run.enter(nick, FIRST_ADMIN.number + at));
   }
 
   /** Afterwards each window has shown #ops, and has a thread of #dev open. The start of #ops is too old to be loaded. */
@@ -71,7 +71,7 @@ export class Scene {
     for (const step of BEGINNING) await this.take(step);
     for (let count = 0; count < 100; count += 1) void this.sessions[0]?.post(say('ops', 'filler'));
     await this.take(['ann', say('ops', 'late answer', { target: 1, inRoom: true })]);
-    this.windows = [0, 1, 2].map((at) => new Window(this.run, WARDEN.number + at));
+    this.windows = [0, 1, 2].map((at) => new Window(this.run, FIRST_ADMIN.number + at));
     await this.draw(this.windows, shownOfChat);
     for (const [room, index] of [
       ['ops', 0],
@@ -121,7 +121,7 @@ export class Scene {
       // When a person opens a session, the servers forget which rooms they have left.
       for (const session of this.sessions) session.close();
       await this.run.settled(Promise.all(this.sessions.map(({ ended }) => ended)));
-      this.sessions = this.sessions.map(({ nick }, at) => this.run.enter(nick, WARDEN.number + at));
+      this.sessions = this.sessions.map(({ nick }, at) => this.run.enter(nick, FIRST_ADMIN.number + at));
       await this.run.settled(Promise.all(this.sessions.map(({ opened }) => opened)));
     } else if (incident === 'sleep') {
       for (const { process } of this.windows) {

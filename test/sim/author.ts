@@ -1,5 +1,5 @@
 /**
- * An author who replies, edits, deletes and sends files while the faults come, and a reader in the same room. Both draw the room with the real
+ * An author who replies, edits, deletes and sends files during the faults, and a reader in the same room. Both draw the room with the real
  * model. In the end their screens and a fresh page are equal, a search finds the messages that are left, their files are whole, and no disk has a
  * byte of what was deleted or replaced.
  */
@@ -38,7 +38,7 @@ function contentOf(mark: string): Buffer {
   return Buffer.from(Array.from({ length: parts }, (_, at) => `\xff${at} ${mark}`).join(''), 'latin1');
 }
 
-class Seat {
+class Participant {
   readonly process: VirtualProcess;
   readonly client: Client;
   model: ChatModel;
@@ -106,11 +106,11 @@ class Seat {
 }
 
 export class Author {
-  private readonly author: Seat;
-  private readonly reader: Seat;
+  private readonly author: Participant;
+  private readonly reader: Participant;
   private readonly random: Random;
   private made = 0;
-  private isCalm = false;
+  private isFinishing = false;
   /** What the reader has got of the last files, by their marks; undefined until all have come. */
   private downloads: ReadonlyMap<string, Buffer | Error> | undefined;
 
@@ -119,8 +119,8 @@ export class Author {
     seed: number,
   ) {
     this.random = streamOf(seed, 36);
-    this.author = new Seat(cluster, 'author', AUTHOR);
-    this.reader = new Seat(cluster, 'reader', READER);
+    this.author = new Participant(cluster, 'author', AUTHOR);
+    this.reader = new Participant(cluster, 'reader', READER);
     this.author.process.timers.every(ACT_MS, () => this.act());
   }
 
@@ -128,7 +128,7 @@ export class Author {
   finish(): () => boolean {
     const { author, reader, cluster } = this;
     let step: 'post' | 'delete' | 'erase' | 'read' = 'post';
-    this.isCalm = true;
+    this.isFinishing = true;
     const isSettled = () =>
       this.isReady &&
       author.client.state.unanswered + reader.client.state.unanswered + author.client.transfers.size === 0;
@@ -166,7 +166,7 @@ export class Author {
   }
 
   /** @throws Violation */
-  judge(): void {
+  verify(): void {
     const { author, reader, cluster } = this;
     const drawn = (messages: readonly MessageEvent[]) =>
       messages.map(({ index, text, target, edited, deleted, replies, thread }) =>
@@ -220,7 +220,7 @@ export class Author {
   }
 
   private act(): void {
-    if (this.isCalm || !this.isReady) return;
+    if (this.isFinishing || !this.isReady) return;
     const kept = this.author.messages.filter(({ deleted }) => !deleted);
     const message = kept[randomInt(this.random, 0, Math.max(1, kept.length))];
     const dice = this.random.next();

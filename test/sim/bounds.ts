@@ -1,6 +1,6 @@
 /** Checks that each queue of a server stays within its bound. */
 import { invariant } from '../../src/lib/assert';
-import type { Opened, Watched } from './checks';
+import type { CoreInternals, Watched } from './checks';
 import { Violation } from './trace';
 
 interface Bound {
@@ -9,9 +9,9 @@ interface Bound {
   readonly max: number;
 }
 
-/** @returns how many bounds were looked at */
+/** @returns how many bounds were checked */
 export function checkBounds({ id, core, shell }: Watched): number {
-  const { context } = core as unknown as Opened;
+  const { context } = core as unknown as CoreInternals;
   const { limits } = context.options;
   const { pendingBytesOfAll, waitingBytes, readings } = limits.server;
   const pending = context.pending as unknown as { readonly bytesOfAll: number };

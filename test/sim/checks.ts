@@ -28,7 +28,7 @@ import type { VirtualDisk } from './disk';
 import { GREEDY_KEY } from './greedy';
 import type { Posted } from './history';
 import { KeptFiles, type KeptMessage, readRoom } from './kept-files';
-import type { Rulings } from './member';
+import type { AdminActions } from './member';
 import { Pages } from './pages';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
@@ -37,7 +37,7 @@ import { firstDifference } from './states';
 import { Violation } from './trace';
 
 /** The private fields of a server's core, which only the checks read. */
-export interface Opened {
+export interface CoreInternals {
   readonly replica: Replica;
   readonly applier: Applier;
   readonly context: ServerContext;
@@ -46,7 +46,7 @@ export interface Opened {
 }
 
 /** The private fields of the I/O shell around the core. */
-export interface OpenedShell extends RunningServer {
+export interface ShellInternals extends RunningServer {
   perform(effects: readonly ServerEffect[]): void;
   readonly core: ServerCore;
   readonly commit: { readonly bytes: number; readonly failed: boolean };
@@ -56,7 +56,7 @@ export interface OpenedShell extends RunningServer {
 export interface Watched {
   readonly id: number;
   readonly core: ServerCore;
-  readonly shell: OpenedShell;
+  readonly shell: ShellInternals;
   /** Undefined if the server uses in-memory storage. */
   readonly disk: VirtualDisk | undefined;
 }
@@ -66,8 +66,8 @@ export interface CheckedHost {
   readonly id: number;
   readonly disk: VirtualDisk;
   readonly watched: Watched | undefined;
-  /** The newest version that any of its processes has spoken. */
-  readonly hasSpoken: number;
+  /** The newest protocol version that this host has ever run. */
+  readonly newestVersion: number;
 }
 
 interface Seen {
@@ -79,7 +79,7 @@ interface Seen {
 }
 
 /** The expensive checks run once per this many events of a server. */
-const NOW_AND_THEN = 16;
+const FULL_CHECK_EVERY = 16;
 /** The largest allowed error of the log's time. Most clocks are at most an hour off; only one is off by days. */
 const CLOCKS_DIFFER_MS = 2 * 3_600_000;
 /** The log's time must not go back by less than this: small differences between leaders' clocks are hidden. */
@@ -116,7 +116,7 @@ export class Checks {
   /** All announced votes, as `server.incarnation round`. */
   private readonly accepted = new Set<string>();
   /** The incarnation in which each server last promised or voted. It may have lost its disk since. */
-  private readonly spokeIn = new Map<number, number>();
+  private readonly lastVotedIn = new Map<number, number>();
   readonly starts = new Starts();
   /** The servers that have promised each ballot. */
   private readonly promisers = new Map<string, Set<number>>();
@@ -125,19 +125,19 @@ export class Checks {
   private readonly pages = new Pages();
   private readonly repeats = new Repeats();
   /** The number of members' admin actions in the audit room. */
-  private ruled = 0;
+  private audited = 0;
   /** Cached until the next round is chosen. */
   private referenceImage: ChatImage | undefined;
   /** The members of each generation. */
   private readonly generations: (readonly number[])[];
-  made = 0;
+  count = 0;
 
   /**
-   * @param places the hosts of all servers
+   * @param hosts the hosts of all servers
    * @param isLost whether a server has lost its data, and must recover before it votes again
    */
   constructor(
-    private readonly places: readonly CheckedHost[],
+    private readonly hosts: readonly CheckedHost[],
     private readonly founders: readonly number[],
     private readonly isLost: (id: number) => boolean,
     /** The true time, in milliseconds since the epoch. */
@@ -159,7 +159,7 @@ export class Checks {
     return Math.max(OLDEST_VERSION, this.reference.cluster.version);
   }
 
-  /** Whether the log has switched on what all of these servers speak. */
+  /** Whether the log has activated the newest protocol version that all of these servers support. */
   isSwitchedOn(servers: readonly Watched[]): boolean {
     return servers.some(({ core }) => core.members.maxVersion <= this.version);
   }
@@ -170,7 +170,7 @@ export class Checks {
 
   /** The checks for a cluster that was rolled back to its first `rounds` rounds. */
   asOf(rounds: number): Checks {
-    const earlier = new Checks(this.places, this.founders, this.isLost, this.wallMs, this.paths);
+    const earlier = new Checks(this.hosts, this.founders, this.isLost, this.wallMs, this.paths);
     for (let round = 0; round < rounds; round += 1) {
       earlier.choose(0, round, this.chosen[round] as Uint8Array, this.chosenIn[round] as Ballot);
     }
@@ -202,11 +202,11 @@ export class Checks {
     this.starts.onStarted(server);
     this.paths.watch(core);
     this.watchPages(server);
-    const { memory } = (core as unknown as Opened).replica.context;
+    const { memory } = (core as unknown as CoreInternals).replica.context;
     const state = disk?.durable.state;
     // A snapshot of a peer may have brought it into a later generation just now.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
-    this.made += 1;
+    this.count += 1;
     const isHeard = state.voteSummary.every(({ ballot, votes }, position) => {
       const known = memory.voteSummaryOf(position);
       return compareBallots(known.ballot, ballot) >= 0 && known.votes >= votes;
@@ -215,9 +215,9 @@ export class Checks {
     throw new Violation('restarts', `server ${id} starts without all that is on its disk`);
   }
 
-  /** After anything happened on a server. */
+  /** Runs after each event of a server. */
   after(server: Watched): void {
-    const opened = server.core as unknown as Opened;
+    const opened = server.core as unknown as CoreInternals;
     const { replica, applier } = opened;
     const seen = this.seenOf(server.core);
     seen.events += 1;
@@ -226,35 +226,41 @@ export class Checks {
     if (replica.context.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
     if (replica.election.role === 'leader') this.onLeads(server, replica.election.ballot);
-    if (this.files.after(server, this.reference)) this.made += 1;
+    if (this.files.after(server, this.reference)) this.count += 1;
     this.paths.after(server.core, this.led.size);
-    if (seen.events % NOW_AND_THEN === 0) this.look(server, opened);
+    if (seen.events % FULL_CHECK_EVERY === 0) this.checkFully(server, opened);
   }
 
   /** Checks a message to peers: it breaks no promise, claims only what is durable, and omits no vote. */
-  said(server: Watched, { message }: PeerEnvelope): void {
-    if (message.type === 'Accept') return this.proposes(server, message);
-    if (message.type === 'RecoverReply') return this.tellsAll(server, message);
+  checkSent(server: Watched, { message }: PeerEnvelope): void {
+    if (message.type === 'Accept') return this.checkProposal(server, message);
+    if (message.type === 'RecoverReply') return this.checkPageComplete(server, message);
     if (message.type === 'Accepted') {
-      this.made += 1;
+      this.count += 1;
       this.mayVote(server);
       const { ballot, rounds } = message;
       if (this.hasMovedOn(server, message)) return;
       this.keepsPromise(server, ballot);
-      this.votes.set(this.lifeOf(server), Math.max(message.votes, this.votes.get(this.lifeOf(server)) ?? 0));
+      this.votes.set(
+        this.incarnationKey(server),
+        Math.max(message.votes, this.votes.get(this.incarnationKey(server)) ?? 0),
+      );
       // A vote is a promise as well.
       this.promise(server, ballot);
       for (const { from, to } of rounds) {
-        this.acceptedEnd.set(this.lifeOf(server), Math.max(to + 1, this.acceptedEnd.get(this.lifeOf(server)) ?? 0));
+        this.acceptedEnd.set(
+          this.incarnationKey(server),
+          Math.max(to + 1, this.acceptedEnd.get(this.incarnationKey(server)) ?? 0),
+        );
         for (let round = from; round <= to; round += 1) {
-          this.accepted.add(`${this.lifeOf(server)} ${round}`);
+          this.accepted.add(`${this.incarnationKey(server)} ${round}`);
           this.isDurable(server, round, ballot);
         }
       }
     } else if (message.type === 'Promise' && message.granted) {
-      this.made += 1;
+      this.count += 1;
       this.mayVote(server);
-      this.tellsAll(server, message);
+      this.checkPageComplete(server, message);
       // The answer may be from earlier, if the disk was slow (peer-requests.ts). It says what was promised then.
       if (compareBallots(message.ballot, message.promised) < 0) {
         const [low, high] = [showBallot(message.ballot), showBallot(message.promised)];
@@ -274,15 +280,15 @@ export class Checks {
 
   /** Whether the message waited for the disk while its sender entered the next generation. */
   private hasMovedOn({ core }: Watched, message: PaxosMessage): boolean {
-    return senderGeneration(message) !== (core as unknown as Opened).replica.context.memory.generation;
+    return senderGeneration(message) !== (core as unknown as CoreInternals).replica.context.memory.generation;
   }
 
   /** Checks that a later leader proposes only the chosen value for a committed round. */
-  private proposes({ id }: Watched, { ballot, round, value }: Accept): void {
+  private checkProposal({ id }: Watched, { ballot, round, value }: Accept): void {
     this.paths.onAccept(showBallot(ballot), round, value);
     const known = this.chosen[round];
     if (!known || compareBallots(ballot, this.chosenIn[round] as Ballot) <= 0) return;
-    this.made += 1;
+    this.count += 1;
     if (Buffer.compare(known, value) === 0) return;
     throw new Violation(
       'one value',
@@ -301,16 +307,16 @@ export class Checks {
   }
 
   /** Checks that a page of accepted values omits neither a committed round nor a later accepted one. */
-  private tellsAll(server: Watched, page: PromiseMessage | RecoverReply): void {
+  private checkPageComplete(server: Watched, page: PromiseMessage | RecoverReply): void {
     const { id, core } = server;
     const { from, next, accepted, committed } = page;
-    const { memory } = (core as unknown as Opened).replica.context;
+    const { memory } = (core as unknown as CoreInternals).replica.context;
     const { log } = memory;
     if (this.hasMovedOn(server, page)) return;
     // A RecoverReply need not list values for incarnation 0, for truncated rounds, or if its sender is no voter.
     if (page.type === 'RecoverReply' && (page.incarnation === 0 || page.first > from || page.standing !== 'voter'))
       return;
-    this.made += 1;
+    this.count += 1;
     const told = new Set(accepted.map(({ round }) => round));
     const end = next < 0 ? Math.max(committed, log.end) : next;
     for (let round = from; round < end; round += 1) {
@@ -318,7 +324,7 @@ export class Checks {
       // A value accepted after the page was built has at least the promised ballot.
       const isOlder = held !== undefined && compareBallots(held.ballot, page.promised) < 0;
       // If the disk was slow, the server may have learned since that the round is committed, without ever accepting it.
-      const isLearned = round < memory.committed && !this.accepted.has(`${this.lifeOf(server)} ${round}`);
+      const isLearned = round < memory.committed && !this.accepted.has(`${this.incarnationKey(server)} ${round}`);
       if (told.has(round) || (round >= committed && (!isOlder || isLearned))) continue;
       throw new Violation('nothing is left out', `server ${id} does not tell what it accepted in round ${round}`);
     }
@@ -326,8 +332,8 @@ export class Checks {
 
   /** When a recovered server votes again, checks that a quorum still stores the latest chosen values. */
   onVotesAgain(server: Watched): void {
-    const life = this.lifeOf(server);
-    const { promised, log, votes } = (server.core as unknown as Opened).replica.context.memory;
+    const life = this.incarnationKey(server);
+    const { promised, log, votes } = (server.core as unknown as CoreInternals).replica.context.memory;
     if (
       votes < (this.votes.get(life) ?? 0) ||
       compareBallots(promised, this.promised.get(life) ?? NO_BALLOT) < 0 ||
@@ -338,7 +344,7 @@ export class Checks {
     for (let round = Math.max(0, this.chosen.length - REMEMBERED_ROUNDS); round < this.chosen.length; round += 1) {
       this.isRemembered(round, this.chosen[round] as Uint8Array, this.chosenIn[round] as Ballot);
     }
-    const knowing = this.places.filter((place) => this.isLost(place.id) || knows(place, this.highestLed));
+    const knowing = this.hosts.filter((host) => this.isLost(host.id) || knows(host, this.highestLed));
     if (this.isQuorum(knowing, this.highestLed)) return;
     throw new Violation('promises', `only ${knowing.length} servers still know of ${showBallot(this.highestLed)}`);
   }
@@ -346,7 +352,7 @@ export class Checks {
   /** Whether all servers have applied every chosen round, match the reference state, vote, and see a majority. */
   equal(servers: readonly Watched[]): boolean {
     return servers.every(({ core }) => {
-      const { replica, applier, context } = core as unknown as Opened;
+      const { replica, applier, context } = core as unknown as CoreInternals;
       const { committed, standing } = replica.context.memory;
       const isAll = committed === this.chosen.length && applier.applied === committed;
       return (
@@ -356,18 +362,18 @@ export class Checks {
   }
 
   /**
-   * All other servers vote, and have heard what this one said: they can tell when its disk is rolled back to an older copy. That
-   * includes what it said before it lost its disk, unless they know that this life is over.
+   * Whether all other servers are voters and know this one's votes and promises, so that they would detect a rollback of its disk. That
+   * includes its votes from before a disk loss, unless they know that this incarnation has ended.
    */
   othersRemember(server: Watched): boolean {
     const position = this.members.indexOf(server.id);
     if (!this.isPresent(server)) return false;
-    const incarnation = this.spokeIn.get(server.id) ?? 0;
+    const incarnation = this.lastVotedIn.get(server.id) ?? 0;
     const life = `${server.id}.${incarnation}`;
-    return this.places.every(({ id, watched }) => {
+    return this.hosts.every(({ id, watched }) => {
       if (id === server.id || !this.members.includes(id)) return true;
       if (!watched || !this.isPresent(watched) || !this.isVoter(watched)) return false;
-      const { memory } = (watched.core as unknown as Opened).replica.context;
+      const { memory } = (watched.core as unknown as CoreInternals).replica.context;
       const known = memory.vector[position] ?? 0;
       if (known !== incarnation) return known > incarnation;
       const { ballot, votes } = memory.voteSummaryOf(position);
@@ -377,16 +383,16 @@ export class Checks {
   }
 
   /** Checks that the audit room has at least the acknowledged admin actions, and at most the unrefused ones. */
-  writtenDown(rulings: readonly Rulings[]): void {
-    this.made += 1;
-    const written = this.ruled;
-    const sum = (count: (one: Rulings) => number) => rulings.reduce((total, one) => total + count(one), 0);
+  checkAuditLog(adminActions: readonly AdminActions[]): void {
+    this.count += 1;
+    const written = this.audited;
+    const sum = (count: (one: AdminActions) => number) => adminActions.reduce((total, one) => total + count(one), 0);
     const [min, max] = [sum(({ acked }) => acked), sum(({ tried, refused }) => tried - refused)];
     if (written >= min && written <= max) return;
     throw new Violation('written down', `${written} rulings are in the record, not ${min} to ${max}`);
   }
 
-  /** Each acknowledged post is in the log, where it was said to be, once; and no post is there twice. */
+  /** Checks that each acknowledged post is in the log at its acknowledged position, and that no post is there twice. */
   committedOnce(posts: readonly Posted[]): void {
     const found = new Set<string>();
     for (const post of this.posts) {
@@ -394,7 +400,7 @@ export class Checks {
       found.add(post);
     }
     for (const { text, acked } of posts) {
-      this.made += 1;
+      this.count += 1;
       if (!acked || this.messages.get(acked.position) === text) continue;
       throw new Violation('exactly once', `${text} was acknowledged at ${acked.position}, where it is not`);
     }
@@ -407,16 +413,16 @@ export class Checks {
 
   /** Runs the periodic checks and the file checks once more, at the end of a run. */
   atEnd(servers: readonly Watched[]): void {
-    for (const server of servers) this.look(server, server.core as unknown as Opened);
+    for (const server of servers) this.checkFully(server, server.core as unknown as CoreInternals);
     this.files.atEnd(servers);
   }
 
   /**
    * Reads all that is kept of every room on a server, as a client does.
-   * @param onRead told what is wrong; undefined: all of it was read, and is right
+   * @param onRead called with the violation, or with nothing if all messages were read correctly
    */
   readAll({ id, core }: Watched, onRead: (wrong?: Violation) => void): void {
-    const { context } = core as unknown as Opened;
+    const { context } = core as unknown as CoreInternals;
     const rooms = [...this.rooms.keys()];
     const next = () => {
       const room = rooms.pop();
@@ -424,9 +430,9 @@ export class Checks {
       const floor = this.reference.floorOf(room);
       const kept = this.messagesIn(room).filter(({ position }) => position > floor);
       const onMessages = (messages: readonly KeptMessage[] = []) => {
-        this.made += 1;
+        this.count += 1;
         if (isDeepStrictEqual(messages.toReversed(), kept)) return next();
-        // More of it was deleted while it was read.
+        // Retention deleted more messages during the read.
         if (this.reference.floorOf(room) > floor) {
           rooms.push(room);
           return next();
@@ -447,12 +453,12 @@ export class Checks {
   }
 
   isVoter({ core }: Watched): boolean {
-    return (core as unknown as Opened).replica.context.memory.standing === 'voter';
+    return (core as unknown as CoreInternals).replica.context.memory.standing === 'voter';
   }
 
   /** Whether the server is a member of the latest generation, and has entered it. */
   private isPresent({ id, core }: Watched): boolean {
-    const { generation } = (core as unknown as Opened).replica.context.memory;
+    const { generation } = (core as unknown as CoreInternals).replica.context.memory;
     return generation === this.generations.length - 1 && this.members.includes(id);
   }
 
@@ -461,17 +467,17 @@ export class Checks {
     if (!this.isVoter(server) || !this.isPresent(server)) return false;
     if (!server.disk) return true;
     const { state } = server.disk.durable;
-    const { incarnation } = (server.core as unknown as Opened).replica.context.memory;
+    const { incarnation } = (server.core as unknown as CoreInternals).replica.context.memory;
     return state?.standing === 'voter' && state.incarnation === incarnation;
   }
 
   /** Whether the server is fetching a snapshot and history from its peers. */
   isRestoring({ core }: Watched): boolean {
-    return (core as unknown as Opened).restoring.active;
+    return (core as unknown as CoreInternals).restoring.active;
   }
 
   isLeader({ core }: Watched): boolean {
-    return (core as unknown as Opened).replica.election.role === 'leader';
+    return (core as unknown as CoreInternals).replica.election.role === 'leader';
   }
 
   private messagesIn(room: string): KeptMessage[] {
@@ -498,7 +504,7 @@ export class Checks {
     for (let round = Math.max(seen.committed, log.first); round < log.committed; round += 1) {
       const { value, ballot } = log.get(round) ?? {};
       if (!value || !ballot) throw new Violation('no hole', `server ${id} has nothing in the committed round ${round}`);
-      this.made += 1;
+      this.count += 1;
       const known = this.chosen[round];
       if (!known) {
         this.isRemembered(round, value, ballot);
@@ -543,7 +549,7 @@ export class Checks {
       if (backMs > 0 && backMs < LEADERS_DIFFER_MS) {
         throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
       }
-      this.made += this.repeats.check(outcomes);
+      this.count += this.repeats.check(outcomes);
       const nameOf = postNames(advances);
       for (const number of accountsFrom(this.reference, GREEDY_KEY)) this.greedy.add(number);
       for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(
@@ -563,18 +569,18 @@ export class Checks {
           );
         }
         // Only the simulated members (c1, c2, …) count their admin actions.
-        if (kind === 'audit' && /^c\d/.test(nick)) this.ruled += 1;
+        if (kind === 'audit' && /^c\d/.test(nick)) this.audited += 1;
       }
     }
     this.digests.push(this.reference.digest());
   }
 
   private watchPages({ id, core }: Watched): void {
-    const { context } = core as unknown as Opened;
+    const { context } = core as unknown as CoreInternals;
     const { sendTo } = context;
     const checked: typeof sendTo = (client, message) => {
       if (message.type === 'history') {
-        this.made += 1;
+        this.count += 1;
         if (message.runs.some(({ kind }) => kind === 'omitted')) this.paths.take('a page with omitted events');
         this.pages.check(id, message.room, message.runs, this.reference.floorOf(message.room));
       }
@@ -583,21 +589,21 @@ export class Checks {
     Object.assign(context, { sendTo: checked });
   }
 
-  /** A version is switched on only after all members have spoken it. One of them may have gone back since. */
+  /** Checks that a protocol version is activated only after all members have run it. One may have been downgraded since. */
   private onVersion(version: number): void {
     if (version <= this.version) return;
-    this.made += 1;
+    this.count += 1;
     this.paths.take('a version switched on');
-    const old = this.places.filter(({ hasSpoken }) => hasSpoken < version).map(({ id }) => id);
+    const old = this.hosts.filter(({ newestVersion }) => newestVersion < version).map(({ id }) => id);
     // It may have been proposed just before the members changed.
     if (this.generations.slice(-2).some((members) => !members.some((id) => old.includes(id)))) return;
     throw new Violation('versions', `version ${version} is switched on, which server ${old.join(', ')} never spoke`);
   }
 
   /** Checks that the server's digest equals the reference's after the same rounds. */
-  private onApplied({ id, core }: Watched, { applier, context, replica }: Opened, seen: Seen): void {
+  private onApplied({ id, core }: Watched, { applier, context, replica }: CoreInternals, seen: Seen): void {
     const { applied } = applier;
-    this.made += 1;
+    this.count += 1;
     if (applied < seen.applied) {
       throw new Violation('applied in order', `server ${id} went back from ${seen.applied} to ${applied}`);
     }
@@ -624,9 +630,9 @@ export class Checks {
   }
 
   /** The periodic checks: queue bounds, replica invariants, and the full state of a caught-up server. */
-  private look(server: Watched, { replica, applier, context }: Opened): void {
+  private checkFully(server: Watched, { replica, applier, context }: CoreInternals): void {
     checkReplica(replica);
-    this.made += 1 + checkBounds(server);
+    this.count += 1 + checkBounds(server);
     if (applier.applied !== this.chosen.length) return;
     this.referenceImage ??= this.reference.image();
     const section = firstDifference(this.referenceImage, context.chat.image());
@@ -636,11 +642,11 @@ export class Checks {
 
   /** Checks that a quorum stores a chosen value, counting servers that must recover before they vote. */
   private isRemembered(round: number, value: Uint8Array, ballot: Ballot): void {
-    this.made += 1;
-    const knowing = this.places.filter((place) => this.isLost(place.id) || holds(place, round, value));
+    this.count += 1;
+    const knowing = this.hosts.filter((host) => this.isLost(host.id) || holds(host, round, value));
     if (this.isQuorum(knowing, ballot)) return;
     const ids = knowing.map(({ id }) => id).join(', ') || 'nobody';
-    throw new Violation('quorums remember', `of ${this.places.length} servers only ${ids} know what round ${round} is`);
+    throw new Violation('quorums remember', `of ${this.hosts.length} servers only ${ids} know what round ${round} is`);
   }
 
   /** Checks that a majority, including the leader, has promised the leader's ballot and still remembers it. */
@@ -649,20 +655,20 @@ export class Checks {
     if (this.led.has(name)) return;
     this.led.add(name);
     if (compareBallots(ballot, this.highestLed) > 0) this.highestLed = ballot;
-    this.made += 1;
+    this.count += 1;
     const promisers = this.promisersOf(name).add(id);
-    const knowing = this.places.filter((place) => {
-      return promisers.has(place.id) && (place.id === id || this.isLost(place.id) || knows(place, ballot));
+    const knowing = this.hosts.filter((host) => {
+      return promisers.has(host.id) && (host.id === id || this.isLost(host.id) || knows(host, ballot));
     });
     if (this.isQuorum(knowing, ballot)) return;
-    const count = `${promisers.size} promises of ${this.places.length} servers, ${knowing.length} of which are remembered`;
+    const count = `${promisers.size} promises of ${this.hosts.length} servers, ${knowing.length} of which are remembered`;
     throw new Violation('promises', `server ${id} leads in ${name} with ${count}`);
   }
 
   /** Whether these are a majority of the members that this ballot belongs to. */
-  private isQuorum(places: readonly CheckedHost[], { counter }: Ballot): boolean {
+  private isQuorum(hosts: readonly CheckedHost[], { counter }: Ballot): boolean {
     const members = this.generations[generationOf(counter)] ?? [];
-    return 2 * places.filter(({ id }) => members.includes(id)).length > members.length;
+    return 2 * hosts.filter(({ id }) => members.includes(id)).length > members.length;
   }
 
   private promisersOf(ballot: string): Set<number> {
@@ -672,14 +678,14 @@ export class Checks {
   }
 
   private promise(server: Watched, ballot: Ballot): void {
-    const life = this.lifeOf(server);
-    this.spokeIn.set(server.id, (server.core as unknown as Opened).replica.context.memory.incarnation);
+    const life = this.incarnationKey(server);
+    this.lastVotedIn.set(server.id, (server.core as unknown as CoreInternals).replica.context.memory.incarnation);
     if (compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) > 0) this.promised.set(life, ballot);
   }
 
   /** Checks that a server votes in no ballot below its highest promise. */
   private keepsPromise(server: Watched, ballot: Ballot): void {
-    const promised = this.promised.get(this.lifeOf(server));
+    const promised = this.promised.get(this.incarnationKey(server));
     if (promised && compareBallots(ballot, promised) < 0) {
       const [low, high] = [showBallot(ballot), showBallot(promised)];
       throw new Violation('promises', `server ${server.id} accepts ${low}, it has promised ${high}`);
@@ -696,15 +702,15 @@ export class Checks {
     );
   }
 
-  private lifeOf({ id, core }: Watched): string {
-    return `${id}.${(core as unknown as Opened).replica.context.memory.incarnation}`;
+  private incarnationKey({ id, core }: Watched): string {
+    return `${id}.${(core as unknown as CoreInternals).replica.context.memory.incarnation}`;
   }
 }
 
 /** Whether a server durably stores this value for the round, or has truncated the round. */
 function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array): boolean {
   if (watched && !watched.disk) {
-    const { log } = (watched.core as unknown as Opened).replica.context.memory;
+    const { log } = (watched.core as unknown as CoreInternals).replica.context.memory;
     const held = log.get(round);
     return round < log.first || (held !== undefined && Buffer.compare(held.value, value) === 0);
   }
@@ -715,7 +721,8 @@ function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array)
 
 /** Whether a server would still keep the promise of a ballot after a crash. */
 function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
-  const inMemory = watched && !watched.disk ? (watched.core as unknown as Opened).replica.context.memory : undefined;
+  const inMemory =
+    watched && !watched.disk ? (watched.core as unknown as CoreInternals).replica.context.memory : undefined;
   const promised = inMemory?.promised ?? disk.durable.state?.promised;
   return promised !== undefined && compareBallots(promised, ballot) >= 0;
 }
@@ -737,11 +744,11 @@ function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
 
 /** @returns what names each post of a round by its command. Only an `advance` makes several posts, and those are numbered */
 function postNames(advances: ReadonlyMap<string, number>): (session: string, seq: number) => string {
-  const made = new Map<string, number>();
+  const count = new Map<string, number>();
   return (session, seq) => {
     const command = `${session} ${seq}`;
-    const before = made.get(command) ?? 0;
-    made.set(command, before + 1);
+    const before = count.get(command) ?? 0;
+    count.set(command, before + 1);
     return `${command}, post ${1 + (before % (advances.get(command) ?? 1))}`;
   };
 }

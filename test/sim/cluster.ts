@@ -22,21 +22,21 @@ import type { IndexDatabase } from '../../src/store/search/database';
 import type { IndexTask, SearchIndex } from '../../src/store/search/tasks';
 import { person } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
-import { Agenda } from './agenda';
-import { Checks, type OpenedShell, type Watched } from './checks';
-import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
+import { Checks, type ShellInternals, type Watched } from './checks';
+import { configOf, FIRST_ADMIN, NEXT_VERSION, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
+import { formatMessage } from './format-message';
 import { partsIn, provisionalSegments } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
+import { type Channel, NetworkConditions } from './network-conditions';
 import { type Plan, streamOf } from './plan';
 import { EPOCH_MS, Host, VirtualProcess } from './process';
+import { Scheduler } from './scheduler';
 import { checkIndex } from './search-index';
-import { tell } from './telling';
 import { type Trace, Violation } from './trace';
 import { VirtualTransport } from './virtual-transport';
-import { type Channel, Weather } from './weather';
 
 /** How long each task of an index takes, milliseconds. */
 const INDEX_MS = 2;
@@ -49,12 +49,12 @@ export interface ServerSlot {
   process: VirtualProcess | undefined;
   watched: Watched | undefined;
   /** The server may have lost promises, and counts as failed until it votes again. */
-  isForgetful: boolean;
-  /** Its disk was rolled back to an older copy, and it does not vote again yet: nothing else goes wrong meanwhile. */
+  hasLostData: boolean;
+  /** The server's disk was rolled back, and it is not a voter again yet. No other fault is injected meanwhile. */
   isOutdated: boolean;
-  /** The version that its next process speaks, and the newest that any of its processes has spoken. */
-  speaks: number;
-  hasSpoken: number;
+  /** The protocol version of the server's next process, and the newest that it has ever run. */
+  version: number;
+  newestVersion: number;
 }
 
 /** Small, so that journal files roll over during a run. */
@@ -74,8 +74,8 @@ export interface BalancerSlot {
 export class VirtualCluster {
   /** Search indexes by server ID. They must be closed after the run, as they are not garbage-collected. */
   readonly indexes = new Map<number, IndexDatabase>();
-  readonly agenda = new Agenda();
-  readonly weather: Weather;
+  readonly scheduler = new Scheduler();
+  readonly conditions: NetworkConditions;
   readonly network: Network;
   checks: Checks;
   config: ClusterConfig;
@@ -108,7 +108,7 @@ export class VirtualCluster {
   private readonly bytes: Random;
   private readonly chance: Random;
   private memberCount = 0;
-  private lastSaid: Uint8Array | undefined;
+  private lastBroadcast: Uint8Array | undefined;
 
   constructor(
     private readonly plan: Plan,
@@ -116,9 +116,9 @@ export class VirtualCluster {
   ) {
     this.bytes = streamOf(plan.seed, 2);
     this.chance = streamOf(plan.seed, 3);
-    this.weather = new Weather(streamOf(plan.seed, 4));
-    this.weather.staleAnswers = plan.staleAnswers;
-    this.network = new Network(this.agenda, this.weather, {
+    this.conditions = new NetworkConditions(streamOf(plan.seed, 4));
+    this.conditions.staleAnswers = plan.staleAnswers;
+    this.network = new Network(this.scheduler, this.conditions, {
       sent: (...sent) => this.onSent(...sent),
       refused: () => {
         this.counts.refused += 1;
@@ -126,7 +126,7 @@ export class VirtualCluster {
     });
     this.config = configOf(plan);
     this.servers = this.config.servers.map(() => this.newSlot());
-    const isLost = (id: number) => this.slots.some((one) => one.id === id && one.isForgetful);
+    const isLost = (id: number) => this.slots.some((one) => one.id === id && one.hasLostData);
     this.checks = new Checks(this.slots, this.config.founders, isLost, () => EPOCH_MS + this.nowMs);
   }
 
@@ -135,7 +135,7 @@ export class VirtualCluster {
   }
 
   get nowMs(): number {
-    return this.agenda.nowMs;
+    return this.scheduler.nowMs;
   }
 
   start(): void {
@@ -150,7 +150,7 @@ export class VirtualCluster {
   /** Adds `count` servers to the configuration, and starts them. @returns undefined if a change is unsafe now */
   beginChange(count: number, leavers: readonly ServerSlot[]): readonly ServerSlot[] | undefined {
     const f = Math.min(this.f, (this.servers.length + count - leavers.length - 1) / 2);
-    const forgot = new Set(this.servers.filter((one) => one.isForgetful));
+    const forgot = new Set(this.servers.filter((one) => one.hasLostData));
     const isBusy = this.servers.some((one) => one.isOutdated || one.disk.damagedFiles.length > 0);
     if (!this.isEstablished || forgot.size > f || isBusy) return undefined;
     this.change = { leavers, f, forgot };
@@ -185,25 +185,27 @@ export class VirtualCluster {
     this.generation = generation;
     for (const slot of this.change?.forgot ?? []) {
       const ticket = tickets.find(({ id }) => id === slot.id);
-      if (ticket && ticket.disk !== slot.disk.durable.state?.members?.disk) slot.isForgetful = true;
+      if (ticket && ticket.disk !== slot.disk.durable.state?.members?.disk) slot.hasLostData = true;
     }
   }
 
   private newSlot(): ServerSlot {
     const id = this.slots.length + 1;
     const host = new Host(`server-${id}`);
-    const disk = new VirtualDisk(this.agenda, streamOf(this.plan.seed, 100 + id), (what) => this.note(host.name, what));
+    const disk = new VirtualDisk(this.scheduler, streamOf(this.plan.seed, 100 + id), (what) =>
+      this.note(host.name, what),
+    );
     // A newcomer gets the newest version that is in use.
-    const speaks = Math.max(PROTOCOL_VERSION, ...this.slots.map(({ hasSpoken }) => hasSpoken));
+    const version = Math.max(PROTOCOL_VERSION, ...this.slots.map(({ newestVersion }) => newestVersion));
     const slot = {
       id,
       host,
       disk,
-      speaks,
-      hasSpoken: 0,
+      version,
+      newestVersion: 0,
       process: undefined,
       watched: undefined,
-      isForgetful: false,
+      hasLostData: false,
       isOutdated: false,
     };
     this.slots.push(slot);
@@ -233,13 +235,13 @@ export class VirtualCluster {
   wipeServer(slot: ServerSlot): void {
     this.killServer(slot);
     slot.disk.wipe();
-    slot.isForgetful = true;
+    slot.hasLostData = true;
   }
 
   /** Copies all data folders at once. @returns a function that rolls back to them; undefined if unsafe now */
   copyAll(): (() => void) | undefined {
     const rounds = this.checks.chosen.length;
-    if (!this.isEstablished || this.change || rounds === 0 || this.servers.some((one) => one.isForgetful))
+    if (!this.isEstablished || this.change || rounds === 0 || this.servers.some((one) => one.hasLostData))
       return undefined;
     const copies = this.servers.map(({ disk }) => disk.copy());
     const { servers, config } = this;
@@ -255,7 +257,7 @@ export class VirtualCluster {
     };
   }
 
-  /** Whether this server, too, may forget what it promised, or be cut off: never more than f at the same time. */
+  /** Whether this server may lose its data or be cut off, without more than f servers being affected at once. */
   mayLose(slot: ServerSlot): boolean {
     if (!this.isEstablished) return false;
     const others = this.servers.filter((one) => one !== slot);
@@ -264,7 +266,7 @@ export class VirtualCluster {
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
       .some((path) => isOnlyHere((disk) => disk.hasWhole(path)) || isOnlyHere((disk) => disk.hasVersionOf(path)));
-    return !isNeeded && others.filter((one) => one.isForgetful || this.change?.forgot.has(one)).length < this.f;
+    return !isNeeded && others.filter((one) => one.hasLostData || this.change?.forgot.has(one)).length < this.f;
   }
 
   /** The immutable files that this server may lose, because another server has them. */
@@ -294,13 +296,13 @@ export class VirtualCluster {
 
   private hasAnother(has: (disk: VirtualDisk) => boolean, slot: ServerSlot): boolean {
     return this.servers.some(
-      (one) => one !== slot && !one.isForgetful && !this.change?.leavers.includes(one) && has(one.disk),
+      (one) => one !== slot && !one.hasLostData && !this.change?.leavers.includes(one) && has(one.disk),
     );
   }
 
   /** A server that the cluster can do without: `wanted` if that is safe, else one that has already lost data. */
-  spared(wanted: ServerSlot = this.servers[0] as ServerSlot): ServerSlot {
-    const lost = this.mayLose(wanted) ? undefined : this.servers.find((one) => one.isForgetful);
+  expendable(wanted: ServerSlot = this.servers[0] as ServerSlot): ServerSlot {
+    const lost = this.mayLose(wanted) ? undefined : this.servers.find((one) => one.hasLostData);
     return lost ?? wanted;
   }
 
@@ -314,8 +316,8 @@ export class VirtualCluster {
 
   private async runServer(slot: ServerSlot, process: VirtualProcess): Promise<void> {
     const { config } = this;
-    const { speaks } = slot;
-    slot.hasSpoken = Math.max(slot.hasSpoken, speaks);
+    const { version } = slot;
+    slot.newestVersion = Math.max(slot.newestVersion, version);
     let storage: Storage | undefined;
     try {
       storage = await this.open(slot, process);
@@ -324,13 +326,13 @@ export class VirtualCluster {
         id: slot.id,
         storage,
         index: this.indexOf(slot, process),
-        maxVersion: speaks,
+        maxVersion: version,
         transport: this.transportOf(process),
         machine: process,
         random: seededRandom(randomInt(this.bytes, 0, 2 ** 31)),
         log: this.logOf(slot.host.name),
       });
-      const shell = running as unknown as OpenedShell;
+      const shell = running as unknown as ShellInternals;
       const disk = this.plan.storage === 'memory' ? undefined : slot.disk;
       const watched = { id: slot.id, core: shell.core, shell, disk };
       slot.watched = watched;
@@ -407,7 +409,7 @@ export class VirtualCluster {
     ) {
       this.violate(new Violation('no errors', `${slot.host.name} ended with ${status}: ${message}`));
     }
-    if (status === EXIT.data && !slot.isForgetful) {
+    if (status === EXIT.data && !slot.hasLostData) {
       this.violate(new Violation('damage', `${slot.host.name} finds damage that was not done: ${message}`));
     }
     this.end(slot, process);
@@ -416,14 +418,14 @@ export class VirtualCluster {
       if (status === EXIT.data) await this.repair(slot, cause);
       this.startServer(slot);
     };
-    this.agenda.after(randomInt(this.chance, RESTART_MS.min, RESTART_MS.max), again);
+    this.scheduler.after(randomInt(this.chance, RESTART_MS.min, RESTART_MS.max), again);
   }
 
   private end(slot: ServerSlot, process: VirtualProcess): void {
     if (slot.watched && this.checks.isRestoring(slot.watched)) this.counts.brokenOff += 1;
     process.kill();
     slot.watched = undefined;
-    if (this.plan.storage === 'memory') slot.isForgetful = true;
+    if (this.plan.storage === 'memory') slot.hasLostData = true;
   }
 
   /** Like `repair` in src/cli/run/server.ts. */
@@ -434,7 +436,7 @@ export class VirtualCluster {
     this.note(slot.host.name, `puts its ${isHistoryWrong ? 'data' : 'journal'} aside`);
     this.counts.repairs += 1;
     await slot.disk.setAside(slot.host.name, isHistoryWrong);
-    slot.isForgetful = true;
+    slot.hasLostData = true;
   }
 
   // ---- Balancer, clients --------------------------------------------------------------------------------------------
@@ -484,9 +486,9 @@ export class VirtualCluster {
       config: this.config,
       nicks: () => [...this.members, ...this.gone].filter((one) => one.isWelcome).map((one) => one.person),
       random,
-      nowMs: () => this.agenda.nowMs,
+      nowMs: () => this.scheduler.nowMs,
       history: this.memberCount % 3 === 0 ? 10 : 0,
-      isWardenIn: () => this.checks.hasNick(WARDEN.nick),
+      hasFirstAdminJoined: () => this.checks.hasNick(FIRST_ADMIN.nick),
       shortLived: this.plan.shortLived,
       note: (what) => this.note(name, what),
     });
@@ -500,15 +502,15 @@ export class VirtualCluster {
     this.gone.push(member);
   }
 
-  // ---- What everything goes through ---------------------------------------------------------------------------------
+  // ---- Tracing and checks ----------- ---------------------------------------------------------------------------------
 
   violate(violation: Violation): void {
     this.violation ??= violation;
   }
 
   note(host: string, text: string): void {
-    this.trace.add(this.agenda.nowMs, host, text);
-    this.trace.line(this.agenda.nowMs, host, text);
+    this.trace.add(this.scheduler.nowMs, host, text);
+    this.trace.line(this.scheduler.nowMs, host, text);
   }
 
   transportOf(process: VirtualProcess): Transport {
@@ -516,7 +518,7 @@ export class VirtualCluster {
   }
 
   process(host: Host): VirtualProcess {
-    return new VirtualProcess(host, this.agenda, this.bytes, (process, act) => this.watch(process, act));
+    return new VirtualProcess(host, this.scheduler, this.bytes, (process, act) => this.watch(process, act));
   }
 
   private watch(process: VirtualProcess, act: () => void): void {
@@ -525,19 +527,19 @@ export class VirtualCluster {
     } catch (error) {
       this.fail(process.host.name, error);
     }
-    this.look(process);
+    this.runChecks(process);
   }
 
   /** Runs the checks after each event of a server process. */
-  private look(process: VirtualProcess): void {
+  private runChecks(process: VirtualProcess): void {
     const slot = this.servers.find((one) => one.process === process);
     const watched = slot?.watched;
     if (!watched || !process.isAlive || !this.checksRounds) return;
     this.check(() => this.checks.after(watched));
     this.onGeneration();
-    if (slot.isForgetful && this.checks.votesDurably(watched)) {
+    if (slot.hasLostData && this.checks.votesDurably(watched)) {
       this.change?.forgot.add(slot);
-      slot.isForgetful = false;
+      slot.hasLostData = false;
       slot.isOutdated = false;
       this.check(() => this.checks.onVotesAgain(watched));
     }
@@ -558,30 +560,34 @@ export class VirtualCluster {
   }
 
   private onSent(from: VirtualProcess, to: string, channel: Channel, frames: Frames, fate: 'arrives' | 'lost'): void {
-    const { counts, trace, agenda } = this;
+    const { counts, trace, scheduler } = this;
     const { name } = from.host;
     counts.messages += 1;
     if (fate === 'lost') counts.lost += 1;
     const payload = frames.at(-1);
-    trace.add(agenda.nowMs, name, `${fate} ${channel} ${to}`, frames);
+    trace.add(scheduler.nowMs, name, `${fate} ${channel} ${to}`, frames);
     if (trace.keeps) {
-      trace.line(agenda.nowMs, name, `${fate === 'lost' ? '-x' : '->'} ${to}: ${tell(name, to, channel, frames)}`);
+      trace.line(
+        scheduler.nowMs,
+        name,
+        `${fate === 'lost' ? '-x' : '->'} ${to}: ${formatMessage(name, to, channel, frames)}`,
+      );
     }
     // A broadcast is checked once, not once per recipient.
-    if ((channel !== 'publish' && channel !== 'answer') || payload === this.lastSaid) return;
-    this.lastSaid = payload;
+    if ((channel !== 'publish' && channel !== 'answer') || payload === this.lastBroadcast) return;
+    this.lastBroadcast = payload;
     const watched = this.servers.find((one) => one.process === from)?.watched;
     if (!watched || !payload || payload.length === 0 || !this.checksRounds) return;
     const envelope = this.codec.decodePeer(payload);
     if ('bad' in envelope) return;
     const reader = envelope.message.type === 'RecoverReply' && this.slots.find(({ host }) => host.name === to);
     if (reader && fate === 'arrives') this.checks.starts.onAnswer(watched.id, reader.id);
-    this.check(() => this.checks.said(watched, envelope));
+    this.check(() => this.checks.checkSent(watched, envelope));
   }
 
-  private check(look: () => void): void {
+  private check(runChecks: () => void): void {
     try {
-      look();
+      runChecks();
     } catch (error) {
       this.fail('a check', error);
     }
@@ -593,7 +599,7 @@ export class VirtualCluster {
       if (/this server leads/.test(text)) this.counts.elections += 1;
       if (/continuing from the snapshot/.test(text)) this.counts.restored += 1;
       if (/fetching it from another server/.test(text)) this.checks.paths.take('a damaged file fetched again');
-      this.trace.line(this.agenda.nowMs, host, text);
+      this.trace.line(this.scheduler.nowMs, host, text);
     };
     return { debug: line, info: line, warn: line, error: line };
   }

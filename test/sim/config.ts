@@ -7,9 +7,9 @@ import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 
-/** The first admin (warden.ts), its private room, and the members whom it makes admins. */
-export const WARDEN = { nick: 'warden', number: 9100 };
-export const VAULT = 'vault';
+/** The first admin (first-admin.ts), its private room, and the members whom it makes admins. */
+export const FIRST_ADMIN = { nick: 'warden', number: 9100 };
+export const PRIVATE_ROOM = 'vault';
 export const ADMINS = ['c1', 'c2'];
 /**
  * A room that keeps messages only briefly, so that files with older ones are written again, and that people leave. What clients
@@ -32,7 +32,7 @@ export function configOf(plan: Plan): ClusterConfig {
     storage: plan.storage,
     maxBackupAgeHours: 0,
     keys: '',
-    access: { ...OPEN_TO_ALL, firstAdmin: personKey(WARDEN.number) },
+    access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number) },
     // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.
     limits: structuredClone(limits(plan)),
   };

@@ -1,11 +1,11 @@
 /**
- * A connecting socket on the virtual network. A connection delivers in order, unless a fault (weather.ts) reorders it.
+ * A connecting socket on the virtual network. A connection delivers in order, unless a fault (network-conditions.ts) reorders it.
  * Both detecting a lost connection and reconnecting take some time.
  */
 import type { Closable, ConnectionState, Frames } from '../../src/protocol/transport/transport';
 import type { Network } from './network';
+import type { Channel } from './network-conditions';
 import type { VirtualProcess } from './process';
-import type { Channel } from './weather';
 
 /** How many unread messages may queue for a peer before sends are refused. Small, so that runs reach it. */
 const HIGH_WATER = 60;
@@ -34,7 +34,7 @@ export interface ConnectionOptions {
   /** The channel of each direction. */
   readonly out: Channel;
   readonly back: Channel;
-  /** Whether what is sent while there is no connection waits for one. */
+  /** Whether messages are queued while there is no connection. */
   readonly waits: boolean;
   readonly onFrames: (frames: Frames) => void | Promise<void>;
   readonly onConnectionChange: (state: ConnectionState) => void;
@@ -53,9 +53,9 @@ export class Connection implements Closable {
   private readonly unread: Unread[] = [];
   private isReading = false;
   private isClosed = false;
-  /** How much was sent to it on its connection and has not been read. */
+  /** How many messages on the current connection this socket has not read yet. */
   private waiting = 0;
-  /** When the last message arrives each way: none overtakes it. */
+  /** The arrival time of the last message in each direction, which later messages must not precede. */
   private lastOutMs = 0;
   private lastBackMs = 0;
   /** The processes whose direction of the present connection is stalled behind a dropped packet. */
@@ -76,7 +76,7 @@ export class Connection implements Closable {
     return this.established !== undefined;
   }
 
-  /** Between these two hosts, whoever connected to whom. */
+  /** Whether the connection links these two hosts, in either direction. */
   isBetween(one: string, other: string): boolean {
     const ends = [this.process.host.name, this.established?.bound.process.host.name];
     return ends.includes(one) && ends.includes(other);
@@ -131,7 +131,7 @@ export class Connection implements Closable {
     this.established = undefined;
     if (!established) return;
     const disconnected = established.bound.process.guard(() => established.bound.onDown(established));
-    network.agenda.after(this.noticedMs(), disconnected);
+    network.scheduler.after(this.noticedMs(), disconnected);
   }
 
   /** The peer has died or is partitioned: closes the connection after a detection delay. */
@@ -145,7 +145,7 @@ export class Connection implements Closable {
       this.process.guard(() => this.options.onConnectionChange('down'))();
       this.connectSoon();
     };
-    network.agenda.after(this.noticedMs(), down);
+    network.scheduler.after(this.noticedMs(), down);
   }
 
   /** The connection is cut: both ends notice. */
@@ -154,16 +154,16 @@ export class Connection implements Closable {
     if (!established) return;
     this.loseSoon();
     const disconnected = established.bound.process.guard(() => established.bound.onDown(established));
-    network.agenda.after(network.weather.between(0, NOTICED_MS), disconnected);
+    network.scheduler.after(network.conditions.between(0, NOTICED_MS), disconnected);
   }
 
   /** As with TCP, nothing arrives after a message that is too large, until missing heartbeats close the connection. */
   private stalls(from: VirtualProcess, to: VirtualProcess, channel: Channel, frames: Frames): boolean {
     const { established, network, stalled } = this;
     if (!stalled.has(from)) {
-      if (!network.weather.isTooLarge(from.host.name, to.host.name, frames)) return false;
+      if (!network.conditions.isTooLarge(from.host.name, to.host.name, frames)) return false;
       stalled.add(from);
-      network.agenda.after(SILENT_MS, () => this.established === established && this.reset());
+      network.scheduler.after(SILENT_MS, () => this.established === established && this.reset());
     }
     network.tap.sent(from, to.host.name, channel, frames, 'lost');
     return true;
@@ -171,14 +171,14 @@ export class Connection implements Closable {
 
   /** How long it takes to notice that the other end is gone. */
   private noticedMs(): number {
-    const { weather, agenda } = this.network;
-    if (agenda.nowMs < weather.hastyUntilMs) return weather.between(0, NOTICED_MS);
-    return weather.between(0, 100) < SILENT_SHARE * 100 ? SILENT_MS : weather.between(0, NOTICED_MS);
+    const { conditions, scheduler } = this.network;
+    if (scheduler.nowMs < conditions.fastReconnectUntilMs) return conditions.between(0, NOTICED_MS);
+    return conditions.between(0, 100) < SILENT_SHARE * 100 ? SILENT_MS : conditions.between(0, NOTICED_MS);
   }
 
   private connectSoon(): void {
-    const { agenda, weather } = this.network;
-    agenda.after(weather.reconnectMs(agenda.nowMs), () => this.connect());
+    const { scheduler, conditions } = this.network;
+    scheduler.after(conditions.reconnectMs(scheduler.nowMs), () => this.connect());
   }
 
   private connect(): void {

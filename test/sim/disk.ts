@@ -6,10 +6,10 @@ import { type Random, randomInt } from '../../src/lib/prng';
 import type { Disk } from '../../src/store/journal/disk';
 import { LAST_WRITE_MARKER } from '../../src/store/journal/last-write-marker';
 import { setAside } from '../../src/store/journal/set-aside';
-import type { Agenda } from './agenda';
 import { Durable } from './durable';
 import { type DiskCall, diskOf, EMPTY_FOLDER, type FolderCopy, VirtualFile, VirtualFiles } from './files';
 import type { VirtualProcess } from './process';
+import type { Scheduler } from './scheduler';
 
 /** A disk call takes between `min` and `min + more` milliseconds. */
 interface CallTime {
@@ -49,13 +49,13 @@ export class VirtualDisk {
   private readonly damaged = new Map<string, VirtualFile>();
   /**
    * What happened to the journal since it was last read. A loss of power may take the last number from `last-write`, and
-   * that number is what tells that the end of the journal is damaged: so not both happen.
+   * that number is needed to detect damage at the journal's end. So the two faults are never combined.
    */
   private journalIs: 'whole' | 'damaged' | 'without power' = 'whole';
   private rollbacks = 0;
 
   constructor(
-    private readonly agenda: Agenda,
+    private readonly scheduler: Scheduler,
     private readonly random: Random,
     /** Told of every sync, and of every failure. */
     private readonly note: (what: string) => void,
@@ -72,7 +72,7 @@ export class VirtualDisk {
 
   /** Makes syncs slow for the next `forMs`. */
   slowDown(forMs: number, sync: CallTime): void {
-    this.slow = { ...sync, untilMs: Math.max(this.slow.untilMs, this.agenda.nowMs + forMs) };
+    this.slow = { ...sync, untilMs: Math.max(this.slow.untilMs, this.scheduler.nowMs + forMs) };
   }
 
   /** Ends slowness and failures, but leaves the content as it is. */
@@ -82,7 +82,7 @@ export class VirtualDisk {
     this.kill = undefined;
   }
 
-  // ---- Nothing has it open ------------------------------------------------------------------------------------------
+  // ---- While it is closed ------------------------------------------------------------------------------------------
 
   wipe(): void {
     this.rollBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], rollbacks: 0 });
@@ -165,7 +165,7 @@ export class VirtualDisk {
     return this.files.has(path) && !this.isDamaged(path);
   }
 
-  /** It has this segment whole, or one that was written in its place. A partial download does not count. */
+  /** Whether the disk has this segment or a rewritten version of it, undamaged. A partial download does not count. */
   hasVersionOf(path: string): boolean {
     const segments = this.files.paths('history').filter((one) => !one.endsWith('.part'));
     return segments.some((one) => areVersions(one, path) && this.hasWhole(one));
@@ -189,7 +189,7 @@ export class VirtualDisk {
     const { min, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
     return new Promise((resolve, reject) => {
       this.inFlight.add(call);
-      this.agenda.after(min + more * this.random.next(), () => {
+      this.scheduler.after(min + more * this.random.next(), () => {
         if (!process.isAlive) return;
         const isKilled = this.isKilledBy(call);
         if (isKilled && this.kill?.when === 'before') return process.kill();
@@ -202,7 +202,7 @@ export class VirtualDisk {
   }
 
   private get syncTime(): CallTime {
-    return this.agenda.nowMs < this.slow.untilMs ? this.slow : SYNC_MS;
+    return this.scheduler.nowMs < this.slow.untilMs ? this.slow : SYNC_MS;
   }
 
   private isKilledBy(call: DiskCall<unknown>): boolean {

@@ -39,7 +39,7 @@ export class Durable {
     return Object.assign(new Durable(), this, { values: new Map(this.values) });
   }
 
-  /** @returns whether it is what was written */
+  /** @returns whether the loaded state matches the writes */
   private onFound(found: StoredState | undefined): boolean {
     const withLast = this.copy();
     withLast.onWritten();

@@ -115,7 +115,7 @@ export class VirtualFile {
   }
 }
 
-/** What may be back after a power loss although all writes up to this number were synced. */
+/** The versions that a power loss may bring back although all writes up to this number were synced. */
 function notSynced<What>(versions: readonly Earlier<What>[], through: number): readonly Earlier<What>[] {
   return versions.slice(versions.findLastIndex(({ until }) => until <= through) + 1);
 }
@@ -229,7 +229,7 @@ export class VirtualFiles {
     return { files, folders: new Set([...this.folders].filter((path) => isBelow(path, folder))) };
   }
 
-  /** The folder, or the file, is again as it was when it was copied. */
+  /** Restores a folder or file from a copy. */
   rollBack(copy: FolderCopy, folder = ''): void {
     for (const path of this.paths(folder)) this.files.delete(path);
     for (const path of [...this.folders]) if (path !== '' && isBelow(path, folder)) this.folders.delete(path);

@@ -1,5 +1,5 @@
 /**
- * A greedy member, who sends bursts while the faults come, and a calm one whom it bothers. Both keep out of the rooms of the
+ * A greedy member, who sends bursts during the faults, and a calm one whom it bothers. Both keep out of the rooms of the
  * others, whose transcripts are judged.
  */
 import { CalmMember, GreedyMember, type Seat } from '../greedy/members';

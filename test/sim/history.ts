@@ -69,10 +69,10 @@ export function checkHistory({ posts, transcripts }: History): readonly string[]
   const order = new Map<number, Shown>();
   for (const transcript of transcripts) {
     checkOrder(transcript, wrong);
-    for (const message of transcript.shown) checkLine(transcript, message, byText, order, wrong);
+    for (const message of transcript.shown) checkMessage(transcript, message, byText, order, wrong);
     for (const page of transcript.pages) {
       checkPage(transcript.client, page, wrong);
-      for (const message of page.messages) checkLine(transcript, message, byText, order, wrong);
+      for (const message of page.messages) checkMessage(transcript, message, byText, order, wrong);
     }
   }
   checkOnce(order, wrong);
@@ -111,7 +111,7 @@ function checkPage(client: string, { room, messages, more }: Page, wrong: string
 }
 
 /** Checks that a delivered message was posted to that room, and has the same position for all clients. */
-function checkLine(
+function checkMessage(
   { client, person }: Transcript,
   message: Shown,
   byText: ReadonlyMap<string, Posted>,
@@ -220,7 +220,7 @@ function checkTime(posts: readonly Posted[], wrong: string[]): void {
   }
 }
 
-/** Whoever stayed to the end has all messages of the room from the first one that it saw. */
+/** Checks that a client which ran until the end has all messages of the room from the first one that it saw. */
 function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<number, Shown>, wrong: string[]): void {
   const ends = new Map<string, number>();
   for (const { room, index } of order.values()) ends.set(room, Math.max(ends.get(room) ?? 0, index));
@@ -233,7 +233,7 @@ function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<nu
   }
 }
 
-/** The counts of the secrets in an event (warden.ts). */
+/** The counts of the secrets in an event (first-admin.ts). */
 export function secretsIn(event: ClientEvent): readonly number[] {
   const messages =
     event.type === 'history' || event.type === 'found' ? event.messages : event.type === 'message' ? [event] : [];

@@ -14,7 +14,7 @@ import type { SegmentInfo } from '../../src/store/history/segment';
 import type { Work } from '../../src/store/journal/file-tasks';
 import { numberOf } from '../../src/store/journal/storage';
 import { beyondBounds } from '../greedy/bounds';
-import type { Opened, Watched } from './checks';
+import type { CoreInternals, Watched } from './checks';
 import type { VirtualDisk } from './disk';
 import type { RarePaths } from './rare-paths';
 import { Violation } from './trace';
@@ -36,9 +36,9 @@ export class KeptFiles {
 
   constructor(private readonly paths: RarePaths) {}
 
-  /** After anything happened on a server. @returns whether there was something new to check */
+  /** Runs after each event of a server. @returns whether there was something new to check */
   after({ id, core, disk }: Watched, reference: ChatMachine): boolean {
-    const { latest } = (core as unknown as Opened).checkpoints;
+    const { latest } = (core as unknown as CoreInternals).checkpoints;
     const before = this.latest.get(core);
     if (!latest || before === latest) return false;
     const { round, file, parts, segments } = latest;
@@ -72,7 +72,7 @@ export class KeptFiles {
 
   /** Whether the server has no snapshot or segment left to write. */
   isDone({ core }: Watched): boolean {
-    const { due } = (core as unknown as Opened).checkpoints as unknown as { readonly due: readonly unknown[] };
+    const { due } = (core as unknown as CoreInternals).checkpoints as unknown as { readonly due: readonly unknown[] };
     return due.length === 0;
   }
 
@@ -86,7 +86,7 @@ export class KeptFiles {
 }
 
 export function segmentsOf(core: object): readonly string[] {
-  return (core as Opened).context.history.segments.map(({ name }) => name);
+  return (core as CoreInternals).context.history.segments.map(({ name }) => name);
 }
 
 /** The parts that a snapshot file lists. */

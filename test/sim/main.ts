@@ -23,16 +23,16 @@ interface Flags {
 }
 
 /** All faults and conditions that a run can have. */
-const MATTERS = [...FAULT_KINDS, ...CONDITIONS];
+const FAULT_NAMES = [...FAULT_KINDS, ...CONDITIONS];
 /** How many final lines of the shrunk run's trace are printed. */
-const STORY_LINES = 120;
+const TRACE_LINES = 120;
 
 const flags = new Command('simulate')
   .description('Runs whole clusters in one process under random faults, and checks them at every step.')
   .option('--seeds <n>', 'how many', whole, 1000)
   .option('--start <seed>', 'the first of them (1)', whole)
   .addOption(new Option('--servers <n>', 'by default as the seed has it').choices(['1', '3', '5', '7']))
-  .option('--faults <list>', `only these, with commas between them: ${MATTERS.join(', ')}`, faults)
+  .option('--faults <list>', `only these, with commas between them: ${FAULT_NAMES.join(', ')}`, faults)
   .addOption(
     new Option('--mutant <name>', 'with this bug planted: has to fail').choices(mutants.map(({ name }) => name)),
   )
@@ -136,7 +136,7 @@ async function explain({ seed, hash }: RunResult, options: PlanOptions): Promise
   const { plan, result, tried } = await runAlone({ seed, options, wants: 'shrunk' }, flags.mutant);
   const story = result.lines.filter((line) => !/ (->|-x) | synced: /.test(line));
   process.stdout.write(`\nthe shortest that was found, ${tried} tried: ${sizeOf(plan)}\n`);
-  process.stdout.write(`${story.slice(-STORY_LINES).join('\n')}\n${result.violation?.message}\n`);
+  process.stdout.write(`${story.slice(-TRACE_LINES).join('\n')}\n${result.violation?.message}\n`);
   process.stdout.write(`\nagain, with every message: npm run simulate -- ${again(seed)}\n`);
 }
 
@@ -169,7 +169,7 @@ function whole(text: string): number {
 
 function faults(list: string): readonly (FaultKind | Condition)[] {
   const kinds = list.split(',');
-  const unknown = kinds.find((kind) => !(MATTERS as readonly string[]).includes(kind));
+  const unknown = kinds.find((kind) => !(FAULT_NAMES as readonly string[]).includes(kind));
   if (unknown !== undefined) throw new InvalidArgumentError(`There is no ${unknown || 'fault without a name'}.`);
   return kinds as (FaultKind | Condition)[];
 }

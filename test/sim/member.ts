@@ -9,12 +9,12 @@ import { unreachable } from '../../src/lib/assert';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/protocol/transport/transport';
-import { ADMINS, SHORT_LIVED, VAULT, WARDEN } from './config';
+import { ADMINS, FIRST_ADMIN, PRIVATE_ROOM, SHORT_LIVED } from './config';
 import type { Page, Posted, Shown, Transcript } from './history';
 import { secretsIn } from './history';
+import { MTU_BYTES } from './network-conditions';
 import type { VirtualProcess } from './process';
 import { Violation } from './trace';
-import { MTU_BYTES } from './weather';
 
 const ROOMS = ['lobby', 'attic', 'cellar'];
 /** Refusals that normal activity can cause, such as a missing recipient or a missing permission. */
@@ -30,14 +30,14 @@ const EXPECTED_ERRORS = [
   'no-such-room',
 ];
 /** The number of messages that a room had when this client came, if its person was in it already. */
-const SOMEWHERE = -1;
+const UNKNOWN_INDEX = -1;
 /** The ID prefix of queries that read a whole conversation. */
 const WHOLE = 'whole';
 /** The ID prefix of admin commands. */
-const RULING = 'ruling';
+const ADMIN_ACTION = 'ruling';
 
 /** How many admin commands a member sent, and their outcomes. */
-export interface Rulings {
+export interface AdminActions {
   tried: number;
   acked: number;
   refused: number;
@@ -61,14 +61,14 @@ export interface MemberOptions {
   readonly signer: Signer;
   readonly transport: Transport;
   readonly config: ClusterConfig;
-  /** The first nicks of all who have one for certain, whether they are here or not. */
+  /** The first nicks of all people who have logged in, including those whose client was killed. */
   readonly nicks: () => readonly string[];
   readonly random: Random;
   readonly nowMs: () => number;
   /** How many earlier messages it asks for. */
   readonly history: number;
-  /** Whether the warden has its nick by now. */
-  readonly isWardenIn: () => boolean;
+  /** Whether the first admin has claimed its nick. */
+  readonly hasFirstAdminJoined: () => boolean;
   /** The fraction of its actions that are posts to the room with short retention. */
   readonly shortLived: number;
   /** Records the member's commands and events in the trace. */
@@ -78,13 +78,13 @@ export interface MemberOptions {
 export class Member {
   readonly posts: Posted[] = [];
   readonly shown: Shown[] = [];
-  readonly rulings: Rulings = { tried: 0, acked: 0, refused: 0 };
+  readonly adminActions: AdminActions = { tried: 0, acked: 0, refused: 0 };
   readonly name: string;
   readonly person: string;
   readonly process: VirtualProcess;
   private readonly pages: Page[] = [];
   private readonly client: Client;
-  /** The rooms that it is in for good: those that it never leaves. */
+  /** The rooms that this member never leaves. */
   private readonly home: readonly string[];
   private readonly random: Random;
   private readonly byId = new Map<string, Posted>();
@@ -157,7 +157,7 @@ export class Member {
   }
 
   /** Whether this member has received the latest message of each of its rooms. */
-  hasHeard(messagesOf: (room: string) => number): boolean {
+  isCaughtUp(messagesOf: (room: string) => number): boolean {
     return this.home.every((room) => messagesOf(room) === (this.lastIndex.get(room) ?? 0));
   }
 
@@ -167,7 +167,7 @@ export class Member {
 
   /** Performs a random action. */
   act(): void {
-    if (this.random.next() < this.options.shortLived) return this.chatter();
+    if (this.random.next() < this.options.shortLived) return this.postShortLived();
     const dice = this.random.next();
     const room = this.pick(this.home);
     if (dice < 0.86) for (let count = randomInt(this.random, 1, 5); count > 0; count -= 1) this.say(room);
@@ -176,10 +176,10 @@ export class Member {
     else if (dice < 0.93) this.direct();
     else if (dice < 0.94) this.command({ type: 'away', text: dice < 0.935 ? 'for a while' : '' });
     else if (dice < 0.945) this.rename();
-    else if (dice < 0.95) this.wander();
-    else if (dice < 0.955) this.rule();
+    else if (dice < 0.95) this.leaveOrRejoin();
+    else if (dice < 0.955) this.sendAdminAction();
     else if (dice < 0.965) this.client.sendQuery({ type: 'query', what: 'names', args: { room } });
-    else if (dice < 0.975) this.client.sendQuery({ type: 'history', room: VAULT, before: 0, limit: 5 });
+    else if (dice < 0.975) this.client.sendQuery({ type: 'history', room: PRIVATE_ROOM, before: 0, limit: 5 });
     else this.client.sendQuery({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
   }
 
@@ -191,7 +191,7 @@ export class Member {
   }
 
   /** Posts a message that does not fit in one packet. */
-  sayMuch(): void {
+  sayLarge(): void {
     const [text, room] = [this.newText(MTU_BYTES), this.home[0] as string];
     this.post(text, room, { type: 'say', room, text, kind: 'message' });
   }
@@ -220,12 +220,12 @@ export class Member {
   }
 
   /** Whether the client has seen that it is in all its permanent rooms. */
-  get isHome(): boolean {
+  get hasJoinedAll(): boolean {
     return this.home.every((room) => this.joined.has(room));
   }
 
   /** Posts to the room with short retention. */
-  private chatter(): void {
+  private postShortLived(): void {
     for (let count = randomInt(this.random, 1, 9); count > 0; count -= 1) {
       const text = this.newText(randomInt(this.random, 0, 300));
       this.command({ type: 'say', room: SHORT_LIVED.room, text, kind: 'message' });
@@ -233,13 +233,13 @@ export class Member {
   }
 
   /** Leaves or rejoins the room with short retention. */
-  private wander(): void {
+  private leaveOrRejoin(): void {
     const { room } = SHORT_LIVED;
     this.command(this.random.next() < 0.5 ? { type: 'join', room } : { type: 'leave', room, text: '' });
   }
 
   private rename(): void {
-    const taken = this.options.isWardenIn() ? [WARDEN.nick] : [];
+    const taken = this.options.hasFirstAdminJoined() ? [FIRST_ADMIN.nick] : [];
     this.command({ type: 'nick', nick: this.pick([this.person, this.person + SECOND, ...taken]) });
   }
 
@@ -254,7 +254,7 @@ export class Member {
   }
 
   /** Sends an admin command, whether or not this member is an admin. */
-  private rule(): void {
+  private sendAdminAction(): void {
     const who = this.pickNick();
     const text = `${this.name} has a reason`;
     const command = this.pick<Command>([
@@ -262,8 +262,8 @@ export class Member {
       { type: 'mute', who, on: false, text },
       { type: 'mute', who, on: false, text },
     ]);
-    this.rulings.tried += 1;
-    this.client.post(command, `${RULING} ${this.rulings.tried}`);
+    this.adminActions.tried += 1;
+    this.client.post(command, `${ADMIN_ACTION} ${this.adminActions.tried}`);
   }
 
   private newText(more: number): string {
@@ -297,7 +297,7 @@ export class Member {
         this.checkNick(event.nick);
         for (const room of event.rooms) {
           if (room.startsWith('@')) this.readAll(room, 0);
-          else this.joined.set(room, SOMEWHERE);
+          else this.joined.set(room, UNKNOWN_INDEX);
         }
         break;
       case 'message':
@@ -390,7 +390,7 @@ export class Member {
   }
 
   private onAck(id: string, position: number): void {
-    if (id.startsWith(RULING)) this.onRuled(id);
+    if (id.startsWith(ADMIN_ACTION)) this.onAdminAck(id);
     const post = this.byId.get(id);
     if (!post) return;
     if (post.acked || post.refused) throw new Violation('acknowledged once', `${id} has two outcomes`);
@@ -402,7 +402,7 @@ export class Member {
     // Profiles are refused until the cluster has switched to this version.
     if (id === 'profile' && message === NOT_UPGRADED) return;
     if (!EXPECTED_ERRORS.includes(code)) throw new Violation('no errors', `${this.name} was told ${code}: ${message}`);
-    if (id.startsWith(RULING)) this.rulings.refused += 1;
+    if (id.startsWith(ADMIN_ACTION)) this.adminActions.refused += 1;
     // The other person has taken their other nick meanwhile.
     const [kind, room = '', before] = id.split(' ');
     if (kind === WHOLE) this.readAll(room === firstNick(room) ? room + SECOND : firstNick(room), Number(before));
@@ -413,8 +413,8 @@ export class Member {
     this.options.note(`knows that nothing came of ${id}`);
   }
 
-  private onRuled(id: string): void {
-    this.rulings.acked += 1;
+  private onAdminAck(id: string): void {
+    this.adminActions.acked += 1;
     if (ADMINS.includes(this.person)) return;
     throw new Violation('admins rule', `${this.name} did ${id}, and is no admin`);
   }

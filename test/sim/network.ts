@@ -1,11 +1,11 @@
 /** The virtual network: bound addresses, and the delivery of messages. */
 import { InvariantError } from '../../src/lib/assert';
 import type { Closable, Frames } from '../../src/protocol/transport/transport';
-import type { Agenda } from './agenda';
 import type { Bound, Connection } from './connection';
+import { MessageFilter, type Rule } from './message-filter';
+import type { Channel, NetworkConditions } from './network-conditions';
 import type { VirtualProcess } from './process';
-import { type Rule, Sieve } from './sieve';
-import type { Channel, Weather } from './weather';
+import type { Scheduler } from './scheduler';
 
 /** Told of everything that is sent, for the trace and the checks. */
 export interface Tap {
@@ -19,11 +19,11 @@ export class Network {
   private readonly bound = new Map<string, Bound>();
   /** The links whose messages are held back, with the waiting deliveries. */
   private readonly held = new Map<string, (() => void)[]>();
-  private readonly sieve = new Sieve();
+  private readonly messageFilter = new MessageFilter();
 
   constructor(
-    readonly agenda: Agenda,
-    readonly weather: Weather,
+    readonly scheduler: Scheduler,
+    readonly conditions: NetworkConditions,
     readonly tap: Tap,
   ) {}
 
@@ -47,14 +47,15 @@ export class Network {
     const bound = this.bound.get(address);
     if (!bound?.process.isAlive) return undefined;
     const { name } = bound.process.host;
-    const { nowMs } = this.agenda;
-    const isCut = this.weather.isCut(from.host.name, name, nowMs) || this.weather.isCut(name, from.host.name, nowMs);
+    const { nowMs } = this.scheduler;
+    const isCut =
+      this.conditions.isCut(from.host.name, name, nowMs) || this.conditions.isCut(name, from.host.name, nowMs);
     return isCut ? undefined : bound;
   }
 
   /** Whether any link is held, or any filter rule is active. */
   get isHolding(): boolean {
-    return this.held.size > 0 || this.sieve.isActive;
+    return this.held.size > 0 || this.messageFilter.isActive;
   }
 
   /** Holds back all messages on this link until it is released. */
@@ -63,22 +64,22 @@ export class Network {
   }
 
   release(from: string, to: string): void {
-    this.releaseWay(`${from}>${to}`);
+    this.releaseLink(`${from}>${to}`);
   }
 
   releaseAll(): void {
-    for (const way of [...this.held.keys()]) this.releaseWay(way);
-    this.sieve.endAll();
+    for (const link of [...this.held.keys()]) this.releaseLink(link);
+    this.messageFilter.endAll();
   }
 
   /** Drops or delays the server messages that match the rule. @returns a function that ends the rule */
-  sift(rule: Rule): () => void {
-    return this.sieve.add(rule, (arrive) => this.agenda.after(0, arrive));
+  intercept(rule: Rule): () => void {
+    return this.messageFilter.add(rule, (arrive) => this.scheduler.after(0, arrive));
   }
 
   /**
    * @param onLost called when it does not arrive
-   * @returns when what was sent last on this way has arrived: what comes after it does not overtake it
+   * @returns the arrival time of the link's last in-order message, which later messages must not precede
    */
   carry(
     from: VirtualProcess,
@@ -89,31 +90,31 @@ export class Network {
     arrive: () => void,
     onLost: () => void = () => {},
   ): number {
-    const { agenda, weather } = this;
+    const { scheduler, conditions } = this;
     const [source, target] = [from.host.name, to.host.name];
-    const caught = channel === 'client' ? undefined : this.sieve.catch(source, target, frames);
-    const lost = caught?.rule.fate === 'lost' || weather.isLost(source, target, channel, agenda.nowMs);
+    const caught = channel === 'client' ? undefined : this.messageFilter.catch(source, target, frames);
+    const lost = caught?.rule.fate === 'lost' || conditions.isLost(source, target, channel, scheduler.nowMs);
     this.tap.sent(from, target, channel, frames, lost ? 'lost' : 'arrives');
     if (lost) {
       onLost();
       return lastMs;
     }
-    const inTime = agenda.nowMs + weather.travelMs();
-    const overtaken = weather.isOvertaken();
-    const atMs = overtaken ? inTime + weather.between(1, 50) : Math.max(inTime, lastMs);
+    const inTime = scheduler.nowMs + conditions.travelMs();
+    const overtaken = conditions.isOvertaken();
+    const atMs = overtaken ? inTime + conditions.between(1, 50) : Math.max(inTime, lastMs);
     const copies = [atMs];
-    if (weather.isRepeated()) copies.push(atMs + weather.between(0, 30));
+    if (conditions.isRepeated()) copies.push(atMs + conditions.between(0, 30));
     const waiting = caught?.late ?? this.held.get(`${source}>${target}`);
     for (const copyMs of copies) {
       if (waiting) waiting.push(arrive);
-      else agenda.at(copyMs, arrive);
+      else scheduler.at(copyMs, arrive);
     }
     return overtaken ? lastMs : atMs;
   }
 
-  private releaseWay(way: string): void {
-    const arrivals = this.held.get(way) ?? [];
-    this.held.delete(way);
-    for (const arrive of arrivals) this.agenda.after(0, arrive);
+  private releaseLink(link: string): void {
+    const arrivals = this.held.get(link) ?? [];
+    this.held.delete(link);
+    for (const arrive of arrivals) this.scheduler.after(0, arrive);
   }
 }

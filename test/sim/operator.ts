@@ -2,12 +2,12 @@
 import { type Random, randomInt } from '../../src/lib/prng';
 import { ChangeOfMembers } from '../../src/server/peers/member-change';
 import type { VirtualCluster } from './cluster';
+import { pick } from './fault-context';
+import type { FaultInjector } from './fault-injector';
 import { type Plan, streamOf } from './plan';
-import { pick } from './scene';
 import { Violation } from './trace';
-import type { Trouble } from './trouble';
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** After a change is proposed, a fault comes within each of these times. */
 const FAULTS_WITHIN_MS = [10, 40, 1500];
 
@@ -19,14 +19,14 @@ export class Operator {
   constructor(
     private readonly cluster: VirtualCluster,
     private readonly plan: Plan,
-    private readonly trouble: Trouble,
+    private readonly injector: FaultInjector,
   ) {
     this.random = streamOf(plan.seed, 7);
   }
 
   /** Begins the next change after a while. */
   start(): void {
-    this.cluster.agenda.after((this.random.next() * this.plan.durationMs) / 4, () => this.begin());
+    this.cluster.scheduler.after((this.random.next() * this.plan.durationMs) / 4, () => this.begin());
   }
 
   private begin(): void {
@@ -35,7 +35,7 @@ export class Operator {
     const size = pick([3, 3, 5], random.next()) as number;
     const staying = [...cluster.servers];
     const max = Math.min(size, staying.length) - (size === staying.length ? 1 : 0);
-    // Now and then nobody stays.
+    // Sometimes all servers are replaced.
     const kept = random.next() < 0.7 ? max : randomInt(random, 0, max + 1);
     while (staying.length > kept) staying.splice(randomInt(random, 0, staying.length), 1);
     const leavers = cluster.servers.filter((one) => !staying.includes(one));
@@ -43,10 +43,10 @@ export class Operator {
     if (!newcomers) return this.start();
     const [add = [], remove = []] = [newcomers, leavers].map((slots) => slots.map(({ id }) => id));
     cluster.note('operator', `adds [${add}] and removes [${remove}]`);
-    this.look(new ChangeOfMembers(add, remove), false);
+    this.poll(new ChangeOfMembers(add, remove), false);
   }
 
-  private look(change: ChangeOfMembers, wasProposed: boolean): void {
+  private poll(change: ChangeOfMembers, wasProposed: boolean): void {
     const { cluster, random } = this;
     const step = change.next(cluster.running.map(({ core }) => core.memberReport()));
     if (step.type === 'refuse') {
@@ -60,23 +60,23 @@ export class Operator {
       const slot = cluster.servers.find(({ id }) => id === step.to);
       const propose = () => slot?.watched?.shell.perform(slot.watched.core.proposeChange(step.change));
       // The tickets may be out of date when they arrive.
-      cluster.agenda.after(random.next() < 0.8 ? 5 : 600, () => slot?.process?.guard(propose)());
+      cluster.scheduler.after(random.next() < 0.8 ? 5 : 600, () => slot?.process?.guard(propose)());
       if (!wasProposed) this.addFaults();
     }
-    cluster.agenda.after(LOOK_MS, () => this.look(change, wasProposed || step.type === 'propose'));
+    cluster.scheduler.after(POLL_MS, () => this.poll(change, wasProposed || step.type === 'propose'));
   }
 
   private addFaults(): void {
-    const { random, trouble, cluster } = this;
+    const { random, injector, cluster } = this;
     // A copy from just before the change, which comes back after it.
     const copy = this.plan.faults.find(({ kind }) => kind === 'old-copy');
     if (copy && this.isActive)
-      trouble.plan({ ...copy, atMs: cluster.nowMs, forMs: 500, how: 1, much: 0, who: random.next() });
+      injector.plan({ ...copy, atMs: cluster.nowMs, forMs: 500, how: 1, severity: 0, who: random.next() });
     for (const withinMs of FAULTS_WITHIN_MS) {
       const fault = pick(this.plan.faults, random.next());
       if (!fault) return;
-      trouble.later(random.next() * withinMs, () =>
-        trouble.plan({ ...fault, who: random.next(), atMs: cluster.nowMs }),
+      injector.later(random.next() * withinMs, () =>
+        injector.plan({ ...fault, who: random.next(), atMs: cluster.nowMs }),
       );
     }
   }

@@ -80,9 +80,9 @@ export interface Fault {
   /** Random numbers in [0, 1) that choose: leader or not, victim, second victim, variant and severity. */
   readonly aim: number;
   readonly who: number;
-  readonly whom: number;
+  readonly secondVictim: number;
   readonly how: number;
-  readonly much: number;
+  readonly severity: number;
 }
 
 export interface Plan {
@@ -117,13 +117,13 @@ export interface Plan {
   readonly lasting: readonly Lasting[];
   /** At the end all servers are rolled back to copies that were made together. */
   readonly allOldCopies: boolean;
-  /** Servers are added, removed and replaced while the faults come. */
+  /** Servers are added, removed and replaced during the faults. */
   readonly changesMembers: boolean;
-  /** Servers are upgraded to the next version while the faults come, and some upgrades are taken back. */
+  /** Servers are upgraded to the next version during the faults, and some upgrades are taken back. */
   readonly mixesVersions: boolean;
   /** One more member sends the largest and the most of every command. */
   readonly hasGreedy: boolean;
-  /** At the end the cluster is restored from a backup, twice. That takes the place of what else may come then. */
+  /** At the end the cluster is restored from a backup, twice. This replaces lasting faults and the rollback of all servers. */
   readonly restores: boolean;
 }
 
@@ -138,8 +138,8 @@ const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
 const MAX_FAULTS = 40;
 /** The probability that a seed enables a kind of fault. */
 const SHARE_ON = 0.45;
-/** Ghost faults (ghost.ts) need five healthy servers, so they come early, and in most runs of that size. */
-const GHOST = { servers: 5, share: 0.8, soonestMs: 1500 };
+/** Stale votes (stale-vote.ts) need five healthy servers, so they come early, and in most runs of that size. */
+const STALE_VOTE = { servers: 5, share: 0.8, soonestMs: 1500 };
 const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'stale-answers': 0.5,
   memory: 0.15,
@@ -179,7 +179,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     const source = purpose === undefined ? random : streamOf(seed, purpose);
     if (source.next() < CONDITION_SHARES[condition]) on.add(condition);
   }
-  if (servers >= GHOST.servers && random.next() < GHOST.share) on.add('ghost');
+  if (servers >= STALE_VOTE.servers && random.next() < STALE_VOTE.share) on.add('ghost');
   const wanted = options.kinds ? new Set(options.kinds) : on;
   const longestMs = randomInt(random, LASTS_MS.min, LASTS_MS.max);
   const size = {
@@ -219,7 +219,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const faults = [
     ...Array.from({ length: count }, () => faultOf(random, kinds, durationMs)),
     ...kinds.filter((kind) => TARGETED.includes(kind)).map((kind) => faultOf(random, [kind], durationMs)),
-    ...(kinds.includes('ghost') ? [faultOf(random, ['ghost'], GHOST.soonestMs)] : []),
+    ...(kinds.includes('ghost') ? [faultOf(random, ['ghost'], STALE_VOTE.soonestMs)] : []),
   ];
   return { ...plan, faults: faults.sort((a, b) => a.atMs - b.atMs) };
 }
@@ -244,9 +244,9 @@ function faultOf(random: Random, kinds: readonly FaultKind[], durationMs: number
     forMs: pick(random, [50, 300, 900, 2500, 6000]) * (0.5 + random.next()),
     aim: random.next(),
     who: random.next(),
-    whom: random.next(),
+    secondVictim: random.next(),
     how: random.next(),
-    much: random.next(),
+    severity: random.next(),
   };
 }
 

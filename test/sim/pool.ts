@@ -91,7 +91,7 @@ async function orEndless(run: Promise<RunResult>, seed: number): Promise<RunResu
 }
 
 function endlessRun(seed: number, message: string): RunResult {
-  const nothing = { events: 0, virtualMs: 0, calmAfterMs: 0, rounds: 0, acked: 0, shown: 0, checks: 0 };
+  const nothing = { events: 0, virtualMs: 0, convergedAfterMs: 0, rounds: 0, acked: 0, shown: 0, checks: 0 };
   const violation = { check: 'ends', message: `ends: ${message}` };
   return { seed, hash: '', ...nothing, counts: {}, rarePaths: [], faults: [], violation, lines: [] };
 }

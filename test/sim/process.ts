@@ -4,7 +4,7 @@
  */
 import type { Clock, Machine, Timers } from '../../src/lib/machine';
 import { type Random, randomInt } from '../../src/lib/prng';
-import type { Agenda } from './agenda';
+import type { Scheduler } from './scheduler';
 
 /** The wall-clock time at which a run starts. */
 export const EPOCH_MS = 1_700_000_000_000;
@@ -32,7 +32,7 @@ export class Host {
     this.speed = rate;
   }
 
-  /** What has gone by on its clock since the run began. */
+  /** The time since the run began, by this host's clock. */
   elapsedMs(nowMs: number): number {
     return this.shownMs + (nowMs - this.sinceMs) * this.speed;
   }
@@ -44,32 +44,32 @@ export class VirtualProcess implements Machine {
   readonly timers: Timers;
   isAlive = true;
   private resumesAtMs = 0;
-  /** What came during a pause. It keeps its order if the pause gets longer. */
+  /** The callbacks that became due during a pause. They keep their order if the pause is extended. */
   private readonly waiting: (() => void)[] = [];
   private readonly onKilled: (() => void)[] = [];
 
   constructor(
     readonly host: Host,
-    private readonly agenda: Agenda,
+    private readonly scheduler: Scheduler,
     private readonly random: Random,
     /** Runs each callback of this process, and then the checks. */
     private readonly watch: (process: VirtualProcess, act: () => void) => void,
   ) {
     this.pid = randomInt(random, 1, 32_768);
-    const startedAtMs = host.elapsedMs(agenda.nowMs);
+    const startedAtMs = host.elapsedMs(scheduler.nowMs);
     this.clock = {
-      monotonicMs: () => host.elapsedMs(agenda.nowMs) - startedAtMs + this.pid,
-      wallMs: () => EPOCH_MS + Math.floor(host.elapsedMs(agenda.nowMs) + host.wallShiftMs),
+      monotonicMs: () => host.elapsedMs(scheduler.nowMs) - startedAtMs + this.pid,
+      wallMs: () => EPOCH_MS + Math.floor(host.elapsedMs(scheduler.nowMs) + host.wallShiftMs),
     };
     this.timers = {
       after: (ms, act) => this.timer(ms, act, false),
       every: (ms, act) => this.timer(ms, act, true),
-      soon: (act) => agenda.after(0, this.guard(act)),
+      soon: (act) => scheduler.after(0, this.guard(act)),
     };
   }
 
   get isPaused(): boolean {
-    return this.agenda.nowMs < this.resumesAtMs;
+    return this.scheduler.nowMs < this.resumesAtMs;
   }
 
   randomBytes(count: number): Uint8Array {
@@ -78,7 +78,7 @@ export class VirtualProcess implements Machine {
 
   /** Pauses the process. Callbacks that become due meanwhile run when it resumes. */
   pause(ms: number): void {
-    this.resumesAtMs = Math.max(this.resumesAtMs, this.agenda.nowMs + ms);
+    this.resumesAtMs = Math.max(this.resumesAtMs, this.scheduler.nowMs + ms);
   }
 
   kill(): void {
@@ -102,7 +102,7 @@ export class VirtualProcess implements Machine {
 
   private readonly runNext = (): void => {
     if (!this.isAlive) this.waiting.length = 0;
-    else if (this.isPaused) this.agenda.at(this.resumesAtMs, this.runNext);
+    else if (this.isPaused) this.scheduler.at(this.resumesAtMs, this.runNext);
     else this.watch(this, this.waiting.shift() as () => void);
   };
 
@@ -110,10 +110,10 @@ export class VirtualProcess implements Machine {
     let isOver = false;
     const fire = this.guard(() => {
       if (isOver) return;
-      if (repeats) this.agenda.after(ms / this.host.rate, fire);
+      if (repeats) this.scheduler.after(ms / this.host.rate, fire);
       act();
     });
-    this.agenda.after(ms / this.host.rate, fire);
+    this.scheduler.after(ms / this.host.rate, fire);
     return () => {
       isOver = true;
     };

@@ -3,9 +3,9 @@ import type { Command } from '../../src/chat/commands';
 import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/features/push';
 import type { ChatSession } from '../../src/client/session/chat-session';
 import { subscribing } from '../chat/subscribing';
+import { FaultInjector } from './fault-injector';
 import { planOf } from './plan';
 import { PushRun } from './push-run';
-import { Trouble } from './trouble';
 
 const [WRITER, FIRST_READER] = [9201, 9202];
 /** The service of the first one never answers. */
@@ -25,8 +25,8 @@ test.each(SEEDS)('no push is missed, and a hanging push service delays no other 
     expect(await run.settled(reader.post(subscribing(nick, { form: 'web' })))).toMatchObject({ type: 'ack' });
     void reader.close();
   }
-  const trouble = new Trouble(cluster);
-  for (const fault of plan.faults) trouble.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
+  const injector = new FaultInjector(cluster);
+  for (const fault of plan.faults) injector.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
   const wanted: string[] = [];
   for (let index = 0; index < MESSAGES; index += 1) {
     for (const nick of READERS) {
@@ -38,7 +38,7 @@ test.each(SEEDS)('no push is missed, and a hanging push service delays no other 
     if (index % 3 === 2) run.startGateway(index % 2);
     await run.until(() => false, plan.durationMs / MESSAGES);
   }
-  trouble.repair();
+  injector.repair();
   await run.until(() => new Set(pushed).size === wanted.length);
   for (const index of cluster.indexes.values()) index.close();
   expect([...new Set(pushed)].sort()).toEqual(wanted.sort());

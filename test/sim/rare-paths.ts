@@ -12,7 +12,7 @@ import type { Replica } from '../../src/paxos/replica';
 import type { PeerEnvelope } from '../../src/protocol/wire/peer';
 import type { ServerCore } from '../../src/server/core';
 import type { KeptFile } from '../../src/store/journal/storage';
-import type { Opened } from './checks';
+import type { CoreInternals } from './checks';
 import { Violation } from './trace';
 
 export const RARE_PATHS = [
@@ -80,11 +80,11 @@ export class RarePaths {
   readonly counts = new Map<RarePath, number>(RARE_PATHS.map((path) => [path, 0]));
   /** What was proposed for rounds that are not chosen yet, by ballot. */
   private readonly proposed = new Map<number, Map<string, Uint8Array>>();
-  /** Who was asked last for each file. */
+  /** The peer that was last asked for each file. */
   private readonly requested = new Map<string, number>();
   /** The recovering servers, each with the number of leaders before its recovery began. */
   private readonly recovering = new Map<ServerCore, { readonly leaders: number; readonly isOutdated: boolean }>();
-  private readonly hearings = new Map<ServerCore, Hearing>();
+  private readonly observers = new Map<ServerCore, MessageObserver>();
   private readonly restoring = new Set<ServerCore>();
 
   take(path: RarePath): void {
@@ -93,12 +93,12 @@ export class RarePaths {
 
   /** Instruments a newly started server, to observe the messages that it receives. */
   watch(core: ServerCore): void {
-    const { replica, restoring } = core as unknown as Opened;
-    const hearing = new Hearing(this, replica, restoring);
-    this.hearings.set(core, hearing);
+    const { replica, restoring } = core as unknown as CoreInternals;
+    const observer = new MessageObserver(this, replica, restoring);
+    this.observers.set(core, observer);
     const { onPeer } = core;
     core.onPeer = (from, logId, message, ...more) => {
-      hearing.onArrived(from, message);
+      observer.onArrived(from, message);
       return onPeer.call(core, from, logId, message, ...more);
     };
     // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
@@ -106,9 +106,9 @@ export class RarePaths {
     const { step } = replica;
     replica.step = (from, message, nowMs, requestId) => {
       if (from === replica.context.me) return step.call(replica, from, message, nowMs, requestId);
-      hearing.begin(from, message);
+      observer.begin(from, message);
       const effects = step.call(replica, from, message, nowMs, requestId);
-      hearing.end(from, message);
+      observer.end(from, message);
       return effects;
     };
     const { install } = replica;
@@ -161,9 +161,9 @@ export class RarePaths {
     }
   }
 
-  /** After anything happened on a server. @param leaders how many there have been */
+  /** Runs after each event of a server. @param leaders the number of leaders so far */
   after(core: ServerCore, leaders: number): void {
-    const { replica, restoring } = core as unknown as Opened;
+    const { replica, restoring } = core as unknown as CoreInternals;
     if (restoring.active) this.restoring.add(core);
     else if (this.restoring.delete(core)) this.take('a snapshot not needed any more as rounds came first');
     const { memory } = replica.context;
@@ -175,7 +175,7 @@ export class RarePaths {
       if (isOutdated) this.take('an older copy of a disk noticed');
     } else if (before !== undefined) {
       this.recovering.delete(core);
-      if (memory.standing === 'voter') this.hearings.get(core)?.checkRecovered(before.isOutdated);
+      if (memory.standing === 'voter') this.observers.get(core)?.checkRecovered(before.isOutdated);
       this.take('a lost memory recovered');
       if (before.leaders < leaders) this.take('a lost memory recovered while the leader changed');
       if (memory.log.end > memory.committed) this.take('a lost memory recovered with votes for open rounds');
@@ -191,25 +191,32 @@ export class RarePaths {
   }
 }
 
-interface Told {
+interface RecoveryReplies {
   readonly incarnation: number;
   /** The standing of each peer whose reply is complete. `first` has the first round of truncated logs. */
   readonly all: Map<number, string>;
   readonly first: Map<number, number>;
   /** The incarnation in which each peer replied. */
-  readonly lives: Map<number, number>;
+  readonly incarnations: Map<number, number>;
   promised: Ballot;
   /** The highest ballot of each round. */
   readonly accepted: Map<number, Ballot>;
 }
 
-function nothingTold(incarnation: number): Told {
-  return { incarnation, all: new Map(), first: new Map(), lives: new Map(), promised: NO_BALLOT, accepted: new Map() };
+function noReplies(incarnation: number): RecoveryReplies {
+  return {
+    incarnation,
+    all: new Map(),
+    first: new Map(),
+    incarnations: new Map(),
+    promised: NO_BALLOT,
+    accepted: new Map(),
+  };
 }
 
 /** Observes how one server process handles the messages that it receives. */
-class Hearing {
-  private hears: PaxosMessage | undefined;
+class MessageObserver {
+  private current: PaxosMessage | undefined;
   private isIgnored = false;
   private wasLeader = false;
   /** Where pages that are still to come begin. */
@@ -218,7 +225,7 @@ class Hearing {
   /** Whether the current message is from an incarnation that is known to have ended. */
   private isOver = false;
   /** The recovery replies that this server has received in its current incarnation. */
-  private told: Told = nothingTold(0);
+  private replies: RecoveryReplies = noReplies(0);
 
   constructor(
     private readonly paths: RarePaths,
@@ -230,7 +237,7 @@ class Hearing {
     const { ignore } = context;
     context.ignore = (why) => {
       this.isIgnored = true;
-      const path = this.hears && IGNORED[this.hears.type]?.[why];
+      const path = this.current && IGNORED[this.current.type]?.[why];
       if (path) paths.take(path);
       ignore.call(context, why);
     };
@@ -248,7 +255,7 @@ class Hearing {
   }
 
   begin(from: number, message: PaxosMessage): void {
-    this.hears = message;
+    this.current = message;
     this.isIgnored = false;
     this.wasLeader = this.replica.election.role === 'leader';
     const { membership, memory } = this.replica.context;
@@ -261,8 +268,8 @@ class Hearing {
   }
 
   end(from: number, message: PaxosMessage): void {
-    this.hears = undefined;
-    this.checkLives();
+    this.current = undefined;
+    this.checkIncarnations();
     if (this.isIgnored) return;
     if (this.isOver && (message.type === 'Accepted' || (message.type === 'Promise' && message.granted))) {
       throw new Violation('crash vectors', `server ${this.me} counts what server ${from} said in a life that is over`);
@@ -272,7 +279,7 @@ class Hearing {
       if (message.granted)
         this.onPage(`promise ${from} ${message.ballot.counter}`, message, 'a second page of promises');
     } else if (message.type === 'RecoverReply') {
-      this.onTold(from, message);
+      this.onRecoverReply(from, message);
       this.onPage(`reply ${from} ${message.incarnation}`, message, 'a second page for a server without memory');
     } else if (message.type === 'Values') {
       const end = message.from + message.values.length;
@@ -290,31 +297,31 @@ class Hearing {
     else if (from < memory.log.first) this.paths.take('a promise refused to who asks from below the log');
   }
 
-  private onTold(from: number, reply: RecoverReply): void {
+  private onRecoverReply(from: number, reply: RecoverReply): void {
     if (reply.incarnation === 0 || (reply.standing !== 'voter' && reply.standing !== 'outdated')) return;
-    if (this.told.incarnation !== reply.incarnation) this.told = nothingTold(reply.incarnation);
-    const { first, all, lives } = this.told;
+    if (this.replies.incarnation !== reply.incarnation) this.replies = noReplies(reply.incarnation);
+    const { first, all, incarnations } = this.replies;
     const life = reply.vector[this.replica.context.membership.position(from)] ?? 0;
-    if (life > (lives.get(from) ?? 0)) {
-      lives.set(from, life);
+    if (life > (incarnations.get(from) ?? 0)) {
+      incarnations.set(from, life);
       all.delete(from);
       first.delete(from);
     }
     if (reply.first > reply.from) first.set(from, Math.max(reply.first, first.get(from) ?? 0));
     if (reply.next < 0) all.set(from, reply.standing);
-    if (compareBallots(reply.promised, this.told.promised) > 0) this.told.promised = reply.promised;
+    if (compareBallots(reply.promised, this.replies.promised) > 0) this.replies.promised = reply.promised;
     for (const value of reply.accepted) {
-      const known = this.told.accepted.get(value.round);
-      if (!known || compareBallots(value.ballot, known) > 0) this.told.accepted.set(value.round, value.ballot);
+      const known = this.replies.accepted.get(value.round);
+      if (!known || compareBallots(value.ballot, known) > 0) this.replies.accepted.set(value.round, value.ballot);
     }
   }
 
   /** Checks that a server which votes again got complete replies from enough peers, and adopted them. */
   checkRecovered(wasOutdated: boolean): void {
     const { memory, membership } = this.replica.context;
-    const { first, all, lives, promised, accepted } = this.told;
+    const { first, all, incarnations, promised, accepted } = this.replies;
     // What a peer told before it lost its own memory no longer counts.
-    const isCurrent = (peer: number) => (lives.get(peer) ?? 0) >= this.replica.context.incarnationOf(peer);
+    const isCurrent = (peer: number) => (incarnations.get(peer) ?? 0) >= this.replica.context.incarnationOf(peer);
     const whole = [...all].filter(([peer]) => isCurrent(peer) && (first.get(peer) ?? 0) <= memory.committed);
     const voters = whole.filter(([, standing]) => standing === 'voter').length;
     if (voters < membership.majority && !(wasOutdated && whole.length === membership.peers.length)) {
@@ -333,7 +340,7 @@ class Hearing {
   }
 
   /** Checks that no vote or promise of an ended incarnation is still counted. */
-  private checkLives(): void {
+  private checkIncarnations(): void {
     const { vector } = this.replica.context.memory;
     if (vector === this.vector) return;
     const { learner, election } = this.replica;

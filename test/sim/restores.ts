@@ -14,7 +14,7 @@ import { writeSegment } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/file-tasks';
 import { memoryStorage } from '../../src/store/journal/server-storage';
 import type { KeptFile } from '../../src/store/journal/storage';
-import type { Opened, Watched } from './checks';
+import type { CoreInternals, Watched } from './checks';
 import type { ServerSlot, VirtualCluster } from './cluster';
 import { readRoom } from './kept-files';
 import { Violation } from './trace';
@@ -24,12 +24,12 @@ const ROOM = 'lobby';
 const HEAD_START_MS = 300;
 
 /** Runs the cluster until the condition holds. @throws Violation if that takes too long */
-export type Await = (what: string, isSo: () => boolean) => Promise<void>;
+export type Await = (what: string, condition: () => boolean) => Promise<void>;
 
 export class Restores {
   private readonly files = memoryStorage();
   private readonly logIds = new Set<string>();
-  /** What was said after earlier restores. */
+  /** The texts posted after earlier restores, which a later restore must undo. */
   private readonly undone: string[] = [];
 
   constructor(
@@ -75,14 +75,14 @@ export class Restores {
     const isEarly = random.next() < 0.6;
     cluster.note('all', `are restored, but ${leftOver.map(({ id }) => id)} is left over`);
     for (const slot of cluster.servers) {
-      slot.isForgetful = leftOver.includes(slot);
-      if (!slot.isForgetful || !isEarly) cluster.killServer(slot);
-      if (!slot.isForgetful) slot.disk.wipe();
-      if (!slot.isForgetful && !empty.includes(slot)) await this.fill(slot, file);
+      slot.hasLostData = leftOver.includes(slot);
+      if (!slot.hasLostData || !isEarly) cluster.killServer(slot);
+      if (!slot.hasLostData) slot.disk.wipe();
+      if (!slot.hasLostData && !empty.includes(slot)) await this.fill(slot, file);
     }
     for (const member of cluster.members) member.onRestored();
     for (const slot of empty) cluster.startServer(slot);
-    cluster.agenda.after(HEAD_START_MS, () => {
+    cluster.scheduler.after(HEAD_START_MS, () => {
       for (const slot of restored) cluster.startServer(slot);
     });
     await this.until('all clients are told of another log', () =>
@@ -104,7 +104,7 @@ export class Restores {
     await storage.close();
   }
 
-  /** Everybody says something. @returns what was confirmed */
+  /** Each client posts a message. @returns the confirmed texts */
   private async talk(): Promise<readonly string[]> {
     const { members } = this.cluster;
     const said: string[] = [];
@@ -115,13 +115,13 @@ export class Restores {
 
   private areEqual(): boolean {
     const { running, servers, checks } = this.cluster;
-    const states = new Set(running.map(({ core }) => (core as unknown as Opened).context.chat.digest()));
+    const states = new Set(running.map(({ core }) => (core as unknown as CoreInternals).context.chat.digest()));
     return running.length === servers.length && states.size === 1 && running.every((one) => checks.isVoter(one));
   }
 
   private async check(expected: readonly string[]): Promise<void> {
     const { watched, process } = this.cluster.servers[0] as ServerSlot;
-    const { context } = (watched as Watched).core as unknown as Opened;
+    const { context } = (watched as Watched).core as unknown as CoreInternals;
     const { logId } = context.chat;
     if (this.logIds.has(logId)) throw new Violation('restores', `the log has the ID ${logId} of an earlier one`);
     this.logIds.add(logId);

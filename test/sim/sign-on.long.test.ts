@@ -7,9 +7,9 @@ import { subscribing } from '../chat/subscribing';
 import { identityOf, issuer, vouching } from '../chat/vouching';
 import { id } from '../chat/world';
 import { personKey } from '../people';
+import { FaultInjector } from './fault-injector';
 import { Host } from './process';
 import { GATEWAY, PushRun } from './push-run';
-import { Trouble } from './trouble';
 
 test('no refresh token is used twice, and a suspension ends sessions and pushes', async () => {
   const run = new PushRun(1);
@@ -52,10 +52,10 @@ test('no refresh token is used twice, and a suspension ends sessions and pushes'
   const ann = await signIn('ann', GATEWAY + 2);
   await signIn('bob', GATEWAY + 3);
 
-  const trouble = new Trouble(cluster);
-  for (const fault of plan.faults) trouble.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
+  const injector = new FaultInjector(cluster);
+  for (const fault of plan.faults) injector.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
   await run.until(() => false, plan.durationMs);
-  trouble.repair();
+  injector.repair();
   disabled.add('ann');
   expect(await run.settled(ann.ended)).toMatchObject({ code: 'suspended' });
   for (const nick of ['ann', 'bob']) void writer.post({ type: 'direct', nick, text: `for ${nick}`, kind: 'message' });

@@ -3,6 +3,8 @@
 import { randomInt } from '../../src/lib/prng';
 import { Author } from './author';
 import { VirtualCluster } from './cluster';
+import { FaultInjector } from './fault-injector';
+import { FirstAdmin } from './first-admin';
 import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
 import type { Member } from './member';
@@ -11,12 +13,10 @@ import { type FaultKind, type Lasting, type Plan, streamOf } from './plan';
 import type { RarePath } from './rare-paths';
 import { Restores } from './restores';
 import { Trace, Violation } from './trace';
-import { Trouble } from './trouble';
 import { Upgrades } from './upgrades';
-import { Warden } from './warden';
 
 /** The cluster must converge within this virtual time after the faults stop. */
-const CALM_WITHIN_MS = 30_000;
+const CONVERGE_MS = 30_000;
 /** The deadline for converging while a lasting fault remains. */
 const LASTING_WITHIN_MS = 60_000;
 /** The deadline for converging while one host drops large packets. */
@@ -30,7 +30,7 @@ const LONGEST = 60;
 /** How often copying all servers is retried while one of them has lost data. */
 const COPY_AGAIN_MS = 200;
 /** The end condition is evaluated once per this many events. */
-const LOOK_EVERY = 64;
+const POLL_EVERY = 64;
 /** Its `then` queues a microtask, at less cost than `queueMicrotask`. */
 const SETTLED = Promise.resolve();
 
@@ -41,7 +41,7 @@ export interface RunResult {
   readonly events: number;
   readonly virtualMs: number;
   /** How long the cluster took to converge after the faults. */
-  readonly calmAfterMs: number;
+  readonly convergedAfterMs: number;
   readonly rounds: number;
   readonly acked: number;
   readonly shown: number;
@@ -67,7 +67,7 @@ export async function simulate(plan: Plan, keepsTrace = false): Promise<RunResul
 class Run {
   readonly trace: Trace;
   readonly cluster: VirtualCluster;
-  private readonly trouble: Trouble;
+  private readonly injector: FaultInjector;
   private readonly random;
   private steps = 0;
   private isTalking = true;
@@ -79,23 +79,23 @@ class Run {
   ) {
     this.trace = new Trace(keepsTrace);
     this.cluster = new VirtualCluster(plan, this.trace);
-    this.trouble = new Trouble(this.cluster);
+    this.injector = new FaultInjector(this.cluster);
     this.random = streamOf(plan.seed, 5);
   }
 
   async all(): Promise<RunResult> {
     const { cluster, plan } = this;
     cluster.start();
-    for (const fault of plan.faults) this.trouble.plan(fault);
+    for (const fault of plan.faults) this.injector.plan(fault);
     this.talk();
     const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
-    const warden = new Warden(cluster, plan.seed);
+    const firstAdmin = new FirstAdmin(cluster, plan.seed);
     const author = new Author(cluster, plan.seed);
-    const operator = new Operator(cluster, plan, this.trouble);
+    const operator = new Operator(cluster, plan, this.injector);
     if (plan.changesMembers) operator.start();
     const upgrades = new Upgrades(cluster, plan);
     if (plan.mixesVersions) upgrades.start();
-    if (plan.allOldCopies) cluster.agenda.at(plan.durationMs / 2, () => this.copyAll());
+    if (plan.allOldCopies) cluster.scheduler.at(plan.durationMs / 2, () => this.copyAll());
     const isEnough = () => cluster.nowMs >= plan.durationMs && this.trace.events >= plan.minEvents;
     await this.until(isEnough, LONGEST * plan.durationMs);
     this.isTalking = false;
@@ -104,119 +104,119 @@ class Run {
     if (!cluster.violation && !isEnough()) {
       cluster.violate(new Violation('goes on', `${this.trace.events} events only, in ${cluster.nowMs} ms`));
     }
-    let calmAfterMs = 0;
+    let convergedAfterMs = 0;
     if (!cluster.violation) {
       const repairedAtMs = cluster.nowMs;
-      this.trouble.repair();
-      if (greedy) await this.goOnDespiteGreed(greedy);
-      await this.letVisitorIn(warden);
+      this.injector.repair();
+      if (greedy) await this.checkFairness(greedy);
+      await this.letVisitorIn(firstAdmin);
       await this.erase(author);
-      await this.goOn(() => this.isEqual());
-      calmAfterMs = cluster.nowMs - repairedAtMs;
-      for (const lasting of plan.lasting) await this.goOnDespite(lasting);
-      if (plan.balancers > 1) await this.goOnWithoutBalancer();
+      await this.checkProgress(() => this.isEqual());
+      convergedAfterMs = cluster.nowMs - repairedAtMs;
+      for (const lasting of plan.lasting) await this.checkProgressDespite(lasting);
+      if (plan.balancers > 1) await this.checkBalancerLoss();
       // Waits for the deliveries that are still in flight.
       const isOver = () =>
-        this.unheard().length === 0 && this.isEqual() && cluster.checks.filesAreWritten(cluster.running);
-      await this.until(isOver, cluster.nowMs + CALM_WITHIN_MS);
+        this.undelivered().length === 0 && this.isEqual() && cluster.checks.filesAreWritten(cluster.running);
+      await this.until(isOver, cluster.nowMs + CONVERGE_MS);
       if (!cluster.violation && !isOver())
-        cluster.violate(new Violation('goes on', this.whatIsMissing(cluster.nowMs - CALM_WITHIN_MS)));
+        cluster.violate(new Violation('goes on', this.whatIsMissing(cluster.nowMs - CONVERGE_MS)));
       await this.readAll();
       // Meanwhile some servers may have begun with their next files.
-      await this.until(isOver, cluster.nowMs + CALM_WITHIN_MS);
-      this.judge();
-      if (plan.allOldCopies && !cluster.violation) await this.goOnFromCopies();
-      if (plan.restores && !cluster.violation) await this.goOnFromBackup();
+      await this.until(isOver, cluster.nowMs + CONVERGE_MS);
+      this.verify();
+      if (plan.allOldCopies && !cluster.violation) await this.checkRollback();
+      if (plan.restores && !cluster.violation) await this.checkRestores();
     }
     for (const index of cluster.indexes.values()) index.close();
-    return this.result(calmAfterMs);
+    return this.result(convergedAfterMs);
   }
 
   /** Copies all data folders as soon as no server is missing data. */
   private copyAll(): void {
     this.rollBack = this.cluster.copyAll();
-    if (!this.rollBack) this.cluster.agenda.after(COPY_AGAIN_MS, () => this.copyAll());
+    if (!this.rollBack) this.cluster.scheduler.after(COPY_AGAIN_MS, () => this.copyAll());
   }
 
-  /** Everybody says something now and then, as long as faults come. */
+  /** Makes random clients act at random times, until the fault phase ends. */
   private talk(): void {
     const { cluster, plan, random } = this;
     const next = () => {
       if (!this.isTalking) return;
       const member = cluster.members[randomInt(random, 0, Math.max(1, cluster.members.length))];
       member?.process.guard(() => member.act())();
-      cluster.agenda.after((2 * random.next() * plan.postEveryMs) / plan.clients, next);
+      cluster.scheduler.after((2 * random.next() * plan.postEveryMs) / plan.clients, next);
     };
-    cluster.agenda.after(500, next);
+    cluster.scheduler.after(500, next);
   }
 
   /** Checks that the other servers keep committing while one has a lasting fault. */
-  private async goOnDespite(lasting: Lasting): Promise<void> {
-    const { cluster, trouble } = this;
-    const hit = trouble.last(lasting, this.random);
+  private async checkProgressDespite(lasting: Lasting): Promise<void> {
+    const { cluster, injector } = this;
+    const hit = injector.injectLasting(lasting, this.random);
     const othersAreEqual = () => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit));
-    if (lasting === 'mtu') await this.goOnWithLargePosts(othersAreEqual);
-    else await this.goOn(othersAreEqual, LASTING_WITHIN_MS);
-    trouble.repair();
-    await this.goOn(() => this.isEqual());
+    if (lasting === 'mtu') await this.checkLargePosts(othersAreEqual);
+    else await this.checkProgress(othersAreEqual, LASTING_WITHIN_MS);
+    injector.repair();
+    await this.checkProgress(() => this.isEqual());
   }
 
   /** Large posts are confirmed in time, also after the stalled connections were closed and opened again. */
-  private async goOnWithLargePosts(isEqual: () => boolean): Promise<void> {
+  private async checkLargePosts(isEqual: () => boolean): Promise<void> {
     const { cluster } = this;
     for (const pauseMs of [0, RECONNECTED_MS]) {
       await this.until(() => false, cluster.nowMs + pauseMs);
-      for (const member of cluster.members) member.process.guard(() => member.sayMuch())();
-      await this.goOn(isEqual, MTU_WITHIN_MS);
+      for (const member of cluster.members) member.process.guard(() => member.sayLarge())();
+      await this.checkProgress(isEqual, MTU_WITHIN_MS);
     }
   }
 
-  private async goOnDespiteGreed(greedy: Greedy): Promise<void> {
+  private async checkFairness(greedy: Greedy): Promise<void> {
     const { cluster } = this;
     const isServed = greedy.takeShare();
-    await this.until(isServed, cluster.nowMs + CALM_WITHIN_MS);
+    await this.until(isServed, cluster.nowMs + CONVERGE_MS);
     if (!isServed()) cluster.violate(new Violation('shares', 'beside a greedy member, a calm one is not served'));
     greedy.stop();
   }
 
-  private async letVisitorIn(warden: Warden): Promise<void> {
+  private async letVisitorIn(firstAdmin: FirstAdmin): Promise<void> {
     const { cluster } = this;
-    const isDone = warden.finish();
-    await this.until(isDone, cluster.nowMs + CALM_WITHIN_MS);
+    const isDone = firstAdmin.finish();
+    await this.until(isDone, cluster.nowMs + CONVERGE_MS);
     if (!isDone())
       cluster.violate(new Violation('goes on', "the visitor's new device is not in, or an old one is not out"));
-    warden.stop();
+    firstAdmin.stop();
   }
 
   private async erase(author: Author): Promise<void> {
     const { cluster } = this;
     const isErased = author.finish();
     const isDone = () => isErased() && this.isEqual();
-    await this.until(isDone, cluster.nowMs + CALM_WITHIN_MS);
+    await this.until(isDone, cluster.nowMs + CONVERGE_MS);
     try {
       if (!cluster.violation && !isDone())
         throw new Violation('erased', 'what was deleted is not erased on all servers');
-      if (!cluster.violation) author.judge();
+      if (!cluster.violation) author.verify();
     } catch (error) {
       cluster.fail('the author', error);
     }
     author.stop();
   }
 
-  private async goOnWithoutBalancer(): Promise<void> {
-    this.trouble.loseBalancer(this.random);
-    await this.goOn(() => this.isEqual(), LASTING_WITHIN_MS);
-    this.trouble.repair();
+  private async checkBalancerLoss(): Promise<void> {
+    this.injector.loseBalancer(this.random);
+    await this.checkProgress(() => this.isEqual(), LASTING_WITHIN_MS);
+    this.injector.repair();
   }
 
   /** Rolls all servers back. Clients that saw lost messages must be told, and new posts must be committed. */
-  private async goOnFromCopies(): Promise<void> {
+  private async checkRollback(): Promise<void> {
     const { cluster } = this;
     if (!this.rollBack) return;
     this.rollBack();
     // Clients post again only after they have learned of the rollback.
     const isKnown = () => this.isEqual() && cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks));
-    await this.until(isKnown, cluster.nowMs + CALM_WITHIN_MS);
+    await this.until(isKnown, cluster.nowMs + CONVERGE_MS);
     if (!cluster.violation && !isKnown()) {
       const unaware = cluster.members.filter((one) => !one.knowsOfOtherLog(cluster.checks)).map(({ name }) => name);
       const who = unaware.join(' ') || 'nobody';
@@ -228,61 +228,62 @@ class Run {
         said.set(member, member.say());
       })();
     }
-    const unheard = () => [...said].filter(([member, text]) => !member.isDone || !member.hasSeen(text));
-    const isHeard = () => this.isEqual() && unheard().length === 0;
-    await this.until(isHeard, cluster.nowMs + CALM_WITHIN_MS);
+    const undelivered = () => [...said].filter(([member, text]) => !member.isDone || !member.hasSeen(text));
+    const isHeard = () => this.isEqual() && undelivered().length === 0;
+    await this.until(isHeard, cluster.nowMs + CONVERGE_MS);
     if (cluster.violation || isHeard()) return;
-    const texts = unheard().map(([, text]) => text);
+    const texts = undelivered().map(([, text]) => text);
     cluster.violate(
       new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were rolled back`),
     );
   }
 
-  private async goOnFromBackup(): Promise<void> {
+  private async checkRestores(): Promise<void> {
     const { cluster } = this;
-    const restores = new Restores(cluster, this.random, async (what, isSo) => {
-      await this.until(isSo, cluster.nowMs + CALM_WITHIN_MS);
-      if (cluster.violation || !isSo()) throw new Violation('restores', `never: ${what}`);
+    const restores = new Restores(cluster, this.random, async (what, condition) => {
+      await this.until(condition, cluster.nowMs + CONVERGE_MS);
+      if (cluster.violation || !condition()) throw new Violation('restores', `never: ${what}`);
     });
     await restores.run().catch((error) => cluster.fail('a restore', error));
   }
 
   /** Every client posts. The posts must be acknowledged, and the cluster must converge, within `withinMs`. */
-  private async goOn(isEqual: () => boolean, withinMs = CALM_WITHIN_MS): Promise<void> {
+  private async checkProgress(isEqual: () => boolean, withinMs = CONVERGE_MS): Promise<void> {
     const { cluster } = this;
     if (cluster.violation) return;
     for (const member of cluster.members) member.process.guard(() => member.say())();
-    const isCalm = () => cluster.members.every(({ isDone, isHome }) => isDone && isHome) && isEqual();
+    const hasConverged = () => cluster.members.every(({ isDone, hasJoinedAll }) => isDone && hasJoinedAll) && isEqual();
     const startedAtMs = cluster.nowMs;
-    await this.until(isCalm, startedAtMs + withinMs);
-    if (!cluster.violation && !isCalm()) cluster.violate(new Violation('goes on', this.whatIsMissing(startedAtMs)));
+    await this.until(hasConverged, startedAtMs + withinMs);
+    if (!cluster.violation && !hasConverged())
+      cluster.violate(new Violation('goes on', this.whatIsMissing(startedAtMs)));
   }
 
   /**
    * Runs events until the condition holds or `atMs` is reached. Each event's promises settle before the next event,
    * because Node runs a `nextTick` that a microtask queued only after all microtasks.
    */
-  private until(isSo: () => boolean, atMs: number): Promise<void> {
+  private until(condition: () => boolean, atMs: number): Promise<void> {
     const { cluster } = this;
     return new Promise((resolve, reject) => {
-      const tick = () => process.nextTick(goOn);
-      const goOn = () => {
+      const tick = () => process.nextTick(step);
+      const step = () => {
         try {
           if (this.steps > MAX_EVENTS) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
-          if (cluster.violation || cluster.agenda.nextMs > atMs) return resolve();
+          if (cluster.violation || cluster.scheduler.nextMs > atMs) return resolve();
           // Evaluating the condition costs more than most events do.
-          const isLooking = this.steps % LOOK_EVERY === 0;
-          if (isLooking && isSo()) return resolve();
-          cluster.agenda.step();
+          const isPolling = this.steps % POLL_EVERY === 0;
+          if (isPolling && condition()) return resolve();
+          cluster.scheduler.step();
           this.steps += 1;
           // Node reports unhandled rejections only once its tick and microtask queues are empty.
-          if (isLooking) setImmediate(goOn);
+          if (isPolling) setImmediate(step);
           else void SETTLED.then(tick);
         } catch (error) {
           reject(error);
         }
       };
-      goOn();
+      step();
     });
   }
 
@@ -292,12 +293,12 @@ class Run {
   }
 
   /** A sample of the messages that a recipient has not received yet. */
-  private unheard(): readonly string[] {
+  private undelivered(): readonly string[] {
     const { members, gone, checks } = this.cluster;
     const posts = [...members, ...gone].flatMap((member) => member.posts);
     const directs = posts.filter(({ acked, room }) => acked && room.startsWith('@'));
     return members.flatMap((member) => {
-      if (!member.hasHeard((room) => checks.messagesOf(room))) return [`${member.name} messages of its rooms`];
+      if (!member.isCaughtUp((room) => checks.messagesOf(room))) return [`${member.name} messages of its rooms`];
       const { name, person } = member;
       const own = directs.filter((post) => roomFor(person, post) !== undefined);
       return own.filter(({ text }) => !member.hasSeen(text)).map(({ text, room }) => `${name} ${text} to ${room}`);
@@ -316,7 +317,7 @@ class Run {
       };
       slot.process?.guard(() => slot.watched && cluster.checks.readAll(slot.watched, onRead))();
     }
-    await this.until(() => reading.size === 0, cluster.nowMs + CALM_WITHIN_MS);
+    await this.until(() => reading.size === 0, cluster.nowMs + CONVERGE_MS);
     if (cluster.violation || reading.size === 0) return;
     const ids = [...reading].map(({ id }) => id).join(', ');
     cluster.violate(new Violation('nothing is left out', `what was said cannot be read from ${ids}`));
@@ -330,14 +331,14 @@ class Run {
     };
   }
 
-  private judge(): void {
+  private verify(): void {
     const { cluster } = this;
     if (cluster.violation) return;
     const [wrong] = checkHistory(this.history());
     if (wrong !== undefined) cluster.violate(new Violation('total order', wrong));
     try {
       cluster.checks.committedOnce(this.history().posts);
-      cluster.checks.writtenDown([...cluster.members, ...cluster.gone].map(({ rulings }) => rulings));
+      cluster.checks.checkAuditLog([...cluster.members, ...cluster.gone].map(({ adminActions }) => adminActions));
       cluster.checks.atEnd(cluster.running);
     } catch (error) {
       cluster.fail('the end', error);
@@ -346,17 +347,19 @@ class Run {
 
   private whatIsMissing(sinceMs: number): string {
     const { cluster } = this;
-    const waiting = cluster.members.filter(({ isDone, isHome }) => !isDone || !isHome).map(({ name }) => name);
-    const unheard = this.unheard().slice(0, 3).join(', ') || 'nothing';
+    const waiting = cluster.members
+      .filter(({ isDone, hasJoinedAll }) => !isDone || !hasJoinedAll)
+      .map(({ name }) => name);
+    const undelivered = this.undelivered().slice(0, 3).join(', ') || 'nothing';
     const servers = cluster.servers.map(({ id, watched, process }) => {
       if (!watched || !process?.isAlive) return `${id} down`;
       const { state, committed, applied } = watched.core.status();
       return `${id} ${state} ${committed}/${applied} speaks ${watched.core.members.maxVersion}`;
     });
-    return `after ${Math.round((cluster.nowMs - sinceMs) / 1000)} s without other faults ${waiting.join(' ') || 'nobody'} still waits, ${unheard} is unheard; servers ${servers.join(', ')}; ${cluster.checks.chosen.length} rounds, version ${cluster.checks.version}`;
+    return `after ${Math.round((cluster.nowMs - sinceMs) / 1000)} s without other faults ${waiting.join(' ') || 'nobody'} still waits, ${undelivered} is unheard; servers ${servers.join(', ')}; ${cluster.checks.chosen.length} rounds, version ${cluster.checks.version}`;
   }
 
-  private result(calmAfterMs: number): RunResult {
+  private result(convergedAfterMs: number): RunResult {
     const { cluster, trace, plan } = this;
     const { violation, checks, counts } = cluster;
     const everybody = [...cluster.members, ...cluster.gone];
@@ -365,14 +368,14 @@ class Run {
       hash: trace.hash,
       events: trace.events,
       virtualMs: Math.round(cluster.nowMs),
-      calmAfterMs: Math.round(calmAfterMs),
+      convergedAfterMs: Math.round(convergedAfterMs),
       rounds: checks.chosen.length,
       acked: everybody.reduce((sum, { posts }) => sum + posts.filter(({ acked }) => acked).length, 0),
       shown: everybody.reduce((sum, { shown }) => sum + shown.length, 0),
-      checks: checks.made,
+      checks: checks.count,
       counts,
       rarePaths: [...checks.paths.counts],
-      faults: [...this.trouble.injected],
+      faults: [...this.injector.injected],
       violation: violation && { check: violation.check, message: violation.message },
       lines: trace.lines,
     };

@@ -3,7 +3,7 @@
  * before it votes or takes a new incarnation (src/paxos/identity.ts). This counts the answers on the network.
  */
 import type { VoterStanding } from '../../src/paxos/messages';
-import type { Opened, Watched } from './checks';
+import type { CoreInternals, Watched } from './checks';
 import { Violation } from './trace';
 
 interface Start {
@@ -17,18 +17,18 @@ export class Starts {
   private readonly starts = new Map<number, Start>();
 
   onStarted({ id, core }: Watched): void {
-    const { standing, incarnation, generation } = (core as unknown as Opened).replica.context.memory;
+    const { standing, incarnation, generation } = (core as unknown as CoreInternals).replica.context.memory;
     this.starts.set(id, { answered: new Set(), standing, incarnation, generation });
   }
 
-  /** A peer has told a server what it knows of it. */
+  /** Records that a peer has answered a server's Recover request. */
   onAnswer(from: number, to: number): void {
     this.starts.get(to)?.answered.add(from);
   }
 
-  /** After anything happened on a server. */
+  /** Runs after each event of a server. */
   after({ id, core }: Watched): void {
-    const { replica, context } = core as unknown as Opened;
+    const { replica, context } = core as unknown as CoreInternals;
     const { memory, membership, nowMs, limits } = replica.context;
     const { standing, incarnation, generation } = memory;
     const start = this.starts.get(id);

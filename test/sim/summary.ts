@@ -15,7 +15,7 @@ export class Summary {
   private readonly paths = new Map<RarePath, number>(RARE_PATHS.map((path) => [path, 0]));
   private maxEvents = 0;
   private minEvents = Number.POSITIVE_INFINITY;
-  private longestCalmMs = 0;
+  private longestConvergenceMs = 0;
 
   constructor(private readonly wanted: number) {}
 
@@ -30,7 +30,7 @@ export class Summary {
     for (const [path, times] of result.rarePaths) this.paths.set(path, (this.paths.get(path) ?? 0) + times);
     this.maxEvents = Math.max(this.maxEvents, events);
     this.minEvents = Math.min(this.minEvents, events);
-    this.longestCalmMs = Math.max(this.longestCalmMs, result.calmAfterMs);
+    this.longestConvergenceMs = Math.max(this.longestConvergenceMs, result.convergedAfterMs);
   }
 
   progress(): string {
@@ -58,7 +58,7 @@ export class Summary {
       ['posts acknowledged', count(acked)],
       ['messages shown', count(shown)],
       ['checks made', count(checks)],
-      ['calm again', `within ${(this.longestCalmMs / 1000).toFixed(1)} s of virtual time`],
+      ['calm again', `within ${(this.longestConvergenceMs / 1000).toFixed(1)} s of virtual time`],
     ];
     const paths = [...this.paths].map(
       ([path, times]) => `${count(times).padStart(20)} ${times === 0 ? 'NEVER: ' : ''}${path}`,

@@ -1,15 +1,15 @@
 /**
- * Somebody who upgrades the servers one at a time while the faults come, and now and then takes an upgrade back. The next version
+ * Somebody who upgrades the servers one at a time during the faults, and now and then takes an upgrade back. The next version
  * is this one with a higher number.
  */
 import type { Random } from '../../src/lib/prng';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import type { ServerSlot, VirtualCluster } from './cluster';
 import { NEXT_VERSION } from './config';
+import { pick } from './fault-context';
 import { type Plan, streamOf } from './plan';
-import { pick } from './scene';
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** The share of upgrades that are taken back. Those of the last server come just when the leader switches the version on. */
 const BACK = { share: 0.3, withinMs: 400 };
 /** The share of runs in which one server is never upgraded. */
@@ -30,15 +30,15 @@ export class Upgrades {
   }
 
   start(): void {
-    this.cluster.agenda.after(LOOK_MS, () => this.look());
+    this.cluster.scheduler.after(POLL_MS, () => this.poll());
   }
 
-  private look(): void {
+  private poll(): void {
     const { cluster, plan, random } = this;
-    const old = cluster.servers.filter(({ speaks }) => speaks < NEXT_VERSION);
+    const old = cluster.servers.filter(({ version }) => version < NEXT_VERSION);
     const slot = pick(old, random.next());
     // About twice as many steps as servers fit into a run.
-    const isDue = random.next() < (2 * cluster.servers.length * LOOK_MS) / plan.durationMs;
+    const isDue = random.next() < (2 * cluster.servers.length * POLL_MS) / plan.durationMs;
     if (slot && cluster.checks.version === NEXT_VERSION) {
       cluster.checks.paths.take('a server too old for its log');
       this.install(slot, NEXT_VERSION);
@@ -51,7 +51,7 @@ export class Upgrades {
     this.install(slot, NEXT_VERSION);
     // Without disks, a server that is too old for its log may be the one that others need to recover.
     if (plan.storage === 'memory' || random.next() >= BACK.share) return;
-    cluster.agenda.after(random.next() * BACK.withinMs, () => {
+    cluster.scheduler.after(random.next() * BACK.withinMs, () => {
       if (this.mayRestart(slot)) this.install(slot, PROTOCOL_VERSION);
     });
   }
@@ -65,7 +65,7 @@ export class Upgrades {
   private install(slot: ServerSlot, version: number): void {
     const { cluster } = this;
     cluster.note(slot.host.name, `gets version ${version}`);
-    slot.speaks = version;
+    slot.version = version;
     if (!slot.process?.isAlive) return;
     cluster.killServer(slot);
     cluster.startServer(slot);

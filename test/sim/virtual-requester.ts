@@ -1,8 +1,8 @@
 /** A REQ socket on the virtual network: one request at a time, with a number that its answer carries. */
 import type { Frames, Requester } from '../../src/protocol/transport/transport';
 import type { Connection } from './connection';
+import type { NetworkConditions } from './network-conditions';
 import type { VirtualProcess } from './process';
-import type { Weather } from './weather';
 
 interface SentRequest {
   readonly request: Uint8Array;
@@ -19,14 +19,14 @@ export class VirtualRequester implements Requester {
 
   constructor(
     private readonly process: VirtualProcess,
-    weather: Weather,
+    conditions: NetworkConditions,
     private readonly max: number,
     connect: (onFrames: (frames: Frames) => void, onConnectionChange: () => void) => Connection,
   ) {
     this.connection = connect(
       ([number, answer]) => {
         const isOwn = Number(Buffer.from(number as Uint8Array).toString()) === this.number;
-        if (isOwn || weather.staleAnswers) this.settle?.(answer);
+        if (isOwn || conditions.staleAnswers) this.settle?.(answer);
       },
       () => this.send(),
     );

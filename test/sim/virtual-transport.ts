@@ -84,8 +84,12 @@ export class VirtualTransport implements Transport {
   }
 
   connectRequester(address: string): Requester {
-    return new VirtualRequester(this.process, this.network.weather, this.peerRequests, (onFrames, onConnectionChange) =>
-      this.connect(address, { out: 'request', back: 'answer', waits: false, onFrames, onConnectionChange }),
+    return new VirtualRequester(
+      this.process,
+      this.network.conditions,
+      this.peerRequests,
+      (onFrames, onConnectionChange) =>
+        this.connect(address, { out: 'request', back: 'answer', waits: false, onFrames, onConnectionChange }),
     );
   }
 

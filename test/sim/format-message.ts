@@ -6,16 +6,16 @@ import { createClientCodec } from '../../src/protocol/wire/client';
 import { decodeClient, decodeServer, decodeToClient, decodeToServer } from '../../src/protocol/wire/frames';
 import { createPeerCodec } from '../../src/protocol/wire/peer';
 import { NEXT_VERSION } from './config';
-import type { Channel } from './weather';
+import type { Channel } from './network-conditions';
 
 const peers = createPeerCodec('sim', NEXT_VERSION);
 const clients = createClientCodec('sim');
 
-export function tell(from: string, to: string, channel: Channel, frames: Frames): string {
+export function formatMessage(from: string, to: string, channel: Channel, frames: Frames): string {
   const payload = frames.at(-1) ?? new Uint8Array(0);
   if (channel !== 'client') return payload.length === 0 ? `an empty ${channel}` : json(messageOf(payload));
   const several = unbundled(frames);
-  if (several.length > 1) return several.map((one) => tell(from, to, channel, one)).join('; ');
+  if (several.length > 1) return several.map((one) => formatMessage(from, to, channel, one)).join('; ');
   // Between clients, balancer and servers the first frame says whom it concerns; the second one may be empty.
   const [route = payload] = frames;
   // Requests go from clients over the balancer to servers.

@@ -2,15 +2,15 @@
 import type { ServerSlot, VirtualCluster } from './cluster';
 import type { Fault } from './plan';
 
-export interface Scene {
+export interface FaultContext {
   readonly cluster: VirtualCluster;
-  /** Goes on with a fault after a while, unless all is repaired by then. */
+  /** Schedules the next step of a fault, which is skipped if all faults were repaired by then. */
   later(ms: number, act: () => void): void;
   /** The server that a fault hits. */
   victim(fault: Fault): ServerSlot;
 }
 
-/** The item at that share of a list. */
+/** Picks an item by a random number in [0, 1). */
 export function pick<Item>(items: readonly Item[], share: number): Item | undefined {
   return items[Math.floor(share * items.length)];
 }

@@ -1,5 +1,5 @@
 /**
- * The first admin. While the faults come, it invites a visitor into a private room, recovers the account, and removes it.
+ * The first admin. During the faults, it invites a visitor into a private room, recovers the account, and removes it.
  *
  * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
  * device that it let in at one count may never get a secret with a higher one, and nobody else may get any. That includes
@@ -16,7 +16,7 @@ import type { Random } from '../../src/lib/prng';
 import { addPasskey, passkeyProof } from '../passkey';
 import { person } from '../people';
 import type { VirtualCluster } from './cluster';
-import { ADMINS, SHORT_LIVED, VAULT, WARDEN } from './config';
+import { ADMINS, FIRST_ADMIN, PRIVATE_ROOM, SHORT_LIVED } from './config';
 import { secretsIn } from './history';
 import { streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
@@ -24,11 +24,11 @@ import { Violation } from './trace';
 
 const VISITOR = 'visitor';
 /** A room with more joins and leaves than a page of one message holds. */
-const PORCH = 'porch';
-const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };
+const CHURN_ROOM = 'porch';
+const ADD_VISITOR: Command = { type: 'add-to-room', room: PRIVATE_ROOM, nick: VISITOR };
 const ACT_MS = 250;
 const JOIN_LINK_MS = 2000;
-/** What the warden is told if somebody has not come yet, was removed, or is there already. */
+/** What the first admin is told if somebody has not joined yet, was removed, or is already a member. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
 
 interface Device {
@@ -37,10 +37,10 @@ interface Device {
   readonly process: VirtualProcess;
   hasEnded: boolean;
   /** Whether it has got a secret with its own count. */
-  hasHeard: boolean;
+  hasSecret: boolean;
 }
 
-export class Warden {
+export class FirstAdmin {
   private readonly process: VirtualProcess;
   private readonly client: Client;
   private readonly random: Random;
@@ -50,16 +50,16 @@ export class Warden {
   private count = 0;
   private sent = 0;
   private readonly newcomers: VirtualProcess[] = [];
-  private isCalm = false;
+  private isFinishing = false;
 
   constructor(
     private readonly cluster: VirtualCluster,
     seed: number,
   ) {
     this.random = streamOf(seed, 35);
-    this.process = cluster.process(new Host(WARDEN.nick));
-    this.client = this.connect(this.process, WARDEN.number, {
-      nick: WARDEN.nick,
+    this.process = cluster.process(new Host(FIRST_ADMIN.nick));
+    this.client = this.connect(this.process, FIRST_ADMIN.number, {
+      nick: FIRST_ADMIN.nick,
       onEvent: (event) => this.onEvent(event),
     });
     const { room, ageMs } = SHORT_LIVED;
@@ -68,10 +68,13 @@ export class Warden {
       { type: 'retain', room, ageMs, confirmed: true },
       { type: 'leave', room, text: '' },
     );
-    this.post({ type: 'join', room: VAULT }, { type: 'set-room-option', room: VAULT, option: 'invite-only', on: true });
-    this.post({ type: 'join', room: PORCH }, { type: 'say', room: PORCH, text: 'knock', kind: 'message' });
+    this.post(
+      { type: 'join', room: PRIVATE_ROOM },
+      { type: 'set-room-option', room: PRIVATE_ROOM, option: 'invite-only', on: true },
+    );
+    this.post({ type: 'join', room: CHURN_ROOM }, { type: 'say', room: CHURN_ROOM, text: 'knock', kind: 'message' });
     for (let left = 2; left > 0; left -= 1)
-      this.post({ type: 'leave', room: PORCH, text: '' }, { type: 'join', room: PORCH });
+      this.post({ type: 'leave', room: CHURN_ROOM, text: '' }, { type: 'join', room: CHURN_ROOM });
     this.process.timers.after(JOIN_LINK_MS, () =>
       this.client.invite({ type: 'add-join-link', days: 1, uses: 1, rooms: [] }, { id: 'join link', line: 0 }),
     );
@@ -80,7 +83,7 @@ export class Warden {
 
   /** Lets the visitor in once more. @returns whether that device has got a secret, and all earlier ones are out */
   finish(): () => boolean {
-    this.isCalm = true;
+    this.isFinishing = true;
     this.process.guard(() => {
       this.invite('invite-person');
       this.invite('recover');
@@ -88,7 +91,7 @@ export class Warden {
     const { count, devices } = this;
     return () =>
       devices.some((one) => one.count === count) &&
-      devices.every((one) => (one.count === count ? one.hasHeard : one.hasEnded));
+      devices.every((one) => (one.count === count ? one.hasSecret : one.hasEnded));
   }
 
   stop(): void {
@@ -99,7 +102,7 @@ export class Warden {
   private act(): void {
     if (this.client.state.unconfirmed > 0) return;
     for (const who of this.awaited) this.client.post({ type: 'role', who, role: 'admin' }, who);
-    const dice = this.isCalm ? 1 : this.random.next();
+    const dice = this.isFinishing ? 1 : this.random.next();
     if (dice < 0.2) this.invite('invite-person');
     else if (dice < 0.35) this.invite('recover');
     else if (dice < 0.45) {
@@ -107,17 +110,17 @@ export class Warden {
       this.post({ type: 'remove-person', who: VISITOR, text: '' });
     }
     if (dice > 0.8 && this.client.state.unanswered === 0)
-      this.client.sendQuery({ type: 'history', room: PORCH, before: 0, limit: 1 });
+      this.client.sendQuery({ type: 'history', room: CHURN_ROOM, before: 0, limit: 1 });
     // The visitor is a guest about half of the time.
     if (dice > 0.9 && dice < 1) this.post({ type: 'make-guest', who: VISITOR, until: 0 }, ADD_VISITOR);
     else if (dice > 0.8 && dice < 1) this.post({ type: 'role', who: VISITOR, role: 'member' }, ADD_VISITOR);
     // These posts usually land in the same round as the preceding commands.
     const text = () => `secret ${this.count} ${this.sent}`;
-    this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });
+    this.post({ type: 'say', room: PRIVATE_ROOM, text: text(), kind: 'message' });
     this.post({ type: 'direct', nick: VISITOR, text: text(), kind: 'message' });
     for (const { client, process, hasEnded } of this.devices) {
       if (!hasEnded && client.state.unanswered === 0)
-        process.guard(() => client.sendQuery({ type: 'history', room: VAULT, before: 0, limit: 3 }))();
+        process.guard(() => client.sendQuery({ type: 'history', room: PRIVATE_ROOM, before: 0, limit: 3 }))();
     }
   }
 
@@ -125,7 +128,7 @@ export class Warden {
     if (type === 'recover') this.count += 1;
     this.sent += 1;
     this.client.invite({ type, nick: VISITOR }, { id: `${this.count} ${this.sent}`, line: 0 });
-    this.post({ type: 'invite-to-room', room: VAULT, nick: VISITOR });
+    this.post({ type: 'invite-to-room', room: PRIVATE_ROOM, nick: VISITOR });
   }
 
   private post(...commands: readonly Command[]): void {
@@ -140,11 +143,11 @@ export class Warden {
     else if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
     else if (event.type === 'ack') this.awaited.delete(event.id);
     else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code) && event.message !== NOT_UPGRADED) {
-      throw new Violation('no errors', `the warden was told ${event.code}: ${event.message}`);
+      throw new Violation('no errors', `the first admin was told ${event.code}: ${event.message}`);
     }
   }
 
-  /** @param credential a code, or the number of a passkey @param isFirst whether the warden's own link lets it in */
+  /** @param credential a code, or the number of a passkey @param isFirst whether the first admin's own link lets it in */
   private addDevice(credential: string | number, count: number, isFirst = true): void {
     const number = this.devices.length + 1;
     const process = this.cluster.process(new Host(`${VISITOR}-${number}`));
@@ -154,7 +157,7 @@ export class Warden {
         throw new Violation('readers', `a device that was put out at ${count + 1} got a secret of ${latest}`);
       if (event.type === 'invited') this.addDevice(event.code, count, false);
       if (event.type === 'ack' && event.id === 'passkey') this.addDevice(number, count, false);
-      device.hasHeard ||= latest === count;
+      device.hasSecret ||= latest === count;
       if (event.type === 'error' && event.code.endsWith('removed')) this.cluster.checks.paths.take('a device put out');
       if (event.type !== 'ended') return;
       device.hasEnded = true;
@@ -163,12 +166,18 @@ export class Warden {
     const shown =
       typeof credential === 'string'
         ? { code: credential }
-        : { passkey: passkeyProof(credential, person(WARDEN.number + number).key, Math.floor(process.clock.wallMs())) };
-    const client = this.connect(process, WARDEN.number + number, { nick: '', ...shown, onEvent });
-    const device = { count, client, process, hasEnded: false, hasHeard: false };
+        : {
+            passkey: passkeyProof(
+              credential,
+              person(FIRST_ADMIN.number + number).key,
+              Math.floor(process.clock.wallMs()),
+            ),
+          };
+    const client = this.connect(process, FIRST_ADMIN.number + number, { nick: '', ...shown, onEvent });
+    const device = { count, client, process, hasEnded: false, hasSecret: false };
     this.devices.push(device);
-    client.post({ type: 'join', room: VAULT });
-    if (!isFirst || this.isCalm) return;
+    client.post({ type: 'join', room: PRIVATE_ROOM });
+    if (!isFirst || this.isFinishing) return;
     if (count % 4 === 0) client.post(addPasskey(number), 'passkey');
     if (count % 4 === 2) client.invite({ type: 'add-recovery-code' });
   }
@@ -184,7 +193,7 @@ export class Warden {
         if (admitted > 1) throw new Violation('readers', 'a join link with one use let two people in');
         if (type === 'welcome' || type === 'ended') process.kill();
       };
-      this.connect(process, WARDEN.number - number, { nick, code, onEvent });
+      this.connect(process, FIRST_ADMIN.number - number, { nick, code, onEvent });
     }
   }
 

@@ -9,7 +9,7 @@ interface Entry {
   readonly act: () => void;
 }
 
-export class Agenda {
+export class Scheduler {
   /** Milliseconds since the run began. */
   nowMs = 0;
   private readonly heap: Entry[] = [];

@@ -10,29 +10,29 @@ export interface Rule {
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /** @param payload of the message: may be changed */
-  readonly catches: (message: PeerMessage, from: string, to: string, payload: Buffer) => boolean;
+  readonly matches: (message: PeerMessage, from: string, to: string, payload: Buffer) => boolean;
   /** Messages that are `late` all arrive when the rule ends. */
   readonly fate: 'lost' | 'late';
 }
 
 /** An active rule, its delayed deliveries, and the function that ends it. */
-interface Caught {
+interface ActiveRule {
   readonly rule: Rule;
   readonly late: (() => void)[];
   readonly end: () => void;
 }
 
-export class Sieve {
-  private readonly rules = new Set<Caught>();
+export class MessageFilter {
+  private readonly rules = new Set<ActiveRule>();
   private readonly codec = createPeerCodec('sim', NEXT_VERSION);
 
-  /** @param arriveSoon lets something arrive now @returns what ends the rule */
+  /** @param arriveSoon schedules a delayed delivery @returns a function that ends the rule */
   add(rule: Rule, arriveSoon: (arrive: () => void) => void): () => void {
     const end = () => {
       this.rules.delete(caught);
       for (const arrive of caught.late.splice(0)) arriveSoon(arrive);
     };
-    const caught: Caught = { rule, late: [], end };
+    const caught: ActiveRule = { rule, late: [], end };
     this.rules.add(caught);
     return end;
   }
@@ -46,13 +46,13 @@ export class Sieve {
   }
 
   /** The first rule that matches the message; undefined if it is delivered normally. */
-  catch(from: string, to: string, frames: Frames): Caught | undefined {
+  catch(from: string, to: string, frames: Frames): ActiveRule | undefined {
     const payload = frames.at(-1);
     if (this.rules.size === 0 || !payload || payload.length === 0) return undefined;
-    const onWay = [...this.rules].filter(({ rule }) => (rule.from ?? from) === from && (rule.to ?? to) === to);
-    if (onWay.length === 0) return undefined;
+    const onLink = [...this.rules].filter(({ rule }) => (rule.from ?? from) === from && (rule.to ?? to) === to);
+    if (onLink.length === 0) return undefined;
     const envelope = this.codec.decodePeer(payload);
     if ('bad' in envelope) return undefined;
-    return onWay.find(({ rule }) => rule.catches(envelope.message, from, to, payload as Buffer));
+    return onLink.find(({ rule }) => rule.matches(envelope.message, from, to, payload as Buffer));
   }
 }

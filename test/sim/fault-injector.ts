@@ -3,13 +3,13 @@
 import { unreachable } from '../../src/lib/assert';
 import { type Random, seededRandom } from '../../src/lib/prng';
 import type { ServerSlot, VirtualCluster } from './cluster';
-import { Ghost } from './ghost';
-import { GhostPromise } from './ghost-promise';
-import { HostTrouble } from './host-trouble';
-import { NetworkTrouble } from './network-trouble';
+import { type FaultContext, pick } from './fault-context';
+import { HostFaults } from './host-faults';
+import { NetworkFaults } from './network-faults';
 import { type Fault, type FaultKind, type Lasting, TARGETED } from './plan';
-import { pick, type Scene } from './scene';
-import { TargetedTrouble } from './targeted-trouble';
+import { StalePromise } from './stale-promise';
+import { StaleVote } from './stale-vote';
+import { TargetedFaults } from './targeted-faults';
 
 /** The probability that a fault picks the leader as its victim. */
 const LEADER_SHARE = 0.4;
@@ -17,18 +17,18 @@ const LEADER_SHARE = 0.4;
 const MAX_TRIES = 20;
 const TRY_AGAIN_MS = 150;
 
-export class Trouble implements Scene {
+export class FaultInjector implements FaultContext {
   readonly injected = new Map<FaultKind, number>();
-  private readonly network = new NetworkTrouble(this);
-  private readonly hosts = new HostTrouble(this);
-  private readonly targeted = new TargetedTrouble(this);
+  private readonly network = new NetworkFaults(this);
+  private readonly hosts = new HostFaults(this);
+  private readonly targeted = new TargetedFaults(this);
   private isRepaired = false;
 
   constructor(readonly cluster: VirtualCluster) {}
 
   /** Schedules the fault. */
   plan(fault: Fault): void {
-    this.cluster.agenda.at(fault.atMs, () => this.strike(fault));
+    this.cluster.scheduler.at(fault.atMs, () => this.tryInject(fault));
   }
 
   /** Ends all faults, and restarts all dead processes. */
@@ -36,7 +36,7 @@ export class Trouble implements Scene {
     const { cluster } = this;
     cluster.note('network', 'is repaired');
     this.isRepaired = true;
-    cluster.weather.calm();
+    cluster.conditions.heal();
     cluster.network.releaseAll();
     for (const slot of cluster.servers) {
       slot.disk.repair();
@@ -47,12 +47,12 @@ export class Trouble implements Scene {
   }
 
   /** Starts a fault that lasts until `repair`. @returns the ID of the server that the others must do without */
-  last(lasting: Lasting, random: Random): number {
+  injectLasting(lasting: Lasting, random: Random): number {
     switch (lasting) {
       case 'deaf':
         return this.deafen();
       case 'slow-for-minutes':
-        return this.hosts.slowForGood(random);
+        return this.hosts.slowDiskPermanently(random);
       case 'one-way':
         return this.network.cutOneWay(random);
       case 'mtu':
@@ -71,19 +71,19 @@ export class Trouble implements Scene {
     else cluster.note(slot.host.name, this.network.cutOffBalancer(slot.host.name, random));
   }
 
-  /** One server hears no other any more: the leader if there is one. */
+  /** Drops all messages from peers to one server, preferably the leader. */
   private deafen(): number {
     const { cluster } = this;
-    const { id, host } = cluster.spared(cluster.leader);
+    const { id, host } = cluster.expendable(cluster.leader);
     for (const other of cluster.servers) {
-      if (other.id !== id) cluster.weather.cut(other.host.name, host.name, Number.POSITIVE_INFINITY);
+      if (other.id !== id) cluster.conditions.cut(other.host.name, host.name, Number.POSITIVE_INFINITY);
     }
     cluster.note(host.name, 'hears nobody');
     return id;
   }
 
   later(ms: number, act: () => void): void {
-    this.cluster.agenda.after(ms, () => {
+    this.cluster.scheduler.after(ms, () => {
       if (!this.isRepaired) act();
     });
   }
@@ -93,21 +93,21 @@ export class Trouble implements Scene {
     return leader && aim < LEADER_SHARE ? leader : (pick(servers, who) as ServerSlot);
   }
 
-  private strike(fault: Fault, tries = TARGETED.includes(fault.kind) ? MAX_TRIES : 1): void {
+  private tryInject(fault: Fault, tries = TARGETED.includes(fault.kind) ? MAX_TRIES : 1): void {
     if (this.cluster.servers.some(({ isOutdated }) => isOutdated)) {
-      return this.later(TRY_AGAIN_MS, () => this.strike(fault, tries));
+      return this.later(TRY_AGAIN_MS, () => this.tryInject(fault, tries));
     }
-    const struck = this.executeTask(fault);
-    if (struck === undefined) {
-      if (tries > 1) this.later(TRY_AGAIN_MS, () => this.strike(fault, tries - 1));
+    const description = this.inject(fault);
+    if (description === undefined) {
+      if (tries > 1) this.later(TRY_AGAIN_MS, () => this.tryInject(fault, tries - 1));
       return;
     }
     this.injected.set(fault.kind, (this.injected.get(fault.kind) ?? 0) + 1);
-    this.cluster.note('fault', `${fault.kind}: ${struck}`);
+    this.cluster.note('fault', `${fault.kind}: ${description}`);
   }
 
   /** @returns a description of the fault; undefined if it could not strike */
-  private executeTask(fault: Fault): string | undefined {
+  private inject(fault: Fault): string | undefined {
     const { network, hosts, targeted } = this;
     switch (fault.kind) {
       case 'loss':
@@ -123,7 +123,7 @@ export class Trouble implements Scene {
       case 'request-runs':
         return network.loseRun(fault, fault.how < 0.5 ? 'request' : 'answer');
       case 'partition':
-        return network.part(fault);
+        return network.partition(fault);
       case 'reset':
         return network.reset(fault);
       case 'crash':
@@ -145,9 +145,9 @@ export class Trouble implements Scene {
       case 'pause':
         return hosts.pause(fault);
       case 'clock':
-        return hosts.turnClock(fault);
+        return hosts.skewClock(fault);
       case 'clock-days':
-        return hosts.turnClockByDays(fault);
+        return hosts.skewClockByDays(fault);
       case 'balancer':
         return hosts.crashBalancer(fault);
       case 'client-crash':
@@ -155,15 +155,15 @@ export class Trouble implements Scene {
       case 'client-slow':
         return hosts.slowMember(fault);
       case 'ghost': {
-        const ghost = fault.much < 0.5 ? Ghost : GhostPromise;
-        return ghost.haunt(this, seededRandom(Math.floor(fault.how * 2 ** 31)), fault.forMs);
+        const scenario = fault.severity < 0.5 ? StaleVote : StalePromise;
+        return scenario.inject(this, seededRandom(Math.floor(fault.how * 2 ** 31)), fault.forMs);
       }
       case 'message-kind':
-        return targeted.siftKind(fault);
+        return targeted.interceptType(fault);
       case 'old-copy':
         return hosts.rollBackOne(fault);
       case 'spoilt-snapshot':
-        return targeted.spoilSnapshots(fault);
+        return targeted.corruptSnapshots(fault);
       case 'holes':
         return targeted.leaveHoles(fault);
       case 'replaced-leader':
@@ -173,9 +173,9 @@ export class Trouble implements Scene {
       case 'two-values':
         return targeted.leaveTwoValues(fault);
       case 'duel':
-        return targeted.haveTwoStand(fault);
+        return targeted.startTwoCandidates(fault);
       case 'forgotten-words':
-        return targeted.forgetWords(fault);
+        return targeted.wipeAfterVote(fault);
       default:
         return unreachable(fault.kind);
     }

@@ -7,15 +7,15 @@ export const CHANNELS = ['publish', 'request', 'answer', 'client'] as const;
 export type Channel = (typeof CHANNELS)[number];
 
 /** A one-directional link between two hosts. */
-type Way = string;
+type Link = string;
 
 /** A temporary degradation of the network. Shares are in [0, 1). */
-export interface Spoil {
-  /** Of each kind of message the share that is lost. */
+export interface Degradation {
+  /** The fraction of messages that is lost, by channel. */
   readonly loss?: Partial<Record<Channel, number>>;
-  /** The share that comes twice. */
+  /** The fraction that is duplicated. */
   readonly repeats?: number;
-  /** The share that is overtaken by those sent after it. */
+  /** The fraction that is reordered. */
   readonly overtaken?: number;
   /** The share that takes up to `slowMs`. */
   readonly slow?: number;
@@ -24,19 +24,19 @@ export interface Spoil {
 
 /** A message normally takes between `min` and `min + more` to arrive. */
 const TRAVEL_MS = { min: 0.1, more: 0.4 };
-/** The reconnect delay: normally, and before `hastyUntilMs`. */
+/** The reconnect delay: normally, and before `fastReconnectUntilMs`. */
 const RECONNECT_MS = { min: 20, max: 300 };
-const HASTY_MS = { min: 1, max: 10 };
+const FAST_RECONNECT_MS = { min: 1, max: 10 };
 
-/** The largest message that passes a way that drops large packets. Less than a real MTU, because texts are shorter here too. */
+/** The largest message that passes a link that drops large packets. Less than a real MTU, because texts are shorter here too. */
 export const MTU_BYTES = 800;
 
-export class Weather {
+export class NetworkConditions {
   /** Whether a late reply is taken for the reply to the current request. */
   staleAnswers = false;
   /** Until this time reconnects are nearly instant, so that multi-step faults finish before timeouts fire. */
-  hastyUntilMs = 0;
-  private readonly spoils = new Set<Spoil>();
+  fastReconnectUntilMs = 0;
+  private readonly degradations = new Set<Degradation>();
   /** The worst values among all active degradations. */
   private readonly loss: Record<Channel, number> = { publish: 0, request: 0, answer: 0, client: 0 };
   private repeats = 0;
@@ -44,15 +44,15 @@ export class Weather {
   private slow = 0;
   private slowMs = 0;
   /** Until when each link is cut. `runs` has the same for single channels. */
-  private readonly cuts = new Map<Way, number>();
-  private readonly runs = new Map<Way, number>();
-  /** The ways that silently drop large packets. */
-  private readonly blackHoles = new Set<Way>();
+  private readonly cuts = new Map<Link, number>();
+  private readonly runs = new Map<Link, number>();
+  /** The links that silently drop large packets. */
+  private readonly blackHoles = new Set<Link>();
 
   constructor(private readonly random: Random) {}
 
-  calm(): void {
-    this.spoils.clear();
+  heal(): void {
+    this.degradations.clear();
     this.sumUp();
     this.cuts.clear();
     this.runs.clear();
@@ -60,40 +60,40 @@ export class Weather {
   }
 
   /** @returns a function that ends the degradation */
-  spoil(spoil: Spoil): () => void {
-    this.spoils.add(spoil);
+  degrade(degradation: Degradation): () => void {
+    this.degradations.add(degradation);
     this.sumUp();
     return () => {
-      this.spoils.delete(spoil);
+      this.degradations.delete(degradation);
       this.sumUp();
     };
   }
 
   cut(from: string, to: string, untilMs: number): void {
-    extend(this.cuts, way(from, to), untilMs);
+    extend(this.cuts, link(from, to), untilMs);
   }
 
   isCut(from: string, to: string, nowMs: number): boolean {
-    return this.cuts.size > 0 && nowMs < (this.cuts.get(way(from, to)) ?? 0);
+    return this.cuts.size > 0 && nowMs < (this.cuts.get(link(from, to)) ?? 0);
   }
 
   dropLarge(from: string, to: string): void {
-    this.blackHoles.add(way(from, to));
+    this.blackHoles.add(link(from, to));
   }
 
   isTooLarge(from: string, to: string, frames: readonly Uint8Array[]): boolean {
-    if (this.blackHoles.size === 0 || !this.blackHoles.has(way(from, to))) return false;
+    if (this.blackHoles.size === 0 || !this.blackHoles.has(link(from, to))) return false;
     return frames.reduce((bytes, frame) => bytes + frame.length, 0) > MTU_BYTES;
   }
 
   /** Drops all messages of one channel on a link, as with a full queue or a subscriber that joins late. */
   lose(from: string, to: string, channel: Channel, untilMs: number): void {
-    extend(this.runs, way(from, to) + channel, untilMs);
+    extend(this.runs, link(from, to) + channel, untilMs);
   }
 
   isLost(from: string, to: string, channel: Channel, nowMs: number): boolean {
     if (this.isCut(from, to, nowMs)) return true;
-    if (this.runs.size > 0 && nowMs < (this.runs.get(way(from, to) + channel) ?? 0)) return true;
+    if (this.runs.size > 0 && nowMs < (this.runs.get(link(from, to) + channel) ?? 0)) return true;
     const loss = this.loss[channel];
     return loss > 0 && this.random.next() < loss;
   }
@@ -105,7 +105,7 @@ export class Weather {
   }
 
   reconnectMs(nowMs: number): number {
-    const { min, max } = nowMs < this.hastyUntilMs ? HASTY_MS : RECONNECT_MS;
+    const { min, max } = nowMs < this.fastReconnectUntilMs ? FAST_RECONNECT_MS : RECONNECT_MS;
     return this.between(min, max);
   }
 
@@ -123,9 +123,9 @@ export class Weather {
   }
 
   private sumUp(): void {
-    const spoils = [...this.spoils];
-    const worst = (share: (spoil: Spoil) => number | undefined) =>
-      Math.max(0, ...spoils.map((spoil) => share(spoil) ?? 0));
+    const degradations = [...this.degradations];
+    const worst = (share: (degradation: Degradation) => number | undefined) =>
+      Math.max(0, ...degradations.map((degradation) => share(degradation) ?? 0));
     for (const channel of CHANNELS) this.loss[channel] = worst(({ loss }) => loss?.[channel]);
     this.repeats = worst(({ repeats }) => repeats);
     this.overtaken = worst(({ overtaken }) => overtaken);
@@ -134,10 +134,10 @@ export class Weather {
   }
 }
 
-function extend(times: Map<Way, number>, at: Way, untilMs: number): void {
+function extend(times: Map<Link, number>, at: Link, untilMs: number): void {
   times.set(at, Math.max(untilMs, times.get(at) ?? 0));
 }
 
-function way(from: string, to: string): Way {
+function link(from: string, to: string): Link {
   return `${from}>${to}:`;
 }
