@@ -1,13 +1,14 @@
 /** Formats the schemas of src/lib/schema.ts as text, for docs/reference/protocol.md. */
 
 import { KINDS, numberOfKind } from '../src/chat/messages/event-kinds';
-import { record, type Schema } from '../src/lib/schema';
+import { nameOrId, record, type Schema } from '../src/lib/schema';
 import { Ballot } from '../src/paxos/ballot';
 import { AcceptedValue, CrashVector } from '../src/paxos/messages';
 import { WireRuns } from '../src/protocol/wire/events';
 
 /** Records that several messages have: the document describes them once. */
 const NAMED = new Map<Schema<unknown>, string>([
+  [nameOrId, 'name or ID'],
   [Ballot, 'ballot'],
   [AcceptedValue, 'accepted value'],
   [CrashVector, 'crash vector'],

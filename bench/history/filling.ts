@@ -63,6 +63,12 @@ export class Filling {
     this.apply(this.group(person, ...commands));
   }
 
+  /** Older builds have a separate command for direct messages. */
+  directMessage(nick: string, text: string): Command {
+    const isOlder = this.build.GroupCommand.members.some(({ type }) => String(type) === 'direct');
+    return { type: isOlder ? 'direct' : 'say', room: `@${nick}`, nick, text, kind: 'message' } as Command;
+  }
+
   group(person: number, ...commands: readonly Command[]): Entry {
     const settled = this.seqs.get(person) ?? 0;
     this.seqs.set(person, settled + commands.length);

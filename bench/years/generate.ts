@@ -63,7 +63,7 @@ async function talk(
   const roomOf = (person: number) => roomsOf[person]?.[pick(roomsOf[person].length)] ?? LOBBY;
   const newMessage = (person: number): Command =>
     pick(10) === 0
-      ? { type: 'direct', nick: nickOf((person + 1 + pick(4)) % people), kind: 'message', text: newText() }
+      ? filling.directMessage(nickOf((person + 1 + pick(4)) % people), newText())
       : say(pick(200) === 0 ? LOBBY : roomOf(person));
   filling.post(0, say(THREAD_ROOM, RARE_WORD));
   filling.post(0, ...Array.from({ length: PAGE }, () => say(DEAD_ROOM)));

@@ -32,7 +32,6 @@ import { withChange, withVersion } from './log/cluster';
 import { hasLogId } from './log/log-id';
 import type { Outcome } from './messages/events';
 import { Texts } from './messages/text';
-import { isConversation } from './names';
 import { notify, withParent } from './notifications/notify';
 import { HOST_ADMIN_COMMANDS } from './people/host-admin';
 import { isBot, type Person } from './people/people';
@@ -318,8 +317,7 @@ function applyCommand(
 
 /** Besides posting text, a webhook may end its session, and post files in its room. */
 function isForWebhooks(command: PlainCommand): boolean {
-  if (command.type === 'upload' || command.type === 'share') return !isConversation(command.room);
-  return command.type === 'close' || command.type === 'cancel-upload';
+  return ['upload', 'share', 'cancel-upload', 'close'].includes(command.type);
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {

@@ -37,6 +37,7 @@ import { hasLogId, LogId } from './log/log-id';
 import { CheckedMessage } from './messages/events';
 import { Texts } from './messages/text';
 import { Resolution } from './notifications/notified';
+import type { WhichRoom } from './rooms/address';
 import { describeAdvance, describeOnce } from './sessions/exactly-once';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -51,7 +52,7 @@ export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages
  * The commands allowed inside `advance`, which posts a bot's replies and moves its event cursor in one atomic step. Each of
  * them causes at most one event.
  */
-export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
+export const ANSWERS = ['say', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
 function withSay<One extends TypedSchema<{ readonly type: string }>>(
@@ -175,7 +176,7 @@ export function needsLookup({ type }: { readonly type: string }): boolean {
 }
 
 /** The messages whose authors the server must look up in the history before it proposes this group. */
-export function messagesNeededBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
+export function messagesNeededBy({ commands }: Group): readonly { readonly room: WhichRoom; readonly index: number }[] {
   return commands.flatMap(carriedBy).flatMap((one) => (needsLookup(one) && 'index' in one ? [one] : []));
 }
 

@@ -8,6 +8,7 @@ import { notInRoom, roomOrConversation } from './access/preconditions';
 import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
 import { type Refusal, refuse } from './refusals';
+import type { WhichRoom } from './rooms/address';
 import type { Room } from './rooms/rooms';
 import type { ChatState } from './state/state';
 import type { TableDeclaration } from './state/table';
@@ -72,13 +73,13 @@ export function command<const Type extends string, const Described extends Field
 }
 
 /** Declares a command about one of the sender's rooms or conversations, which its field `room` names. */
-export function roomCommand<const Type extends string, const Described extends Fields & { room: Schema<string> }>(
+export function roomCommand<const Type extends string, const Described extends Fields & { room: Schema<WhichRoom> }>(
   type: Type,
   fields: Described,
   apply: (request: Request, command: ValuesOf<Described>, room: Room) => Result,
 ): CommandDescription<Type, Described> {
   return command(type, fields, (request, given): Result => {
-    const name = Reflect.get(given, 'room') as string;
+    const name = Reflect.get(given, 'room') as WhichRoom;
     const room = roomOrConversation(request.state, request.person, name);
     return room ? apply(request, given, room) : notInRoom(name);
   });

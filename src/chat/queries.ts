@@ -4,10 +4,13 @@ import {
   converted,
   type Fields,
   fromExactJson,
+  fromRow,
+  isCount,
   listOf,
   numberedUnion,
   record,
   SchemaError,
+  toRow,
   typed,
   type ValuesOf,
 } from '../lib/schema';
@@ -46,7 +49,9 @@ export function problemIn({ what, args }: QueryCall): string | undefined {
   const fields = QUERIES.get(what)?.args;
   if (!fields) return 'what has to be the name of a query';
   try {
-    fromExactJson(fields, args);
+    // JSON takes only names, so whether the query takes a room's ID is left to the check of its row.
+    fromExactJson(fields, isCount(Object(args).room) ? { ...args, room: '' } : args);
+    fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);
   } catch (error) {
     if (error instanceof SchemaError) return error.message;
     throw error;

@@ -3,7 +3,6 @@
  * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
  */
 import { counted, formatBytes } from '../lib/format';
-import { labelOf } from './rooms/address';
 
 /** A text with advice to type a command. The web app leaves the hint out. */
 const hinted = (message: string, hint: string) => [message, hint];
@@ -100,7 +99,7 @@ export const REFUSAL_TEXTS = {
       hinted('a room that new people start in cannot be private or archived', '/autojoin sets that'),
     'no-room-for-bot': (room: string) => hinted(`there is no room ${room}`, 'a member has to /join it first'),
     'not-a-conversation': () => hinted('only a direct message can be closed', '/leave a room instead'),
-    'unknown-room': (room: string) => hinted(`there is no room ${labelOf(room)}`, '/rooms lists them'),
+    'unknown-room': (room: string) => hinted(`there is no room ${room}`, '/rooms lists them'),
   },
   'bad-text': {
     'at-sign-in-name': () => 'a name cannot contain @',
@@ -128,7 +127,7 @@ export const REFUSAL_TEXTS = {
       return `${nick} has written ${counted(messages, 'message')}; this would remove ${nick}, and erase all of them for everybody${stopped}`;
     },
     'confirm-retention': (room: string, kept: number, now: number, through: number, later: number) => {
-      const ofAll = `of the ${kept} messages of #${labelOf(room)} for everybody`;
+      const ofAll = `of the ${kept} messages of #${room} for everybody`;
       if (now === 0) return `this would later delete up to ${later} ${ofAll}`;
       const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';
       return `this would delete ${now} ${ofAll}, up to message ${through}${more}`;
@@ -271,16 +270,13 @@ export const REFUSAL_TEXTS = {
     'no-upload': () => 'the upload was cancelled, or made no progress for an hour; send the file again',
   },
   'no-such-message': {
-    'message-deleted': (index: number, room: string) => `message ${index} of ${labelOf(room)} was deleted`,
+    'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
     'message-number-needed': () => 'give the number of the message, which is 1 or higher',
-    'message-unreadable': (index: number, room: string) =>
-      `message ${index} of ${labelOf(room)} cannot be read now; try again`,
+    'message-unreadable': (index: number, room: string) => `message ${index} of ${room} cannot be read now; try again`,
     'no-such-message': (room: string, messages: number, index: number) =>
-      `${labelOf(room)} has ${messages} messages so far; there is no message ${index}`,
+      `${room} has ${messages} messages so far; there is no message ${index}`,
   },
-  'nick-reassigned': { 'nick-reassigned': (nick: string) => `the username ${nick} now belongs to somebody else` },
   'no-such-nick': {
-    'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
     'no-such-nick': (nick: string) => `nobody has the username ${nick}`,
     'recipient-gone': (nick: string) => `${nick} is no longer in this chat`,
     'recipient-sends-alerts': (nick: string) => `${nick} only sends alerts to admins, and cannot receive messages`,
@@ -366,9 +362,11 @@ export const REFUSAL_TEXTS = {
       `you can only ${command} your own messages, and message ${index} is not yours`,
   },
   'not-in-room': {
+    'conversation-ended': () => 'nobody else in this direct message is still in the chat',
     'not-in-conversation': (nick: string) =>
       `this works only in rooms, or you have no direct messages with ${nick} yet`,
     'not-in-room': (room: string) => hinted(`you are not in ${room || 'any room'}`, '/join it first'),
+    'room-lost': () => 'you are no longer in this room or direct message, or it no longer exists',
   },
   'not-invited': {
     'no-account': () => hinted('this device has no account in this chat yet', 'run synod chat on it first'),

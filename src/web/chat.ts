@@ -3,6 +3,7 @@
 import type { Command } from '../chat/commands';
 import { rootOf } from '../chat/messages/replies';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
+import type { ByName } from '../chat/rooms/address';
 import { type Action, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
@@ -13,7 +14,7 @@ import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
 import type { NoticeEntry } from '../client/model/room-model';
-import { addressIn, errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
+import { errorNotice, findRoom, idOrName, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, opening } from '../client/model/update';
@@ -86,14 +87,14 @@ export class Chat {
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly attachments: Attachments = new Attachments(this, (file, id) =>
-    this.client.transfers.upload({ ...file, room: addressIn(this.model, file.room) }, id),
+    this.client.transfers.upload({ ...file, room: idOrName(this.model, file.room) }, id),
   );
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(
     () => this.client,
     'dialog ',
-    (room) => addressIn(this.model, room),
+    (room) => idOrName(this.model, room),
   );
   readonly client: Client;
   /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
@@ -178,7 +179,7 @@ export class Chat {
     this.actIn(pane, (model) => run(model, action));
   }
 
-  post(command: Command): void {
+  post(command: ByName<Command>): void {
     this.run(post(command));
   }
 

@@ -171,10 +171,7 @@ class Scenario {
       kind: 'message' as const,
       ...(parent && { target: parent.index, inRoom }),
     };
-    return this.send(
-      by,
-      model.isDirect ? { type: 'direct', nick: room.slice(1), ...fields } : { type: 'say', room, ...fields },
-    );
+    return this.send(by, { type: 'say', room, ...fields });
   }
 
   /** The reader goes to the end of a room in a window, perhaps opens a thread there, and leaves again. */

@@ -37,7 +37,7 @@ function talked(): World {
     world.timeMs += 1;
     for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
   }
-  world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
+  world.does(BOB, { type: 'say', room: '@alice', text: 'psst', kind: 'message' });
   const tickets = [{ id: 9, disk: id(1), process: id(2) }];
   world.apply({ type: 'members', change: { generation: 1, tickets } });
   world.sweep(1);

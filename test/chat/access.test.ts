@@ -36,7 +36,7 @@ import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
 const COMMANDS = `
                      admin  owner  member outsider anonymous bot webhook reader  invited  removed  lost  stranger
-  messages           R..     RP.    RP.      R..      R..   .P.  RPC   ...    ...      ...    ...     ...
+  messages           R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
   tags               R.C     RPC    RPC      R.C      R.C   .PC  ...   ...    ...      ...    ...     ...
   upload             R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
   share              R.C     RPC    RPC      R.C      R.C   .PC  RP.   ...    ...      ...    ...     ...
@@ -85,7 +85,6 @@ const COMMANDS = `
   kick               RP.     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   close              yes     yes    yes      yes      yes   yes  yes   yes     .        .      .       .
   depart             yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
-  direct             yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   nick               yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   away               yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   invite             yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -98,10 +97,10 @@ const COMMANDS = `
   add-bot            yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-webhook        R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
   remove-bot         yes     yes     .        .        .     .    .     .      .        .      .       .
-  once               R..     RP.    RP.      R..      ...   .P.  RPC   ...    ...      ...    ...     ...
+  once               R.C     RPC    RPC      R.C      ...   .PC  RP.   ...    ...      ...    ...     ...
   add-consumer       yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   remove-consumer    yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
-  advance            R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  advance            R.C     RPC    RPC      R.C      R.C   .PC  ...   ...    ...      ...    ...     ...
   lock               R..     RP.    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
   renew              yes     yes    yes      yes       .    yes   .     .      .        .      .       .
   unlock             yes     yes    yes      yes       .    yes   .     .      .        .      .       .
@@ -252,7 +251,7 @@ const accessOf = (mode: AccessRules['mode'], firstAdmin: string) => ({
   firstAdmin,
   anonymousUsers: true,
 });
-const direct = (nick: string, text: string): Command => ({ type: 'direct', nick, text, kind: 'message' });
+const direct = (nick: string, text: string): Command => ({ type: 'say', room: `@${nick}`, text, kind: 'message' });
 const lock = (name: string, room: string, text: string): Command => ({
   type: 'lock',
   name,
@@ -417,7 +416,6 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'delete-room', room, confirmed: true },
     { type: 'kick', room, who, text },
     { type: 'close' },
-    direct(nick, text),
     { type: 'nick', nick: 'other' },
     { type: 'invite', ...hash },
     { type: 'add-password', name: '', ...hash },

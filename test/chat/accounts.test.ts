@@ -13,7 +13,7 @@ const LINK = { code: code('link') };
 const remove = (who: string, text = ''): Command => ({ type: 'remove-person', who, text });
 const recover = (nick: string): Command => ({ type: 'recover', nick, ...LINK });
 const role = (who: string, to: 'admin' | 'member'): Command => ({ type: 'role', who, role: to });
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 
 /** A closed cluster. Alice is its admin. Bob has a second device, a private room, and a conversation with her. */
 function team(): World {

@@ -52,7 +52,7 @@ test('a former admin can no longer read the alerts', () => {
 test('a reply to an alert is refused with the reason', () => {
   const world = chat();
   world.apply(ALARM);
-  const { outcomes } = world.does(ALICE, { type: 'direct', nick: '_synod', text: 'thanks', kind: 'message' });
+  const { outcomes } = world.does(ALICE, { type: 'say', room: '@_synod', text: 'thanks', kind: 'message' });
   expect(outcomes[0]?.refusal?.message).toBe('_synod only sends alerts to admins, and cannot receive messages');
 });
 

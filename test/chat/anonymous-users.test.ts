@@ -17,7 +17,7 @@ import { ALICE, BOB, code, fromChunks, id, say, verdicts, World } from './world'
 const ANONYMOUS = id(1);
 const room = 'lobby';
 const DEPART: Command = { type: 'depart', text: '' };
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 
 function withAnonymousUsers(limits = {}): World {
   const world = World.withTwo({ offlineAfterMs: 1e12, sessionTtlMs: 1e12, people: 1000, sessions: 1000, ...limits });

@@ -25,7 +25,7 @@ const renew = (nick: string, token: string): Command => ({
 });
 const letIn = (room: string, nick: string): Command => ({ type: 'invite-to-room', room, nick });
 const makePrivate = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
 const named = ({ state }: World, nick: string) => state.people.get(state.nicks.holderOf(nick) ?? '') as Person;
 
 /** Alice is the admin, and Carol a member. Bob owns the bot `robot` and the webhook `alerts`, both in the lobby. */

@@ -117,7 +117,7 @@ const hash = (number: number) => number.toString(16).padStart(32, '0');
 const upload = (name: string): Command => ({ type: 'upload', secret: code(name), room: '', bytes: 1, previewBytes: 0 });
 const found = (room: string): Command => ({ type: 'join', room });
 const lock = (name: string): Command => ({ type: 'lock', name, claim: '', room: '', text: '', leaseMs: 0, wait: true });
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
 const keyed = (number: number): Command => ({
   type: 'once',
   key: hash(number),

@@ -54,8 +54,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   {
     weight: 2,
     arbitrary: fc.record({
-      type: fc.constant('direct' as const),
-      nick,
+      type: fc.constant('say' as const),
+      room: nick.map((one) => `@${one}`),
       text,
       kind: fc.constantFrom('message' as const, 'action' as const, 'notice' as const),
     }),

@@ -39,7 +39,7 @@ describe('a new device with a device code', () => {
     ]);
     expect(state.nicks.holderOf('phone')).toBeUndefined();
     expect(told(world.say(PHONE, 'lobby', 'from the bus'))).toEqual(['message lobby alice: from the bus']);
-    const direct: Command = { type: 'direct', nick: 'alice', text: 'hi', kind: 'message' };
+    const direct: Command = { type: 'say', room: '@alice', text: 'hi', kind: 'message' };
     expect(world.does(BOB, direct).audiences).toEqual([[ALICE, BOB].map(keyFor).sort()]);
     expect(state.resolveRoom(state.personOf(keyFor(PHONE)), '@bob')).toBe(state.conversations(keyFor(BOB))[0]);
     // Once added, the device needs no code, even for a new session.

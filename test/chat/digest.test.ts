@@ -12,7 +12,7 @@ test("the state's digest depends on a message's length, but not on its text", ()
   const saying = (text: string) => {
     const world = World.withTwo();
     world.say(ALICE, 'lobby', text);
-    world.does(ALICE, { type: 'direct', nick: 'bob', text, kind: 'message' }, { type: 'leave', room: 'lobby', text });
+    world.does(ALICE, { type: 'say', room: '@bob', text, kind: 'message' }, { type: 'leave', room: 'lobby', text });
     return [world.state.digest(), fullDigest(world.state)];
   };
   expect(saying('PIN 1234')).toEqual(saying('PIN 5678'));

@@ -24,7 +24,7 @@ for (let at = 1; at <= CROWD; at += 1) {
   crowd.does(
     who,
     { type: 'join', room: name },
-    { type: 'direct', nick: 'alice', text: 'hello', kind: 'message' },
+    { type: 'say', room: '@alice', text: 'hello', kind: 'message' },
     { type: 'lock', name, claim: '', room: name, text: '', leaseMs: 0, wait: false },
     { type: 'add-bot', nick: `bot${at}`, room: name, renew: false, code: code(`bot${at}`) },
     invite(`friend${at}`),

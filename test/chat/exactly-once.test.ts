@@ -129,9 +129,9 @@ describe('an event consumer', () => {
   test('can reply to a direct message by an ID that survives nick changes and that outsiders cannot use', () => {
     const world = consuming();
     const key = conversationKey(keyFor(ALICE), keyFor(BOB));
-    world.does(ALICE, { type: 'direct', nick: 'bob', text: 'hi', kind: 'message' }, { type: 'nick', nick: 'ann' });
+    world.does(ALICE, { type: 'say', room: '@bob', text: 'hi', kind: 'message' }, { type: 'nick', nick: 'ann' });
     const room = `@#${world.state.roomsByKey.get(key)?.id}`;
-    const answer = { type: 'direct', nick: room.slice(1), text: 'secret', kind: 'message' } as const;
+    const answer = { type: 'say', room: room, text: 'secret', kind: 'message' } as const;
     world.open(id(0xc), 'alice');
     Object.assign(world, { state: restored(world.state) });
     const react = { type: 'react', room, index: 1, emoji: 'x', on: true } as const;

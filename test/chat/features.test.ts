@@ -75,7 +75,8 @@ test('a client skips unknown kinds of events, and ignores unknown details', () =
 
 test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', (described) => {
   fc.assert(
-    fc.property(valuesOf(described), (command) => {
+    fc.property(valuesOf(described), (invented) => {
+      const command = 'room' in invented ? { ...invented, room: String(invented.room) } : invented;
       expect(parseJsonInput(JSON.stringify(command), '').action).toEqual({ type: 'command', command });
     }),
     RUNS,

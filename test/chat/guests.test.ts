@@ -13,7 +13,7 @@ import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } f
 
 const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
 const add = (nick: string, room = 'project'): Command => ({ type: 'add-to-room', room, nick });
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
 const makeGuest = (who: string, until = 0): Command => ({ type: 'make-guest', who, until });
 const inviteGuest = (nick: string, until = 0): Command => ({
   type: 'invite-guest',

@@ -54,7 +54,7 @@ test('the host admin cannot chat, and cannot be addressed or removed', () => {
   const own = world.does(HOST, { type: 'join', room: 'lobby' }, { type: 'nick', nick: 'ghost' }, say('@bob', 'boo'));
   expect(verdicts(own)).toEqual(['not-allowed', 'not-allowed', 'not-allowed']);
   for (const who of [HOST_ADMIN_NICK, HOST_ADMIN, keyFor(HOST)]) {
-    const direct = { type: 'direct', nick: who, text: 'hello', kind: 'message' } as const;
+    const direct = { type: 'say', room: `@${who}`, text: 'hello', kind: 'message' } as const;
     const done = world.does(ALICE, direct, { type: 'remove-person', who, text: '' });
     expect(verdicts(done)).toEqual(['no-such-nick', 'no-such-person']);
   }

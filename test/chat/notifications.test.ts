@@ -7,7 +7,7 @@ import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, restored, verdicts, World } from './world';
 
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
 const CAROL = id(1);
 
 function withThree(): World {

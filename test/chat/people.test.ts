@@ -252,7 +252,7 @@ describe('admins', () => {
     const world = governed();
     expect(told(world.does(ALICE, mute('bob', true, 'enough'))).slice(0, 1)).toEqual(['mute lobby bob: alice: enough']);
     const topic: Command = { type: 'topic', room: 'lobby', text: 'x' };
-    const direct: Command = { type: 'direct', nick: 'alice', text: 'x', kind: 'message' };
+    const direct: Command = { type: 'say', room: '@alice', text: 'x', kind: 'message' };
     const others: readonly Command[] = [
       { type: 'away', text: 'x' },
       { type: 'nick', nick: 'x' },

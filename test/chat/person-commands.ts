@@ -129,8 +129,8 @@ export function personCommands(
     }),
     fc.record({ type: fc.constant('level' as const), room, level: fc.constantFrom(...LEVELS) }),
     fc.record({
-      type: fc.constant('direct' as const),
-      nick: fc.tuple(nick, nick).map(String),
+      type: fc.constant('say' as const),
+      room: fc.tuple(nick, nick).map((both) => `@${both}`),
       text,
       kind: fc.constant('message' as const),
     }),
@@ -177,7 +177,7 @@ export function programCommands(
   const kind = fc.constant('message' as const);
   const answer: fc.Arbitrary<AnswerCommand> = fc.oneof(
     fc.record({ type: fc.constant('say' as const), room, text, kind }),
-    fc.record({ type: fc.constant('direct' as const), nick, text, kind }),
+    fc.record({ type: fc.constant('say' as const), room: nick.map((one) => `@${one}`), text, kind }),
     fc.record({ type: fc.constant('delete' as const), room, index: fc.nat(3) }),
   );
   const lock = fc

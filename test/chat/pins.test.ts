@@ -103,7 +103,7 @@ test('a conversation can have pins, which are deleted with it', () => {
   const world = withMessages();
   world.open(id(3), 'anon', { anonymous: true });
   expect(listed(world, '@anon')).toEqual([]);
-  world.does(ALICE, { type: 'direct', nick: 'anon', text: 'hello', kind: 'message' });
+  world.does(ALICE, { type: 'say', room: '@anon', text: 'hello', kind: 'message' });
   does(world, ALICE, pin(1, '@anon'));
   expect(listed(world, '@anon')).toEqual([1]);
   world.state.removeRoom(world.state.conversations(keyFor(ALICE))[0] as string);

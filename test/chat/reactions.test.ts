@@ -51,7 +51,7 @@ test('a ninth reaction of one person replaces one of theirs, and those of others
 test('a reaction uses up no message number, and the target 0 means the latest message', () => {
   const world = withMessage();
   world.say(BOB, 'lobby', 'two');
-  world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
+  world.does(BOB, { type: 'say', room: '@alice', text: 'psst', kind: 'message' });
   const { events, audiences } = world.does(ALICE, react('x', { index: 0 }), react('x', { room: '@bob' }));
   expect(events.map(({ index, target }) => [index, target])).toEqual([
     [2, 2],

@@ -15,7 +15,7 @@ import { ALICE, BOB, fromChunks, id, say, verdicts, World } from './world';
 const LAPTOP = id(0xa2);
 
 const read = (room: string, index: number): Command => ({ type: 'read', room, index });
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 const known = (state: ChatMachine, session = ALICE) =>
   runQuery(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 

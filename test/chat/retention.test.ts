@@ -110,7 +110,7 @@ describe("setting a room's retention", () => {
   test('is refused for rooms that one is not in, and for conversations', () => {
     const world = governed();
     world.join(BOB, 'garden');
-    world.does(ALICE, { type: 'direct', nick: 'bob', text: 'x', kind: 'message' });
+    world.does(ALICE, { type: 'say', room: '@bob', text: 'x', kind: 'message' });
     const before = roomOf(world, 'garden').retentionMs;
     const refused = world.does(
       ALICE,
@@ -288,7 +288,7 @@ describe('the log ranges that a person has missed', () => {
     const world = governed();
     world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
     const left = world.state.position;
-    world.does(ALICE, say('lobby', 'unheard'), { type: 'direct', nick: 'bob', text: 'x', kind: 'message' });
+    world.does(ALICE, say('lobby', 'unheard'), { type: 'say', room: '@bob', text: 'x', kind: 'message' });
     world.join(BOB, 'garden');
     const [bob, conversation] = [keyFor(BOB), conversationKey(keyFor(ALICE), keyFor(BOB))];
     const all = missedRanges(world.state, bob, 0);

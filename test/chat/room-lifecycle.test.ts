@@ -239,36 +239,39 @@ describe('the rooms that new people start in', () => {
 
 describe('a room ID', () => {
   const idOf = ({ state }: World, name: string) =>
-    state.roomsByKey.get(state.resolveRoom(keyFor(ALICE), name) ?? '')?.id;
+    state.roomsByKey.get(state.resolveRoom(keyFor(ALICE), name) ?? '')?.id as number;
+  const sayIn = (room: string | number): Command => ({ type: 'say', room, text: 'secret', kind: 'message' });
 
-  test('does not lead to a new room with the same name, and the refusal shows only the name', () => {
+  test('does not lead to a new room with the same name, and the refusal shows no number', () => {
     const world = World.withTwo();
     world.does(ALICE, join('dev'));
-    const post = say(`dev#${idOf(world, 'dev')}`, 'hi');
+    const post = sayIn(idOf(world, 'dev'));
     const done = world.does(ALICE, post, erase('dev'), join('dev', true), post);
     expect(verdicts(done)).toEqual(['ok', 'ok', 'ok', 'not-in-room']);
-    expect(done.outcomes.at(-1)?.refusal?.message).toMatch(/^you are not in dev(;|$)/);
+    expect(done.outcomes.at(-1)?.refusal?.message).toMatch(/^you are no longer in this room\D+$/);
   });
 
   test('finds nothing for somebody outside the room or conversation, even if the room is public', () => {
     const world = World.withTwo();
-    world.does(ALICE, join('dev'), { type: 'direct', nick: 'alice', text: 'note', kind: 'message' });
-    const addresses = ['dev', '@alice'].flatMap((name) => ['x', '@x'].map((label) => `${label}#${idOf(world, name)}`));
-    const finds = (who: string) => addresses.map((one) => world.state.resolveRoom(keyFor(who), one) !== undefined);
-    expect(finds(ALICE)).toEqual([true, false, false, true]);
+    world.does(ALICE, join('dev'), { type: 'say', room: '@alice', text: 'note', kind: 'message' });
+    const ids = ['dev', '@alice'].map((name) => idOf(world, name));
+    const all = [...ids, ...ids.map((one) => `@#${one}`)];
+    const finds = (who: string) => all.map((one) => world.state.resolveRoom(keyFor(who), one) !== undefined);
+    expect(finds(ALICE)).toEqual([true, true, false, true]);
     expect(finds(BOB)).toEqual([false, false, false, false]);
+    const refusalOf = (room: number) => world.does(BOB, sayIn(room)).outcomes[0]?.refusal;
+    for (const one of ids) expect(refusalOf(one)).toEqual({ ...refusalOf(0), code: 'not-in-room' });
   });
 
   test('keeps a direct message from reaching the next anonymous user with the same nick', () => {
     const world = World.withTwo();
-    const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'secret', kind: 'message' });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     world.open(CAROL, 'gus', { anonymous: true });
-    world.does(ALICE, direct('gus'));
-    const queued = direct(`gus#${idOf(world, '@gus')}`);
+    world.does(ALICE, sayIn('@gus'));
+    const queued = sayIn(idOf(world, '@gus'));
     world.does(CAROL, { type: 'depart', text: '' });
-    expect(verdicts(world.does(ALICE, queued))).toEqual(['no-such-nick']);
+    expect(verdicts(world.does(ALICE, queued))).toEqual(['not-in-room']);
     world.open(id(0xd), 'gus', { anonymous: true });
-    expect(verdicts(world.does(ALICE, queued, direct('gus')))).toEqual(['nick-reassigned', 'ok']);
+    expect(verdicts(world.does(ALICE, queued, sayIn('@gus')))).toEqual(['not-in-room', 'ok']);
   });
 });

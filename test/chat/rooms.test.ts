@@ -5,7 +5,7 @@ import { formattedQuery, listMembers, listRooms, runQuery, wasIn } from './queri
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';
 
 const action = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'action' });
-const direct = (nick: string, text: string): Command => ({ type: 'direct', nick, text, kind: 'message' });
+const direct = (nick: string, text: string): Command => ({ type: 'say', room: `@${nick}`, text, kind: 'message' });
 const leave = (room: string, text = ''): Command => ({ type: 'leave', room, text });
 const topic = (room: string, text: string): Command => ({ type: 'topic', room, text });
 

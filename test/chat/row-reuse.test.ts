@@ -43,7 +43,7 @@ const commands = fc
       [{ type: 'set-bot-budget', nick: 'robot', own: on }],
       [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],
       [
-        { type: 'direct', nick, text: 'hello', kind: 'message' },
+        { type: 'say', room: `@${nick}`, text: 'hello', kind: 'message' },
         { type: 'close-conversation', room: `@${nick}`, index: 1 },
       ],
       [

@@ -10,7 +10,7 @@ import { ALICE, BOB, code, groupOf, id, say, told, verdicts, World } from './wor
 
 const join = (room: string): Command => ({ type: 'join', room });
 const leave = (room: string): Command => ({ type: 'leave', room, text: '' });
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 const TEN_MINUTES = 10 * 60_000;
 const LASTING = { sessionTtlMs: 86_400_000 };
 

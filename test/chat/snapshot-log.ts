@@ -129,8 +129,8 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   {
     weight: 3,
     arbitrary: fc.record({
-      type: fc.constant('direct' as const),
-      nick,
+      type: fc.constant('say' as const),
+      room: nick.map((one) => `@${one}`),
       text,
       kind: fc.constantFrom('message' as const, 'action' as const, 'notice' as const),
     }),

@@ -9,7 +9,7 @@ import { listMembers } from './queries';
 import { everything } from './snapshot-log';
 import { ALICE, BOB, fromChunks, id, say, verdicts, World } from './world';
 
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 
 function chunksOf(walk: SnapshotWalk, items: number): Chunk[] {
   const chunks: Chunk[] = [];

@@ -5,10 +5,10 @@ import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
 
 export const DESCRIPTIONS = new Map<string, Schema<unknown>>(
-  [
-    Say,
-    ...GroupCommand.members.filter((one) => 'summary' in one || one.type === 'direct' || one.type === 'retain'),
-  ].map((one) => [one.type, one]),
+  [Say, ...GroupCommand.members.filter((one) => 'summary' in one || one.type === 'retain')].map((one) => [
+    one.type,
+    one,
+  ]),
 );
 
 /** The names that exist when a command is sent. */
@@ -51,6 +51,7 @@ function specialChoices(type: string): Choices {
     'set-profile': { name: ['', 'Sam Lee', 'Kim', 'Rob'] },
     'set-email': { email: ['sam@example.org'] },
     'quiet-hours': { from: ['22:00'], to: ['07:00'] },
+    'close-conversation': { room: NICKS.map((nick) => `@${nick}`), index: [1, 1, 2] },
     uninvite: { nick: ['invitee'] },
     retain: { ageMs: [0, 1000] },
     lock: { leaseMs: [60_000] },
@@ -63,6 +64,7 @@ export function pick<Item>(random: Random, items: readonly Item[]): Item {
 }
 
 export function inventCommand(type: string, names: Names, random: Random): Command {
+  if (type === 'direct') return inventCommand('say', { ...names, rooms: [] }, random);
   const choices = { ...usualChoices(names), ...specialChoices(type) };
   const invent = ({ holds }: Schema<unknown>): unknown => {
     switch (holds.kind) {

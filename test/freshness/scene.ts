@@ -43,7 +43,7 @@ const BEGINNING: readonly Step[] = [
   ['ann', { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('link') }],
   ['cat', { type: 'add-bot', nick: 'helper', room: 'dev', renew: false, code: code('helper') }],
   ['ann', { type: 'set-moderator', room: 'dev', who: 'cat', on: true }],
-  ['cat', { type: 'direct', nick: 'bea', text: 'hello', kind: 'message' }],
+  ['cat', { type: 'say', room: '@bea', text: 'hello', kind: 'message' }],
   ...['dev', 'ops'].flatMap((room): Step[] => [
     ['cat', say(room, 'question')],
     ['bea', say(room, 'answer', { target: 1 })],

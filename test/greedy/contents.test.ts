@@ -77,7 +77,7 @@ test.each([
 
 test("repeated lookups of a person's direct message partners scan their conversations only once", () => {
   const world = World.withTwo();
-  world.does(ALICE, { type: 'direct', nick: 'bob', text: 'hi', kind: 'message' });
+  world.does(ALICE, { type: 'say', room: '@bob', text: 'hi', kind: 'message' });
   const walks = jest.spyOn(world.state, 'conversations');
   for (let times = 0; times < 3; times += 1) {
     expect(world.state.partnersOf(keyFor(ALICE)).has(keyFor(BOB))).toBe(true);
@@ -107,7 +107,7 @@ describe('a server with the default rates', () => {
     ['refused posts', say(text, 'nowhere')],
     ['replies', { type: 'say', kind: 'message', room: 'lobby', text, target: 1 }],
     ['edits of a missing message', { type: 'edit', room: 'lobby', index: 99, text }],
-    ['direct messages', { type: 'direct', nick: 'ann', text, kind: 'message' }],
+    ['direct messages', { type: 'say', room: '@ann', text, kind: 'message' }],
   ])("parses a flood of %s only at the sender's rate limit, serves others, and loses none", (_, command) => {
     const { server, parsed } = setUp();
     for (let seq = 4; seq < 44; seq += 1) server.submit(MAL, MAL, seq, [command]);

@@ -171,7 +171,7 @@ test('after one member has exhausted all their quotas, others can still post, cr
     say('lobby', 'still here'),
     { type: 'join', room: 'new' },
     { type: 'invite-person', nick: 'carol', code: code('for carol') },
-    { type: 'direct', nick: 'carol', text: 'welcome', kind: 'message' },
+    { type: 'say', room: '@carol', text: 'welcome', kind: 'message' },
   ];
   expect(verdicts(world.does(ALICE, ...commands))).toEqual(['ok', 'ok', 'ok', 'ok']);
 });

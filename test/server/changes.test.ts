@@ -280,7 +280,7 @@ test("an unconfirmed erase-person reports the person's message count, including 
     BOB,
     say('one'),
     say('two'),
-    { type: 'direct', nick: 'ann', text: 'three', kind: 'message' },
+    { type: 'say', room: '@ann', text: 'three', kind: 'message' },
     { type: 'close' },
   );
   scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: false });

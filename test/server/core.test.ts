@@ -41,7 +41,7 @@ test('a client receives a message that was committed in the same round that open
   server.submit(7, 1, 2, [say('one')]);
   server.submit(7, 1, 3, [say('two')]);
   server.open(8, 2, 'bob');
-  server.submit(7, 1, 4, [{ type: 'direct', nick: 'bob', text: 'welcome', kind: 'message' }]);
+  server.submit(7, 1, 4, [{ type: 'say', room: '@bob', text: 'welcome', kind: 'message' }]);
   server.diskWorks = true;
   server.sync();
   server.pass(10);

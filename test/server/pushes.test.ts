@@ -76,7 +76,7 @@ class Story {
   }
 }
 
-const direct = (text: string): Command => ({ type: 'direct', nick: 'bob', text, kind: 'message' });
+const direct = (text: string): Command => ({ type: 'say', room: '@bob', text, kind: 'message' });
 const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ type: 'level', room, level: to });
 const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
 const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];

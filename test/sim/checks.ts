@@ -582,7 +582,8 @@ export class Checks {
       if (message.type === 'history') {
         this.count += 1;
         if (message.runs.some(({ kind }) => kind === 'omitted')) this.paths.take('a page with omitted events');
-        this.pages.check(id, message.room, message.runs, this.reference.floorOf(message.room));
+        const room = context.chat.resolveRoom(client.person, message.room) ?? String(message.room);
+        this.pages.check(id, room, message.runs, this.reference.floorOf(room));
       }
       sendTo(client, message);
     };

@@ -117,7 +117,7 @@ export class FirstAdmin {
     // These posts usually land in the same round as the preceding commands.
     const text = () => `secret ${this.count} ${this.sent}`;
     this.post({ type: 'say', room: PRIVATE_ROOM, text: text(), kind: 'message' });
-    this.post({ type: 'direct', nick: VISITOR, text: text(), kind: 'message' });
+    this.post({ type: 'say', room: `@${VISITOR}`, text: text(), kind: 'message' });
     for (const { client, process, hasEnded } of this.devices) {
       if (!hasEnded && client.state.unanswered === 0)
         process.guard(() => client.sendQuery({ type: 'history', room: PRIVATE_ROOM, before: 0, limit: 3 }))();

@@ -250,7 +250,7 @@ export class Member {
   private direct(): void {
     const nick = this.pickNick();
     const text = this.newText(0);
-    this.post(text, `@${nick}`, { type: 'direct', nick, text, kind: 'message' });
+    this.post(text, `@${nick}`, { type: 'say', room: `@${nick}`, text, kind: 'message' });
   }
 
   /** Sends an admin command, whether or not this member is an admin. */

@@ -31,7 +31,7 @@ test.each(SEEDS)('no push is missed, and a hanging push service delays no other 
   for (let index = 0; index < MESSAGES; index += 1) {
     for (const nick of READERS) {
       const text = `line ${index} for ${nick}`;
-      void writer.post({ type: 'direct', nick, text, kind: 'message' });
+      void writer.post({ type: 'say', room: `@${nick}`, text, kind: 'message' });
       if (nick !== 'stuck') wanted.push(text);
     }
     await run.until(() => false, 30 * index);
@@ -55,7 +55,7 @@ test('many subscribers get their pushes while one member keeps subscribing at pu
   const greedy = run.enter('stuck', FIRST_READER);
   for (let turn = 0; turn < 3; turn += 1) {
     await does(greedy, all(`turn-${turn}-`));
-    await does(writer, [{ type: 'direct', nick: 'stuck', text: 'hello', kind: 'message' }]);
+    await does(writer, [{ type: 'say', room: '@stuck', text: 'hello', kind: 'message' }]);
     await run.until(() => false, 1000);
   }
   const nicks = Array.from({ length: Number(process.env.PUSH_CROWD ?? 8) }, (_, at) => `reader-${at.toString(3)}`);

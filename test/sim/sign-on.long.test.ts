@@ -58,7 +58,8 @@ test('no refresh token is used twice, and a suspension ends sessions and pushes'
   injector.repair();
   disabled.add('ann');
   expect(await run.settled(ann.ended)).toMatchObject({ code: 'suspended' });
-  for (const nick of ['ann', 'bob']) void writer.post({ type: 'direct', nick, text: `for ${nick}`, kind: 'message' });
+  for (const nick of ['ann', 'bob'])
+    void writer.post({ type: 'say', room: `@${nick}`, text: `for ${nick}`, kind: 'message' });
   await run.until(() => run.pushed.length > 0);
   await run.until(() => false, 3000);
   for (const index of cluster.indexes.values()) index.close();

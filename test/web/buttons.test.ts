@@ -75,7 +75,7 @@ const PUSHES = 'they follow from the switch for notifications';
 
 /** Commands of the log that no dialog sends. */
 const NOT_SENT: Readonly<Record<string, string>> = {
-  ...{ messages: TALKING, direct: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
+  ...{ messages: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
   ...{ pin: TALKING, unpin: TALKING, follow: TALKING, 'read-thread': TALKING },
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },
   ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },

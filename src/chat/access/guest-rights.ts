@@ -6,7 +6,7 @@
 
 /** Posting in a room needs no entry. `nick` is left out, because its refusal would reveal who has an account. */
 export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
-  ...['direct', 'tags', 'edit', 'delete', 'react', 'pin', 'unpin', 'topic', 'upload', 'cancel-upload', 'share'],
+  ...['tags', 'edit', 'delete', 'react', 'pin', 'unpin', 'topic', 'upload', 'cancel-upload', 'share'],
   ...['join', 'leave', 'close', 'depart', 'away', 'set-picture', 'remove-photo', 'set-profile'],
   ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
   ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],

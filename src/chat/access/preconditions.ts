@@ -9,42 +9,52 @@ import { isBot, type Person } from '../people/people';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf, usedByBudget } from '../quotas/budgets';
 import type { Action, Budget } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
-import { labelOf } from '../rooms/address';
+import { nameIn, type WhichRoom } from '../rooms/address';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { JoinLinks } from './join-link-table';
 import { mayRead } from './visibility';
 
-/** The room with this name, if the person is in it. For a webhook, any name resolves to its only room. */
-export function roomOf(state: ChatState, { key: person, rooms, role }: Person, name: string): EditableRoom | undefined {
+/** The room with this name or ID, if the person is in it. For a webhook, any name resolves to its only room. */
+export function roomOf(
+  state: ChatState,
+  { key: person, rooms, role }: Person,
+  name: WhichRoom,
+): EditableRoom | undefined {
   const key = (role === 'webhook' ? rooms.keys().next().value : state.resolveRoom(person, name)) ?? '';
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
-/** The room with this name if the person is in it, or their existing conversation named `@nick`. */
-export function roomOrConversation(state: ChatState, person: Person, name: string): Room | undefined {
+/** The room with this name or ID if the person is in it, or their existing conversation named `@nick`. */
+export function roomOrConversation(state: ChatState, person: Person, name: WhichRoom): Room | undefined {
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
   return room && (isConversation(room.key) || person.rooms.has(room.key)) ? room : undefined;
 }
 
+export type Sender = { readonly state: ChatState; readonly person: Person };
+
+export function noSuchMessage({ state, person }: Sender, key: string, index: number): Refusal {
+  return refuse('no-such-message', state.nameFor(person.key, key), state.roomsByKey.get(key)?.messages ?? 0, index);
+}
+
 /** Resolves the message index in a command, where 0 means the latest. Refuses if the room has no such message, or no longer keeps it. */
-export function messageIn(room: Room, name: string, index: number): number | Refusal {
+export function messageIn({ state, person }: Sender, room: Room, index: number): number | Refusal {
   const found = index || room.messages;
-  if (found === 0 || found > room.messages) return refuse('no-such-message', name, room.messages, found || 1);
+  if (found === 0 || found > room.messages) return noSuchMessage({ state, person }, room.key, found || 1);
   if (found > room.floor.index) return found;
-  return refuse('message-deleted', found, name);
+  return refuse('message-deleted', found, state.nameFor(person.key, room.key));
 }
 
 /** Returns the facts that the server read from the history about a command's target message, or a refusal if the message is gone. */
 export function checkedMessage(
-  { state, checked }: Request,
+  { state, person, checked }: Request,
   room: Room,
-  name: string,
   index: number,
 ): CheckedMessage | Refusal {
   if (index === 0) return refuse('message-number-needed');
-  const kept = messageIn(room, name, index);
+  const kept = messageIn({ state, person }, room, index);
   if (typeof kept !== 'number') return kept;
+  const name = state.nameFor(person.key, room.key);
   const found = checked.find((one) => one.room === room.key && one.index === index);
   if (!found) return refuse('message-unreadable', index, name);
   const isGone =
@@ -57,18 +67,18 @@ export function checkedMessage(
 /** The room that a query names, if the sender may read it. */
 export function readableRoom(
   { state, person }: { state: ChatState; person: PersonKey },
-  name: string,
+  name: WhichRoom,
 ): Room | undefined {
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }
 
-export function noSuchRoom(name: string): string {
-  return `there is no room ${excerpt(name)}`;
+export function noSuchRoom(name: WhichRoom): string {
+  return `there is no room ${excerpt(nameIn(name, 'of yours that matches'))}`;
 }
 
-export function notInRoom(address: string): Refusal {
-  const name = labelOf(address);
+export function notInRoom(name: WhichRoom): Refusal {
+  if (typeof name === 'number') return refuse('room-lost');
   return isConversation(name) ? refuse('not-in-conversation', name.slice(1)) : refuse('not-in-room', name);
 }
 

@@ -8,6 +8,7 @@ import {
   countTo,
   flag,
   listOf,
+  nameOrId,
   type Of,
   oneOf,
   optional,
@@ -113,7 +114,7 @@ const lock = command(
   'lock',
   {
     ...CLAIM_FIELDS,
-    room: withDefault(text, ''),
+    room: withDefault(nameOrId, ''),
     text: withDefault(text, ''),
     leaseMs: withDefault(countTo(MAX_LEASE_MS), 0),
     wait: withDefault(flag, true),

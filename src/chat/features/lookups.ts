@@ -1,6 +1,6 @@
 /** Queries that find rooms and people by IDs which survive a rename. Programs written for Slack address both that way (ADR 59). */
 
-import { count, flag, listOf, optional, text, type ValuesOf } from '../../lib/schema';
+import { count, flag, listOf, nameOrId, optional, text, type ValuesOf } from '../../lib/schema';
 import { noSuchRoom } from '../access/preconditions';
 import { areTogether, mayList, mayRead } from '../access/visibility';
 import { feature, listed, type QueryContext, query } from '../feature';
@@ -8,20 +8,20 @@ import { HOST_ADMIN } from '../ids';
 import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people/people';
-import { addressOf } from '../rooms/address';
+import { nameIn, type WhichRoom } from '../rooms/address';
 import { conversationKey, listenersOf, newRoom, partnersIn } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 const WHICH_ROOM = {
-  room: optional(text),
+  room: optional(nameOrId),
   /** With `room`: the query fails only on a server that has not reached this position. */
   position: optional(count),
   id: optional(count),
   people: optional(listOf(count, MAX_IN_CONVERSATION)),
 };
 
-/** A room that the sender has left has no row. In a row, `people` are the others in a conversation, and commands accept `name`. */
+/** A room that the sender has left has no row. In a row, `people` are the others in a conversation. */
 const ownRooms = query('own-rooms', {
   summary: 'your rooms and conversations with IDs that survive a rename, or the one with a name, an ID or these people',
   args: WHICH_ROOM,
@@ -47,7 +47,7 @@ const ownRooms = query('own-rooms', {
         const room = state.roomsByKey.get(key) ?? newRoom(key, key, { position: 0, newNumber: () => 0 });
         return {
           id: room.id,
-          name: room.id && isConversation(key) ? addressOf({ room: '@', roomId: room.id }) : state.nameFor(person, key),
+          name: state.nameFor(person, key),
           people: isConversation(key) ? partnersIn(key, person).map((one) => state.people.get(one)?.number ?? 0) : [],
           topic: room.topic,
           members: listenersOf(room).length,
@@ -68,8 +68,8 @@ function roomKeysOf(context: QueryContext, sender: Person, which: ValuesOf<typeo
   if (people) return conversationWith(context, people);
   if (id !== undefined) return everJoined(sender, (key) => state.roomsByKey.get(key)?.id === id);
   if (room === undefined) return [...sender.rooms.keys(), ...state.conversations(sender.key)];
-  if (position === undefined) return roomByName(state, sender, room);
-  return position > state.position ? undefined : (roomByName(state, sender, room) ?? []);
+  if (position === undefined) return findOwnRoom(state, sender, room);
+  return position > state.position ? undefined : (findOwnRoom(state, sender, room) ?? []);
 }
 
 function conversationWith(context: QueryContext, numbers: readonly number[]) {
@@ -79,11 +79,11 @@ function conversationWith(context: QueryContext, numbers: readonly number[]) {
   return isKnown && others.length > 0 && others.length === numbers.length ? [key] : undefined;
 }
 
-function roomByName(state: ChatState, sender: Person, name: string) {
+function findOwnRoom(state: ChatState, sender: Person, name: WhichRoom) {
   const resolved = state.resolveRoom(sender.key, name);
-  if (!isConversation(name)) return everJoined(sender, (key) => key === resolved);
+  if (!isConversation(resolved ?? nameIn(name))) return everJoined(sender, (key) => key === resolved);
   // `resolveRoom` knows a conversation only after its first message.
-  const key = state.conversationWith(sender.key, name.slice(1));
+  const key = state.conversationWith(sender.key, name);
   return key === undefined ? undefined : [key];
 }
 

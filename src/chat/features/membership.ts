@@ -1,7 +1,7 @@
 /** Joining and leaving rooms, and who is in them. */
 
 import { firstOf } from '../../lib/first-of';
-import { count, flag, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { count, flag, nameOrId, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
 import {
   mayEnter,
   newRoomKey,
@@ -24,6 +24,7 @@ import { removeStrayBots } from '../people/bot-owners';
 import { isBot, type Person } from '../people/people';
 import { forget } from '../people/temporary-accounts';
 import { refuse } from '../refusals';
+import { nameIn } from '../rooms/address';
 import { listenersOf, type Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 
@@ -60,17 +61,21 @@ export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: 
   return fold(room.name) === fold(roomName(name, state.limits) ?? name) ? undefined : room;
 }
 
-const leave = command('leave', { room: text, text: withDefault(text, '') }, (request, { room: name, text }): Result => {
-  const { application, state, person } = request;
-  const refusal = refuseNote(text, state.limits);
-  if (refusal) return refusal;
-  const room = roomOf(state, person, name);
-  if (!room) return notInRoom(name);
-  const blocked = text === '' ? undefined : refuseInRoom(state, room, person.key);
-  request.emit(room, { kind: 'leave', text: blocked ? '' : text });
-  application.remove(person, room);
-  removeStrayBots(application, [room.key]);
-}).publish('leave a room; text is a parting note');
+const leave = command(
+  'leave',
+  { room: nameOrId, text: withDefault(text, '') },
+  (request, { room: name, text }): Result => {
+    const { application, state, person } = request;
+    const refusal = refuseNote(text, state.limits);
+    if (refusal) return refusal;
+    const room = roomOf(state, person, name);
+    if (!room) return notInRoom(name);
+    const blocked = text === '' ? undefined : refuseInRoom(state, room, person.key);
+    request.emit(room, { kind: 'leave', text: blocked ? '' : text });
+    application.remove(person, room);
+    removeStrayBots(application, [room.key]);
+  },
+).publish('leave a room; text is a parting note');
 
 /** Ends the session. The person stays in their rooms. */
 const close = command('close', {}, ({ application, state, author }): Result => {
@@ -135,7 +140,7 @@ export function formatPerson(row: PersonRow | MemberRow): string {
 
 const names = query('names', {
   summary: 'the members of a room in the order of joining, or the people of a conversation',
-  args: { room: text },
+  args: { room: nameOrId },
   row: MEMBER_ROW,
   abridged: 'away',
   advice: "/whois shows a person's rooms",
@@ -149,10 +154,10 @@ const names = query('names', {
   scope: (context, { room: name }) => {
     const room = readableRoom(context, name);
     // Each other spelling would be one more list to keep up to date, at nobody's expense.
-    return room?.name === name ? `#${room.key}` : undefined;
+    return room && !isConversation(room.key) && nameIn(name, room.name) === room.name ? `#${room.key}` : undefined;
   },
   scans: (context, { room }) => readableRoom(context, room)?.members.length ?? 0,
-  format: (rows, { room }) => listed(`in ${roomLabel(room)}`, rows, formatPerson),
+  format: (rows, { room }) => listed(`in ${roomLabel(nameIn(room))}`, rows, formatPerson),
 });
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };

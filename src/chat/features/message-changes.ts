@@ -1,6 +1,6 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { count, text } from '../../lib/schema';
+import { count, nameOrId, text } from '../../lib/schema';
 import { checkedMessage, notInRoom, refuseResponse, requireStrictModerator } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
@@ -25,36 +25,30 @@ import { refuse } from '../refusals';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-const edit = roomCommand(
-  'edit',
-  { room: text, index: count, text },
-  (request, { room: name, index, text }, room): Result => {
-    const { application, state, person } = request;
-    const found = checkedMessage(request, room, name, index);
-    if ('code' in found) {
-      // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
-      if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
-      return found;
-    }
-    if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
-    const refusal =
-      refuseText(text, state.limits) ??
-      refuseResponse(state, room, person.key) ??
-      refuseCostlyEdit(request, found, text);
-    if (refusal) return refusal;
-    request.emit(room, { kind: 'edit', target: found.index, text });
-    const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
-    state.unerased.addReplaced({
-      room: room.key,
-      index,
-      position: found.position,
-      latest,
-      by: person.number,
-      text,
-      details,
-    });
-  },
-).publish('replace the text of your own message, and erase the earlier text');
+const edit = roomCommand('edit', { room: nameOrId, index: count, text }, (request, { index, text }, room): Result => {
+  const { application, state, person } = request;
+  const found = checkedMessage(request, room, index);
+  if ('code' in found) {
+    // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
+    if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
+    return found;
+  }
+  if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
+  const refusal =
+    refuseText(text, state.limits) ?? refuseResponse(state, room, person.key) ?? refuseCostlyEdit(request, found, text);
+  if (refusal) return refusal;
+  request.emit(room, { kind: 'edit', target: found.index, text });
+  const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
+  state.unerased.addReplaced({
+    room: room.key,
+    index,
+    position: found.position,
+    latest,
+    by: person.number,
+    text,
+    details,
+  });
+}).publish('replace the text of your own message, and erase the earlier text');
 
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
 function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
@@ -71,11 +65,11 @@ function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, t
 }
 
 /** Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
-const deleteMessage = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
+const deleteMessage = command('delete', { room: nameOrId, index: count }, (request, { room: name, index }): Result => {
   const { state, person } = request;
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
   if (!room || !mayRead(state, person.key, room.key)) return notInRoom(name);
-  const found = checkedMessage(request, room, name, index);
+  const found = checkedMessage(request, room, index);
   if ('code' in found) return found;
   if (found.author !== person.number) {
     if (isConversation(room.key) || room.key === AUDIT_ROOM) return refuse('not-author', 'delete', found.index);

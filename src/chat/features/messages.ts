@@ -1,10 +1,19 @@
 /** Messages in rooms, and direct messages. */
 
-import { checked, count, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
+import { checked, count, flag, nameOrId, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
+import {
+  noSuchMessage,
+  notInRoom,
+  refuseInRoom,
+  refuseMuted,
+  refuseResponse,
+  refuseRoom,
+  roomOf,
+  type Sender,
+} from '../access/preconditions';
 import { type Application, roomOfKey } from '../application';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
-import { ALERT_SENDER } from '../ids';
+import { ALERT_SENDER, Name } from '../ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { Attachment } from '../messages/attachments';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../messages/replies';
@@ -13,8 +22,8 @@ import { isConversation, nicksIn } from '../names';
 import { MENTION_DETAILS } from '../notifications/notified';
 import { isBot, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
-import { parseAddress } from '../rooms/address';
-import { conversationOf, type EditableRoom, type Room } from '../rooms/rooms';
+import { nameIn, type WhichRoom } from '../rooms/address';
+import { conversationOf, type Room } from '../rooms/rooms';
 import type { EditableSession } from '../sessions/sessions';
 import type { ChatState } from '../state/state';
 
@@ -35,10 +44,24 @@ const DETAILS = {
   ...MENTION_DETAILS,
 };
 
-/** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
-export const Say = typed('say', { room: text, text, kind: MessageKind, tags, ...REPLY_FIELDS });
+/** The client-side form of a message to a room or conversation. On the wire, consecutive ones are batched into one command. */
+export const Say = typed('say', {
+  room: nameOrId,
+  text,
+  kind: MessageKind,
+  tags,
+  ...REPLY_FIELDS,
+  /** If `room` is an ID: the name that the author saw, under which a restarted client shows the post. Servers ignore it. */
+  roomName: optional(Name),
+});
 
-const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, ...REPLY_FIELDS };
+const MESSAGES_FIELDS = {
+  room: nameOrId,
+  texts: textsTo(MAX_GROUP_COMMANDS),
+  kind: MessageKind,
+  tags,
+  ...REPLY_FIELDS,
+};
 /** A batch of messages. Each text has its own sequence number and result, so apply.ts handles this command specially. */
 const Messages = checked(
   { ...typed('messages', MESSAGES_FIELDS), type: 'messages' } as const,
@@ -47,36 +70,12 @@ const Messages = checked(
 );
 export type Messages = Of<typeof Messages>;
 
-/** A direct message to one person, or to several (`bob,carol`). The recipients need not be online. */
-const direct = command(
-  'direct',
-  { nick: text, text, kind: MessageKind, tags, ...REPLY_FIELDS },
-  (request, sent): Result => {
-    const { state, person } = request;
-    const refusal =
-      refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
-    if (refusal) return refusal;
-    const key = conversationFor(state, person, sent.nick);
-    if (typeof key !== 'string') return key;
-    const other = refuseRoom(state, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
-    if (other) return other;
-    state.edit(request.author.session).messages += 1;
-    const room = roomOfKey(state, key, key, person);
-    return request.emit(room, { ...sent, ...replyIn(room, sent) });
-  },
-);
-
 /** Sends IRC tags without a message (TAGMSG) to a room or to `@nick`. Only IRC clients receive them. */
-const sendTags = command('tags', { room: text, text }, (request, { room: name, text }): Result => {
+const sendTags = command('tags', { room: nameOrId, text }, (request, { room: which, text }): Result => {
   const { state, person } = request;
-  const isDirect = isConversation(name);
-  const key = isDirect ? conversationFor(state, person, name.slice(1)) : undefined;
-  if (typeof key === 'object') return key;
-  const refusal =
-    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
-  if (refusal) return refusal;
-  const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
-  if (!room) return notInRoom(name);
+  const key = refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? destinationOf(state, person, which);
+  if (typeof key !== 'string') return key;
+  const room = roomOfKey(state, key, key, person);
   return refuseInRoom(state, room, person.key) ?? request.emit(room, { kind: 'tags', text });
 });
 
@@ -92,7 +91,7 @@ const conversations = query('conversations', {
 });
 
 export const messages = feature({
-  commands: [Messages, direct, sendTags],
+  commands: [Messages, sendTags],
   events: [
     messageKind('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
     messageKind('action', 'posted', DETAILS),
@@ -113,9 +112,9 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
 type ReplyFields = Pick<Messages, 'tags' | 'target' | 'inRoom'>;
 
 /** Refuses a reply to a nonexistent message. Replies with IRC tags are exempt, as an IRC client may cite any message ID. */
-export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: ReplyFields): Result {
-  const { messages = 0 } = room ?? {};
-  return target > messages && tags === undefined ? refuse('no-such-message', name, messages, target) : undefined;
+export function refuseTarget(sender: Sender, key: string, { tags, target }: ReplyFields): Result {
+  if (target === undefined || tags !== undefined) return undefined;
+  return target > (sender.state.roomsByKey.get(key)?.messages ?? 0) ? noSuchMessage(sender, key, target) : undefined;
 }
 
 /** The fields that make a message a reply; none if its target does not exist. */
@@ -124,21 +123,33 @@ function replyIn(room: Room | undefined, sent: ReplyFields) {
   return { target, threadOnly: target === undefined ? undefined : !sent.inRoom };
 }
 
+/** The key of the room or conversation that a post is for, or a refusal. A conversation need not exist yet. */
+export function destinationOf(state: ChatState, person: Person, which: WhichRoom): string | Refusal {
+  if (!isConversation(nameIn(which))) {
+    const room = roomOf(state, person, which);
+    if (room) return room.key;
+    if (typeof which === 'string') return notInRoom(which);
+  }
+  if (person.role === 'webhook') return refuse('webhook-only-posts');
+  const key = refuseMuted(state, person.key) ?? conversationFor(state, person, which);
+  return typeof key === 'string' ? (refuseRoom(state, key, person) ?? key) : key;
+}
+
 /**
  * The key of the conversation with these people, or a refusal. Removed accounts and webhooks cannot read: a new conversation may
  * include none of them, and an existing one needs at least one recipient who can read.
  */
-export function conversationFor(state: ChatState, { key, role, rooms }: Person, named: string): string | Refusal {
+function conversationFor(state: ChatState, { key, role, rooms }: Person, which: WhichRoom): string | Refusal {
   const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isWebhook(one);
-  const { room: label, roomId } = parseAddress(`@${named}`);
-  const nicks = nicksIn(label);
-  const found = state.conversationWith(key, named);
+  const found = state.conversationWith(key, which);
+  if (typeof which === 'number' && found === undefined) return notInRoom(which);
+  const nicks = typeof which === 'string' ? nicksIn(which) : [];
   const people = found === undefined ? [] : conversationOf(found);
   if (people.includes(ALERT_SENDER)) return refuse('recipient-sends-alerts', state.nickOf(ALERT_SENDER));
   // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
   const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
   if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))
-    return refuse('unknown-to-guest', label.slice(1) || named);
+    return refuse('unknown-to-guest', nicks.join());
   if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION)
     return refuse('group-too-large', MAX_IN_CONVERSATION);
   const isOngoing = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
@@ -149,10 +160,8 @@ export function conversationFor(state: ChatState, { key, role, rooms }: Person, 
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));
   if (temporary) return refuse('group-needs-members', temporary.nick);
   if (found !== undefined && (isOngoing || people.every(isReading))) return found;
-  if (label === '@' && roomId) return refuse('no-such-conversation', named);
-  if (roomId && nicks.every((one) => isReading(state.nicks.holderOf(one) ?? '')))
-    return refuse('nick-reassigned', nicks.join());
-  const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
+  const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? ''));
+  if (nick === undefined) return refuse('conversation-ended');
   const other = state.personNamed(nick);
   if (!other) return refuse('no-such-nick', nick);
   return refuse(other.state === 'removed' ? 'recipient-gone' : 'recipient-is-webhook', other.nick);
@@ -176,25 +185,27 @@ export function applyMessages(
   const { state } = application;
   const { texts, kind } = messages;
   const person = state.people.get(session.person) as Person;
-  const room = roomOf(state, person, messages.room);
+  const key = destinationOf(state, person, messages.room);
+  const room = typeof key === 'string' ? state.roomsByKey.get(key) : undefined;
   const bot = isBot(person) || undefined;
   const { target, threadOnly } = replyIn(room, messages);
   const hasDetails = messages.tags || bot || threadOnly !== undefined;
   const details = hasDetails ? JSON.stringify({ tags: messages.tags, bot, threadOnly }) : undefined;
   const post = (from: number, to: number): MessagesResult => {
     const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
-    application.addRun(room as EditableRoom, author, kind, texts.slice(from, to), target, details);
+    const destination = roomOfKey(state, key as string, key as string, person);
+    application.addRun(destination, author, kind, texts.slice(from, to), target, details);
     session.messages += to - from;
     return { count: to - from };
   };
   const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
   const refuseAll = () =>
     refuseTags(messages.tags, state.limits) ??
-    (room
-      ? (refuseTarget(room, messages.room, messages) ?? refuseSender(state, room, person.key))
-      : notInRoom(messages.room));
+    (typeof key === 'string'
+      ? (refuseTarget({ state, person }, key, messages) ?? (room && refuseSender(state, room, person.key)))
+      : key);
   // Fast path: most batches are valid as a whole.
-  if (room && texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];
+  if (texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];
   const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuseAll());
   const results: MessagesResult[] = [];
   let from = 0;

@@ -1,12 +1,13 @@
 /** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
-import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
-import { invitedTo, requireAdmin, roomOf } from '../access/preconditions';
+import { type Fields, flag, nameOrId, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { invitedTo, notInRoom, requireAdmin, roomOf } from '../access/preconditions';
 import type { Request } from '../application';
 import { command, feature, messageKind, type Result } from '../feature';
 import { refuseNote, withReason } from '../messages/text';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../people/bot-owners';
 import { findPerson, findPresent } from '../people/nicks';
 import { type Refusal, refuse } from '../refusals';
+import { nameIn } from '../rooms/address';
 import type { EditableRoom } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { actorEvent, findIn } from './room-options';
@@ -33,10 +34,11 @@ export function adminCommand<const Type extends string, const Described extends 
 
 const kickAnywhere = adminCommand(
   'kick',
-  { room: text, who: text, text: reason },
+  { room: nameOrId, who: text, text: reason },
   (request, { room: name, who, text }): AdminResult => {
-    const room = roomOf(request.state, request.person, name) ?? anyRoom(request.state, name);
-    return room ? removeFrom(request, room, who, text) : refuse('unknown-room', name);
+    const room = roomOf(request.state, request.person, name) ?? anyRoom(request.state, nameIn(name));
+    if (room) return removeFrom(request, room, who, text);
+    return typeof name === 'string' ? refuse('unknown-room', name) : notInRoom(name);
   },
 );
 

@@ -6,13 +6,14 @@
  */
 
 import { counted } from '../../lib/format';
-import { count, countFrom, record, text } from '../../lib/schema';
+import { count, countFrom, nameOrId, record, text } from '../../lib/schema';
 import { budgetOf, checkedMessage, messageIn, noSuchRoom, readableRoom, refuseInRoom } from '../access/preconditions';
 import type { Request } from '../application';
 import { aboutMessage, event, feature, query, type Result, roomCommand } from '../feature';
 import { isConversation, roomLabel } from '../names';
 import { isExempt, usedByBudget } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
+import { nameIn } from '../rooms/address';
 import type { Room } from '../rooms/rooms';
 import { messageKey, table } from '../state/table';
 
@@ -35,11 +36,11 @@ export const Pins = table('pins', {
   deleteOn: { personErased: ['author', 'by'] },
 });
 
-const MESSAGE = { room: text, index: count };
+const MESSAGE = { room: nameOrId, index: count };
 
-const pin = roomCommand('pin', MESSAGE, (request, { room: name, index }, room): Result => {
+const pin = roomCommand('pin', MESSAGE, (request, { index }, room): Result => {
   const { state, person } = request;
-  const message = refusePinner(request, room) ?? checkedMessage(request, room, name, index);
+  const message = refusePinner(request, room) ?? checkedMessage(request, room, index);
   if ('code' in message) return message;
   if (state.table(Pins).has(messageKey(message))) return undefined;
   const refusal = refuseOneMore(request, room);
@@ -49,8 +50,8 @@ const pin = roomCommand('pin', MESSAGE, (request, { room: name, index }, room): 
 }).publish('pin a message in its room; pinning it again has no effect');
 
 /** The event is emitted even without a pin: erasing a person erases their `unpin` events, which can leave a message marked as pinned. */
-const unpin = roomCommand('unpin', MESSAGE, (request, { room: name, index }, room): Result => {
-  const target = refusePinner(request, room) ?? messageIn(room, name, index);
+const unpin = roomCommand('unpin', MESSAGE, (request, { index }, room): Result => {
+  const target = refusePinner(request, room) ?? messageIn(request, room, index);
   if (typeof target !== 'number') return target;
   request.state.table(Pins).delete(messageKey({ room: room.key, index: target }));
   return request.emit(room, { kind: 'unpin', target });
@@ -88,16 +89,16 @@ const unpinned = event('unpin', {
 
 const list = query('pins', {
   summary: 'the pinned messages of a room, the latest pin first',
-  args: { room: text },
+  args: { room: nameOrId },
   row: { index: count },
   answer: (context, { room: name }) => {
     const room = readableRoom(context, name);
     // A conversation does not exist before its first message.
-    if (!room) return isConversation(name) ? [] : noSuchRoom(name);
+    if (!room) return isConversation(nameIn(name)) ? [] : noSuchRoom(name);
     const pins = context.state.table(Pins).ofRoom(room.key);
     return pins.map(({ index }) => ({ index })).reverse();
   },
-  format: ({ length }, { room }) => [`${roomLabel(room)} has ${counted(length, 'pinned message')}`],
+  format: ({ length }, { room }) => [`${roomLabel(nameIn(room))} has ${counted(length, 'pinned message')}`],
 });
 
 export const pins = feature({

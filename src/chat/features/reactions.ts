@@ -1,6 +1,6 @@
 /** Reactions: an emoji or a short word below a message. */
 import { counted } from '../../lib/format';
-import { count, flag, text, textTo, withDefault } from '../../lib/schema';
+import { count, flag, nameOrId, textTo, withDefault } from '../../lib/schema';
 import { messageIn, refuseResponse } from '../access/preconditions';
 import { event, feature, type Happened, type Result, roomCommand } from '../feature';
 import { refuseText } from '../messages/text';
@@ -27,10 +27,10 @@ const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) }
 
 const react = roomCommand(
   'react',
-  { room: text, index: count, ...REACTION },
-  (request, { room: name, index, emoji, on }, room): Result => {
+  { room: nameOrId, index: count, ...REACTION },
+  (request, { index, emoji, on }, room): Result => {
     const { state, person } = request;
-    const target = messageIn(room, name, index);
+    const target = messageIn(request, room, index);
     if (typeof target !== 'number') return target;
     if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
     return (

@@ -1,5 +1,5 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
-import { count, flag, text } from '../../lib/schema';
+import { count, flag, nameOrId } from '../../lib/schema';
 import {
   notInRoom,
   refuseInRoom,
@@ -16,7 +16,7 @@ import type { EditableRoom } from '../rooms/rooms';
 /** Sets a room's retention; 0 keeps everything. If that would delete messages, it is refused without `confirmed`. */
 const retain = command(
   'retain',
-  { room: text, ageMs: count, confirmed: flag },
+  { room: nameOrId, ageMs: count, confirmed: flag },
   (request, { room: name, ageMs, confirmed }): Result => {
     const { application, state, person, author } = request;
     const room = roomOf(state, person, name);

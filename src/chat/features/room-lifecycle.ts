@@ -1,7 +1,7 @@
 /** Renaming and deleting rooms, and suggestions for a mistyped room name. Archiving is a room option (room-options.ts). */
 
 import { counted } from '../../lib/format';
-import { flag, text, withDefault } from '../../lib/schema';
+import { flag, nameOrId, text, withDefault } from '../../lib/schema';
 import { notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../access/preconditions';
 import { mayList, mayRead } from '../access/visibility';
 import type { Request } from '../application';
@@ -12,6 +12,7 @@ import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people/people';
 import type { Action } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
+import type { WhichRoom } from '../rooms/address';
 import { endOf } from '../rooms/retention';
 import { type EditableRoom, namesOf } from '../rooms/rooms';
 
@@ -19,7 +20,7 @@ const MAX_SUGGESTED = 3;
 
 const rename = command(
   'rename-room',
-  { room: text, name: text },
+  { room: nameOrId, name: text },
   (request, { room: named, name: requested }): Result => {
     const { application, state, author } = request;
     const room = ownRoom(request, named, 'rename-room');
@@ -44,7 +45,7 @@ const rename = command(
 
 const deleteRoom = command(
   'delete-room',
-  { room: text, confirmed: withDefault(flag, false) },
+  { room: nameOrId, confirmed: withDefault(flag, false) },
   (request, requested): Result => {
     const { application, state, author } = request;
     const room = ownRoom(request, requested.room, 'delete-room');
@@ -67,7 +68,7 @@ const deleteRoom = command(
 ).publish('delete a room; one that has messages needs confirmed, and the refusal says how many');
 
 /** The room that a command names, if the sender is in it and may rename or delete it. */
-function ownRoom({ state, person }: Request, name: string, what: Action): EditableRoom | Refusal {
+function ownRoom({ state, person }: Request, name: WhichRoom, what: Action): EditableRoom | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
   return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what) ?? room;

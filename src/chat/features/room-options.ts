@@ -5,7 +5,7 @@
  * before that.
  */
 
-import { count, flag, listOf, text, withDefault } from '../../lib/schema';
+import { count, flag, listOf, nameOrId, text, withDefault } from '../../lib/schema';
 import {
   invitedTo,
   mayManageBot,
@@ -34,6 +34,7 @@ import { dropForgotten } from '../people/temporary-accounts';
 import { leaksToInviter } from '../quotas/allowances';
 import type { Action } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
+import type { WhichRoom } from '../rooms/address';
 import { retentionText } from '../rooms/retention';
 import {
   conversationKey,
@@ -71,7 +72,7 @@ const TABLES = {
 /** Declares a command that adds a person to a room's moderators or muted people, or with `on: false` removes them. */
 function changeList<Type extends keyof typeof TABLES>(type: Type) {
   const { list, what, kinds } = TABLES[type];
-  return command(type, { room: text, who: text, on }, (request, change): Result => {
+  return command(type, { room: nameOrId, who: text, on }, (request, change): Result => {
     const { application, state, author } = request;
     const found = findIn(request, change, what);
     if ('code' in found) return found;
@@ -98,7 +99,7 @@ const silence = changeList('silence').publish('mute somebody in one room; on: fa
 
 const setRoomOption = command(
   'set-room-option',
-  { room: text, option: RoomOption, on },
+  { room: nameOrId, option: RoomOption, on },
   (request, { room: name, option, on }): Result => {
     const { application, state, person } = request;
     const room = roomOf(state, person, name);
@@ -149,17 +150,17 @@ function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOpti
 
 const inviteToRoom = command(
   'invite-to-room',
-  { room: text, nick: text },
+  { room: nameOrId, nick: text },
   (request, { room, nick }): Result => letIn(request, room, nick, false),
 ).publish('invite somebody into a room by a direct message; a bot or guest is added at once');
 
 const addToRoom = command(
   'add-to-room',
-  { room: text, nick: text },
+  { room: nameOrId, nick: text },
   (request, { room, nick }): Result => letIn(request, room, nick, true),
 ).publish('add somebody to a room without asking them; where that is not allowed, they are invited');
 
-function letIn(request: Request, name: string, nick: string, isAdding: boolean): Result {
+function letIn(request: Request, name: WhichRoom, nick: string, isAdding: boolean): Result {
   const { application, state, person } = request;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
@@ -315,7 +316,7 @@ export const roomOptions = feature({
 /** Resolves the room and the person that a command names. Refuses unless the sender may moderate that room. */
 export function findIn(
   { state, person }: Request,
-  { room: name, who }: { readonly room: string; readonly who: string },
+  { room: name, who }: { readonly room: WhichRoom; readonly who: string },
   what: Action,
 ): { readonly room: EditableRoom; readonly key: PersonKey } | Refusal {
   const room = roomOf(state, person, name);

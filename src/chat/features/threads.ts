@@ -1,7 +1,8 @@
 /** Who follows a thread, and how far they have read it. A thread is a root message and its replies (ADR 51). */
 
 import { lowest } from '../../lib/binary-search';
-import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
+import { count, flag, listOf, nameOrId, type Of, record, text, withDefault } from '../../lib/schema';
+import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import { command, feature, listed, query, type Result, roomCommand } from '../feature';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
@@ -9,7 +10,6 @@ import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { isBot, type Person } from '../people/people';
 import { evictFairly } from '../quotas/fair-share';
-import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { type Tables, table } from '../state/table';
 import { changeMarker } from './read-markers';
@@ -135,10 +135,10 @@ export function unreadReplies(state: ChatState, reader: Reader, ignored: readonl
 
 const follow = roomCommand(
   'follow',
-  { room: text, index: count, on: withDefault(flag, true) },
-  (request, { room: name, index, on }, room): Result => {
+  { room: nameOrId, index: count, on: withDefault(flag, true) },
+  (request, { index, on }, room): Result => {
     const { application, state, person, resolved } = request;
-    if (index === 0 || index > room.messages) return refuse('no-such-message', name, room.messages, index);
+    if (index === 0 || index > room.messages) return noSuchMessage(request, room.key, index);
     const thread = { room: room.key, root: resolved[0]?.thread?.root ?? index };
     touchThread(state, thread);
     const known = readerOf(state, thread, person.number);
@@ -148,7 +148,7 @@ const follow = roomCommand(
   },
 ).publish('follow the thread of a message, whose earlier replies count as read; on: false unfollows it');
 
-const readThread = command('read-thread', { room: text, root: count, index: count }, (request, sent): Result => {
+const readThread = command('read-thread', { room: nameOrId, root: count, index: count }, (request, sent): Result => {
   const { application, state, person } = request;
   return changeMarker(request, sent, ({ room, index }) => {
     const [{ root }, { number }, readers] = [sent, person, state.table(ThreadReaders)];

@@ -1,11 +1,11 @@
 /** The topic of a room. */
-import { text } from '../../lib/schema';
+import { nameOrId, text } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../access/preconditions';
 import { command, event, feature, type Result } from '../feature';
 import { TOPIC } from '../messages/erasure';
 import { refuseNote } from '../messages/text';
 
-const setTopic = command('topic', { room: text, text }, (request, { room: name, text }): Result => {
+const setTopic = command('topic', { room: nameOrId, text }, (request, { room: name, text }): Result => {
   const { state, person } = request;
   const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;

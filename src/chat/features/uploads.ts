@@ -4,17 +4,21 @@
  * much of it has arrived, and which message it is attached to. The bytes are in the history.
  */
 
-import { bytes, count, countFrom, flag, type Of, oneOf, optional, record, text, textTo, typed } from '../../lib/schema';
 import {
-  ANONYMOUS_BUDGET,
-  budgetOf,
-  notInRoom,
-  refuseInRoom,
-  refuseMuted,
-  refuseResponse,
-  refuseRoom,
-  roomOf,
-} from '../access/preconditions';
+  bytes,
+  count,
+  countFrom,
+  flag,
+  nameOrId,
+  type Of,
+  oneOf,
+  optional,
+  record,
+  text,
+  textTo,
+  typed,
+} from '../../lib/schema';
+import { ANONYMOUS_BUDGET, budgetOf, refuseInRoom, refuseMuted, refuseResponse } from '../access/preconditions';
 import { type Application, type Request, roomOfKey } from '../application';
 import { command, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
@@ -27,10 +31,11 @@ import { isConversation } from '../names';
 import type { Person } from '../people/people';
 import { isExempt, usedByBudget } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
+import type { WhichRoom } from '../rooms/address';
 import { ANONYMOUS_SHARE } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { table } from '../state/table';
-import { conversationFor, refuseTarget } from './messages';
+import { destinationOf, refuseTarget } from './messages';
 
 /** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
@@ -110,14 +115,14 @@ function releaseUploads(state: ChatState, accounts: ReadonlySet<PersonKey>): voi
 /** Begins an upload. `room`: where the file will be posted; '' if not known yet. A preview larger than one chunk is omitted. */
 const upload = command(
   'upload',
-  { secret: FileId, room: text, bytes: count, previewBytes: count },
+  { secret: FileId, room: nameOrId, bytes: count, previewBytes: count },
   (request, { secret, room, bytes, previewBytes }): Result => {
     const { application, state, person } = request;
     const id = idOfSecret(secret);
     // Accept a duplicate. No event confirms this command, so a client that lost its session sends it again.
     if (state.table(Files).get(id)) return undefined;
     const size = { bytes, previewBytes: previewBytes <= state.limits.fileChunkBytes ? previewBytes : 0 };
-    const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
+    const where = room === '' ? refuseMuted(state, person.key) : fileDestination(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
     if (!state.unerased.hasCapacityForFile) return refuse('too-many-deleted-files');
@@ -138,7 +143,7 @@ const cancelUpload = command('cancel-upload', { file: FileId }, ({ state, person
 const share = command(
   'share',
   {
-    room: text,
+    room: nameOrId,
     file: FileId,
     name: textTo(MAX_NAME_UNITS),
     text,
@@ -152,14 +157,14 @@ const share = command(
     const found = uploadOf(state, person, sent.file);
     const file = found && isWhole(found) ? found : undefined;
     if (!file && !sent.isLink) return refuse('no-upload');
-    const key = destinationOf(request, sent.room);
+    const key = fileDestination(request, sent.room);
     if (typeof key !== 'string') return key;
     const text = sent.text || safeName(sent.name);
     const threadOnly = sent.target === undefined ? undefined : !sent.inRoom;
     const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
     const refusal =
       refuseText(text, state.limits) ??
-      refuseTarget(state.roomsByKey.get(key), sent.room, sent) ??
+      refuseTarget(request, key, sent) ??
       (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), person.key));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
@@ -240,15 +245,10 @@ function shareOf(person: Person | undefined): string {
 }
 
 /** The key of the room or conversation, if the person may post there. The conversation need not exist yet. */
-function destinationOf({ state, person }: Request, name: string): string | Refusal {
-  const muted = refuseMuted(state, person.key);
-  if (muted) return muted;
-  if (isConversation(name)) {
-    const key = conversationFor(state, person, name.slice(1));
-    return typeof key === 'string' ? (refuseRoom(state, key, person) ?? key) : key;
-  }
-  const room = roomOf(state, person, name);
-  return room ? (refuseResponse(state, room, person.key) ?? room.key) : notInRoom(name);
+function fileDestination({ state, person }: Request, which: WhichRoom): string | Refusal {
+  const key = refuseMuted(state, person.key) ?? destinationOf(state, person, which);
+  const room = typeof key === 'string' ? state.roomsByKey.get(key) : undefined;
+  return (room && refuseResponse(state, room, person.key)) ?? key;
 }
 
 /** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */

@@ -1,5 +1,6 @@
 /** How clients and servers refer to a room whose name may change (ADR 66). */
 
+/** The room that an event or a row is about. */
 export interface RoomRef {
   /** The room's name. For a direct conversation, `@` and the nicks of the other people: `@bob,carol`. */
   readonly room: string;
@@ -7,18 +8,15 @@ export interface RoomRef {
   readonly roomId?: number | undefined;
 }
 
-/** What a command or query takes in place of a name, such as `dev#17` or `@bob#18`. The ID decides, and the name is only a label. */
-export function addressOf({ room, roomId }: RoomRef): string {
-  return roomId ? `${parseAddress(room).room}#${roomId}` : room;
-}
+/** The room that a command or query is about: its name or its ID. */
+export type WhichRoom = string | number;
 
-export function parseAddress(address: string): RoomRef {
-  const suffix = /(?!^)#(\d{1,16})$/.exec(address);
-  return suffix ? { room: address.slice(0, suffix.index), roomId: Number(suffix[1]) } : { room: address };
-}
+/** A command or query as users and programs write it, with the name of its room. */
+export type ByName<Request> = Request extends { readonly room: WhichRoom }
+  ? Request & { readonly room: string }
+  : Request;
 
-/** An address as people see it: without the ID, unless it has no name. */
-export function labelOf(address: string): string {
-  const { room } = parseAddress(address);
-  return room === '@' ? address : room;
+/** The name by which a request refers to its room, or `fallback` if it gives the ID, which means nothing to a reader. */
+export function nameIn(which: WhichRoom, fallback = ''): string {
+  return typeof which === 'string' ? which : fallback;
 }

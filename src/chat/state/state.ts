@@ -7,7 +7,7 @@ import { invariant } from '../../lib/assert';
 import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from '../names';
 import { type Membership, ONGOING } from '../people/people';
-import { parseAddress } from '../rooms/address';
+import type { WhichRoom } from '../rooms/address';
 import { type Mark, unpackMarks } from '../rooms/retention';
 import {
   conversationKey,
@@ -157,10 +157,14 @@ export class ChatState extends PeopleState {
     return room ? Math.max(room.floor.position, room.since) : 0;
   }
 
-  /** The key of the person's conversation with these nicks (`bob,carol`), even if it is new; undefined if a nick or ID is unknown. */
-  conversationWith(person: PersonKey, named: string): string | undefined {
-    if (parseAddress(`@${named}`).roomId) return this.resolveRoom(person, `@${named}`);
-    const nicks = nicksIn(`@${named}`);
+  /** The key of the person's conversation with these nicks (`@bob,carol`), even if it is new; undefined if a nick or ID is unknown. */
+  conversationWith(person: PersonKey, which: WhichRoom): string | undefined {
+    // The HTTP API takes only texts, so programs write a conversation's ID as `@#4071`.
+    if (typeof which === 'number' || which.startsWith('@#')) {
+      const key = this.resolveRoom(person, typeof which === 'number' ? which : Number(which.slice(2)));
+      return isConversation(key ?? '') ? key : undefined;
+    }
+    const nicks = nicksIn(which);
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
     if (others.length === nicks.length) return conversationKey(person, ...others);
     // A name that is nobody's nick is valid only if it is a placeholder, such as `_1a2b3c4d` for a deleted account.
@@ -198,13 +202,12 @@ export class ChatState extends PeopleState {
     return [...this.roomTable.keys('option', 'auto-join')].sort();
   }
 
-  /** Resolves `lobby`, `#lobby`, `@bob` or an address, as sent by this person, to a room key; undefined if there is no such room. */
-  resolveRoom(person: PersonKey, name: string): string | undefined {
-    const { roomId } = parseAddress(name);
-    if (roomId) {
+  /** Resolves `lobby`, `#lobby`, `@bob` or an ID, as sent by this person, to a room key; undefined if there is no such room. */
+  resolveRoom(person: PersonKey, name: WhichRoom): string | undefined {
+    if (typeof name === 'number') {
       // IDs can be guessed, so they find only the person's own rooms.
-      const key = this.roomTable.first('id', roomId)?.key ?? '';
-      const own = isConversation(name) ? this.roomTable.keys('participant', person) : this.people.get(person)?.rooms;
+      const key = this.roomTable.first('id', name)?.key ?? '';
+      const own = isConversation(key) ? this.roomTable.keys('participant', person) : this.people.get(person)?.rooms;
       return own?.has(key) ? key : undefined;
     }
     if (name !== AUDIT_ROOM && !isConversation(name)) {
@@ -212,7 +215,7 @@ export class ChatState extends PeopleState {
       // For a guest no other room exists, so that not even the cost of a lookup reveals one.
       return this.isGuest(person) && !this.people.get(person)?.rooms.has(key ?? '') ? undefined : key;
     }
-    const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name.slice(1));
+    const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name);
     return key !== undefined && this.roomsByKey.has(key) ? key : undefined;
   }
 

@@ -48,10 +48,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   const room = bareRoom(flags.room);
   await withUserSession(target, flags, 'chat', async (user) => {
     const { session, done } = user;
-    const message = { text, kind: 'message' } as const;
-    const command: Command = isConversation(room)
-      ? { type: 'direct', nick: room.slice(1), ...message }
-      : { type: 'say', room, ...message };
+    const command: Command = { type: 'say', room, text, kind: 'message' };
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
     const { position, ...sent } = file ? await send(user, { ...file, room, text }) : await done(session.post(command));
     const url = file && 'id' in sent && { url: session.linkTo({ id: sent.id, name: file.name }) };

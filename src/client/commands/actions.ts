@@ -5,19 +5,20 @@ import type { MessageKind } from '../../chat/features/messages';
 import type { PictureUse } from '../../chat/features/pictures';
 import { isConversation } from '../../chat/names';
 import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/queries';
+import type { ByName } from '../../chat/rooms/address';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
 
 /** The result of parsing one line of input. */
 export type Action =
   /** Post a command to the log. */
-  | { readonly type: 'command'; readonly command: Command }
+  | { readonly type: 'command'; readonly command: ByName<Command> }
   /** Post several commands, each of which succeeds or fails by itself. */
-  | { readonly type: 'commands'; readonly commands: readonly Command[] }
+  | { readonly type: 'commands'; readonly commands: readonly ByName<Command>[] }
   /** Switch to a room that is open, or to a conversation. */
   | { readonly type: 'switch'; readonly room: string }
   /** Send a query to the server. */
-  | { readonly type: 'query'; readonly query: Query }
+  | { readonly type: 'query'; readonly query: ByName<Query> }
   /** Retry or cancel the user's posts. `which`: '' for the last one, `all`, or a number counted back from the last one. */
   | { readonly type: 'retry' | 'cancel'; readonly which: string }
   /** Show help. `about`: the name of a command, `admins` for the admin commands, or '' for all other commands. */
@@ -53,11 +54,10 @@ export const JOIN_FIRST = 'join a room first: /join NAME';
 /** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
 export function say(room: string, text: string, kind: MessageKind, target?: number, alsoInRoom = false): Action {
   const content = { text, kind, ...(target !== undefined && { target, ...(alsoInRoom && { inRoom: true }) }) };
-  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...content });
   return inRoom(room, (name) => post({ type: 'say', room: name, ...content }));
 }
 
-export function post(command: Command): Action {
+export function post(command: ByName<Command>): Action {
   return { type: 'command', command };
 }
 
@@ -65,7 +65,7 @@ export function invite(invitation: Invitation): Action {
   return { type: 'invite', invitation };
 }
 
-export function sendQuery(query: Query): Action {
+export function sendQuery(query: ByName<Query>): Action {
   return { type: 'query', query };
 }
 

@@ -3,6 +3,7 @@
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { clipped } from '../../chat/messages/text';
 import { PUBLIC_QUERIES } from '../../chat/queries';
+import type { ByName } from '../../chat/rooms/address';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, queryRows, say, sendQuery } from './actions';
 import { BOTS_JSON } from './bots-and-locks';
@@ -90,11 +91,11 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ),
   jsonForm('command', { text, room: optional(text) }, ({ text }, room) => parseInput(text, room, 'json')),
   ...PUBLIC_COMMANDS.map(({ type, fields }) =>
-    jsonForm(type, fields, (values) => post({ type, ...values } as Command)),
+    jsonForm(type, fields, (values) => post({ type, ...values } as ByName<Command>)),
   ),
   ...PUBLIC_QUERIES.map(({ what, args }) =>
     // A query that requires a room is about the current one by default.
-    args.room === text
+    args.room?.holds.kind === 'text'
       ? jsonForm(what, { ...args, room: optional(text) }, (values, room) => queryRows(what, { ...values, room }))
       : jsonForm(what, args, (values) => queryRows(what, values)),
   ),

@@ -1,6 +1,7 @@
 /** Slash commands that query the servers: about people, rooms, past messages, and the cluster itself. */
 
 import { AUDIT_ROOM } from '../../chat/names';
+import type { ByName } from '../../chat/rooms/address';
 import { count, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
 import { bareNick, inRoom, problem, queryRows, sendQuery, window } from './actions';
@@ -77,7 +78,7 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
   },
 ];
 
-export function searchFor(text: string, before = 0): Query {
+export function searchFor(text: string, before = 0): ByName<Query> {
   return { type: 'search', room: '', text, before, limit: DEFAULT_FOUND };
 }
 

@@ -49,8 +49,8 @@ export function withTargetMessage(
       ? post({ ...command, index })
       : problem(`none of the loaded messages is yours; give the number of one: /${command.type} #12`);
   }
-  if (command.type !== 'say' && command.type !== 'direct') return action;
-  const room = command.type === 'say' ? command.room : `@${command.nick}`;
+  if (command.type !== 'say') return action;
+  const { room } = command;
   if (command.target === 0) return anyIn(room, (target) => post({ ...command, target }));
   if (!isCorrection(typed)) return action;
   const { isPosting, lastOwn } = messagesIn(room);

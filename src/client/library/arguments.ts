@@ -1,6 +1,6 @@
 /** Validates arguments at run time, as callers may not use TypeScript, and builds commands. Throws SynodError `bad-option`. */
 import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/commands';
-import { isConversation } from '../../chat/names';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { fromJson, SchemaError } from '../../lib/schema';
 import type { ChatCommand, PostOptions } from './chat';
 import { SynodError } from './error';
@@ -22,12 +22,11 @@ export function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
 }
 
-export function messageCommandOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say' | 'direct'> {
+export function messageCommandOf(room: WhichRoom, text: string, options: PostOptions = {}): CommandOf<'say'> {
   const { target, inRoom, isNotice } = options;
-  checkTexts({ room, text });
+  checkTexts({ text });
   if (target !== undefined) checkNumber('target', target, 1);
-  const message = { text, kind: isNotice ? 'notice' : 'message', target, ...(inRoom && { inRoom: true }) } as const;
-  return isConversation(room) ? { type: 'direct', nick: room.slice(1), ...message } : { type: 'say', room, ...message };
+  return { type: 'say', room, text, kind: isNotice ? 'notice' : 'message', target, ...(inRoom && { inRoom: true }) };
 }
 
 export function commandOf(given: ChatCommand): Command {

@@ -5,7 +5,7 @@ import type { Happened } from '../../chat/feature';
 import type { Attachment } from '../../chat/messages/attachments';
 import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
 import type { ArgsParameter, QueryKind, RowOf } from '../../chat/queries';
-import type { RoomRef } from '../../chat/rooms/address';
+import type { ByName, RoomRef } from '../../chat/rooms/address';
 import type { JsonOf } from '../../lib/schema';
 import type { SidebarEvent } from '../session/events';
 import type { SynodError } from './error';
@@ -16,7 +16,7 @@ type AsJson<One> = One extends { readonly type: infer Type; readonly fields: inf
 type WithType<One> = One extends { readonly kind: infer Kind } ? { readonly type: Kind } & Omit<One, 'kind'> : never;
 
 /** A command for `Chat.send`, such as `{ type: 'react', room: 'ops', index: 7, emoji: '👍' }`. */
-export type ChatCommand = AsJson<PublicCommand>;
+export type ChatCommand = ByName<AsJson<PublicCommand>>;
 
 interface Logged extends Happened, RoomRef {
   /** The ID of a direct conversation. The room name `@#<ID>` addresses the same people even if their nicks change. */

@@ -5,11 +5,11 @@
  */
 
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
-import { addressOf } from '../../chat/rooms/address';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
+import { withRoomId } from '../session/posts';
 import { refusalOf } from '../session/sendable';
-import { badOption, commandOf, messageCommandOf } from './arguments';
+import { badOption, checkTexts, commandOf, messageCommandOf } from './arguments';
 import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
 import { errorOf, SynodError } from './error';
 import { EventQueue } from './event-queue';
@@ -173,12 +173,16 @@ class AnswerBuffer {
   ) {
     const target = event.type === 'message' ? event.index : event.target;
     // The room's name may belong to another room or person when the answer is committed.
-    const stableName = (room: string) => (room === event.room ? addressOf(event) : room);
+    const add = (command: Command) =>
+      this.add(withRoomId(command, (room) => (room === event.room && event.roomId) || room));
+    const post: Answers['post'] = (room, text, options) => {
+      checkTexts({ room });
+      add(messageCommandOf(room, text, options));
+    };
     this.methods = {
-      reply: (text, options) =>
-        this.add(messageCommandOf(stableName(event.room), text, { ...options, ...(target && { target }) })),
-      post: (room, text, options) => this.add(messageCommandOf(stableName(room), text, options)),
-      send: (command) => this.add(commandOf({ ...command, room: stableName(command?.room) })),
+      reply: (text, options) => post(event.room, text, { ...options, ...(target && { target }) }),
+      post,
+      send: (command) => add(commandOf(command)),
     };
   }
 

@@ -1,7 +1,6 @@
 /** Drafts: the unsent text of each room. They are saved for the next run, and survive the closing of their room. Pure. */
 
 import { fold, roomLabel } from '../../chat/names';
-import { labelOf } from '../../chat/rooms/address';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { ChatModel, Drafts, RoomDraft } from './model';
 import type { RoomModel } from './room-model';
@@ -24,7 +23,7 @@ export function setDraft(model: ChatModel, draft: string, cursor: number, room =
 export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.draft): Drafts {
   const kept: RoomDraft[] = [];
   let units = 0;
-  const open = roomsOf(model).map((room) => ({ name: labelOf(room.name), text: unsentIn(room) }));
+  const open = roomsOf(model).map((room) => ({ name: room.lostName ?? room.name, text: unsentIn(room) }));
   if (model.thread) open.push({ name: threadDraftName(model.thread), text: unsentIn(model.thread) });
   for (const { name, text } of [...mergeDrafts(open.filter((one) => one.text !== '')), ...model.drafts]) {
     const fits = units + text.length <= MAX_UNITS;
@@ -74,6 +73,6 @@ export function moveDraftToRoom(model: ChatModel, name: string): ChatModel {
 
 export function keepOrphanedDraft(model: ChatModel, room: string, text: string): ChatModel {
   if (text.trim() === '') return model;
-  const where = room === NO_ROOM ? '' : ` in ${roomLabel(labelOf(room))}`;
+  const where = room === NO_ROOM ? '' : ` in ${roomLabel(room)}`;
   return { ...notice(model, `your draft${where} is saved: Ctrl-Y inserts it`), orphanedDraft: { text } };
 }

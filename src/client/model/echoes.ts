@@ -12,11 +12,6 @@ import type { Echo, EchoState, FailedEntry, RoomEntry, RoomModel } from './room-
 /** Max failed posts that a room keeps for `/retry`. */
 const MAX_FAILED = 200;
 
-/** The room in which a post is shown. */
-export function roomOfPost(command: PostCommand): string {
-  return command.type === 'say' ? command.room : `@${command.nick}`;
-}
-
 export function addEcho(room: RoomModel, id: string, nick: string, command: PostCommand, state: EchoState): RoomModel {
   const { text, kind, target, inRoom } = command;
   const reply = { ...(target && { target }), ...(inRoom && { inRoom }) };

@@ -5,13 +5,14 @@ import type { PictureUse } from '../../chat/features/pictures';
 import type { Attachment } from '../../chat/messages/attachments';
 import type { ReplyFields } from '../../chat/messages/replies';
 import type { QueryCall } from '../../chat/queries';
+import type { WhichRoom } from '../../chat/rooms/address';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
-import { mapRoom } from '../session/posts';
+import { withRoomId } from '../session/posts';
 import type { Query } from '../session/queries';
 import type { ChatModel } from './model';
-import { addressIn } from './rooms';
+import { idOrName } from './rooms';
 
 export type Effect = SessionEffect | ViewEffect;
 
@@ -112,20 +113,20 @@ export type SessionOfView = Pick<
 
 /** Performs an effect on the session, with the ID of its room. Effects meant for the view are ignored. */
 export function passToSession(session: SessionOfView, effect: Effect, model: ChatModel): void {
-  const address = (room: string) => addressIn(model, room);
+  const idOf = (room: WhichRoom) => idOrName(model, room);
   switch (effect.type) {
     case 'post':
-      return session.post(mapRoom(effect.command, address), effect.id);
+      return session.post(withRoomId(effect.command, idOf), effect.id);
     case 'cancel':
       return session.cancel(effect.id);
     case 'read':
-      return session.markRead(address(effect.room), effect.index);
+      return session.markRead(idOf(effect.room), effect.index);
     case 'typing':
-      return session.typing(address(effect.room), effect.on);
+      return session.typing(idOf(effect.room), effect.on);
     case 'query': {
       const { query, id, purpose } = effect;
       const isPage = purpose && (query.type === 'history' || query.type === 'thread');
-      return session.sendQuery(isPage ? { ...query, room: address(query.room) } : query, { id, line: 0, purpose });
+      return session.sendQuery(isPage ? { ...query, room: idOf(query.room) } : query, { id, line: 0, purpose });
     }
     case 'subscribe':
       return session.subscribe('model', effect.calls);

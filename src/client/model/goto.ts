@@ -75,7 +75,7 @@ function findLinkedRoom(model: ChatModel, room: string): Updated {
 
 /** Handles the response to a query of a jump. */
 export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, event: ClientEvent): Updated {
-  const model = event.type === 'history' ? addPage(before, event) : before;
+  const model = event.type === 'history' ? addPage(before, { ...event, room: purpose.room }) : before;
   const room = findRoom(model, purpose.room);
   // If the room is not open, its join has failed, and that error is shown already.
   if (event.type === 'error') return noEffects(room ? errorNotice(model, event.message, 'error') : model);

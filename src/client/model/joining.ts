@@ -101,7 +101,10 @@ function openJoinedRoom(model: ChatModel, { room: name, roomId }: RoomRef): Chat
 export function closeStaleRooms(model: ChatModel): ChatModel {
   const open = model.assumedRooms.flatMap((one) => findRoom(model, one) ?? []);
   const stale = open.filter(({ echoes, isKicked }) => echoes.length === 0 && !isKicked);
-  const kept = stale.reduce((next, { name }) => notice(leaveRoom(next, name), notIn(model, name)), model);
+  const kept = stale.reduce(
+    (next, { name, lostName }) => notice(leaveRoom(next, name), notIn(model, lostName ?? name)),
+    model,
+  );
   return { ...kept, assumedRooms: [] };
 }
 

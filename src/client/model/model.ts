@@ -30,7 +30,7 @@ export interface ChatModel {
   /** The threads that the person follows. */
   readonly followed: readonly RowOf<'threads'>[];
   /** The names of the rooms whose members are subscribed to. */
-  readonly watchedRooms?: readonly string[];
+  readonly watchedRooms?: readonly number[];
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;
   /** People's names, photos and guest marks. Undefined until the session is open. */

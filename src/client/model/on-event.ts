@@ -2,8 +2,7 @@
 
 import { needsConfirmation } from '../../chat/commands';
 import { DEFAULT_SETTINGS } from '../../chat/features/settings';
-import { AUDIT_ROOM, roomLabel } from '../../chat/names';
-import { parseAddress } from '../../chat/rooms/address';
+import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
   type AnswerEvent,
@@ -14,13 +13,14 @@ import {
   type StatusEvent,
   UNCONFIRMED,
 } from '../session/events';
+import { roomOfPost } from '../session/posts';
 import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { onAbsent, onInbox, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { leaveRoom, setDraft } from './drafts';
-import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
+import { addEcho, afterPostUpdate, failEcho } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
@@ -141,7 +141,7 @@ function onStatus(model: ChatModel, connection: StatusEvent): Updated {
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
-    const place = parseAddress(roomOfPost(command));
+    const place = { room: roomOfPost(command), roomId: typeof command.room === 'number' ? command.room : undefined };
     return changeRoom(openRoomOf(changed, place), place.room, (room) => addEcho(room, id, model.nick, command, state));
   }, model);
   const what = counted(posts.length, 'unsent message');
@@ -214,7 +214,8 @@ function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string)
     const echo = room.echoes.find((each) => each.id === id);
     if (!echo) continue;
     const failed = failEcho(room, echo, reason, model.time);
-    const next = code === 'nick-reassigned' ? releaseName(model, failed) : replaceRoom(model, room, failed);
+    const hasEnded = code === 'not-in-room' && room.id > 0 && isConversation(room.name);
+    const next = hasEnded ? releaseName(model, failed) : replaceRoom(model, room, failed);
     // If the post is in another room, also show an error in the current one, or the user would miss the failure.
     return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
   }

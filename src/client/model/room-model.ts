@@ -12,6 +12,8 @@ export interface RoomModel {
   readonly id: number;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
+  /** The room's last known name, if that may now mean another room or person. `name` is then only a label. */
+  readonly lostName?: string | undefined;
   /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
   readonly root?: number;
   /** In a thread: whether the next reply is also sent to the room. */

@@ -1,7 +1,7 @@
 /** Operations on the set of open rooms: find, update, open, close and show. Pure. */
 
 import { fold, isConversation } from '../../chat/names';
-import { addressOf, labelOf, type RoomRef } from '../../chat/rooms/address';
+import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, entryAt } from './messages';
 import type { ChatModel } from './model';
@@ -23,13 +23,18 @@ export function findRoom({ rooms, roomKeys }: ChatModel, which: number | string)
 
 /** The open room that an event or a row is about. */
 export function roomOf(model: ChatModel, { room, roomId }: RoomRef): RoomModel | undefined {
-  return findRoom(model, roomId ? (model.roomKeys.get(roomId) ?? -1) : room);
+  return requestedRoom(model, roomId || room);
+}
+
+/** The open room that a command or query is about. */
+export function requestedRoom(model: ChatModel, which: WhichRoom): RoomModel | undefined {
+  return findRoom(model, typeof which === 'string' ? which : (model.roomKeys.get(which) ?? -1));
 }
 
 /** How to tell the servers which room the user sees under this name. The ID works only for members. */
-export function addressIn(model: ChatModel, name: string): string {
-  const room = findRoom(model, name);
-  return room && !room.isKicked ? addressOf({ room: name, roomId: room.id }) : name;
+export function idOrName(model: ChatModel, which: WhichRoom): WhichRoom {
+  const room = requestedRoom(model, which);
+  return (room && !room.isKicked && room.id) || which;
 }
 
 /** Builds a room's initial state from its saved draft and notification level. Does not add it to the model. */
@@ -117,13 +122,16 @@ export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef):
   if (namesake?.id && namesake !== known) return nameRoom(releaseName(model, namesake), { room: name, roomId: id });
   const room = known ?? namesake;
   if (!room) return model;
-  const named = { ...room, id, name };
+  const named = { ...room, id, name, lostName: undefined };
   return namesake && namesake !== room ? absorb(model, named, namesake) : replaceRoom(model, room, named);
 }
 
-/** Lists a room under its address, because another room has its name now, and its own new name is not known. */
+/** Lists a room as "dev (old)", because its name may now mean another room, and its own new name is not known. */
 export function releaseName(model: ChatModel, room: RoomModel): ChatModel {
-  return replaceRoom(model, room, { ...room, name: addressOf({ room: room.name, roomId: room.id }) });
+  const { lostName = room.name } = room;
+  let name = `${lostName} (old)`;
+  for (let count = 2; (findRoom(model, name) ?? room).key !== room.key; count += 1) name = `${lostName} (old ${count})`;
+  return replaceRoom(model, room, { ...room, name, lostName });
 }
 
 /** Closes `duplicate`, which the user has opened by another name of `room`, and keeps what they have written there. */
@@ -184,8 +192,7 @@ export function hint({ hidesHints }: ChatModel, text: string): string {
   return hidesHints ? '' : text;
 }
 
-export function notIn(model: ChatModel, address: string): string {
-  const room = labelOf(address);
+export function notIn(model: ChatModel, room: string): string {
   return `you are not in ${room}${hint(model, `; /join ${room}`)}`;
 }
 

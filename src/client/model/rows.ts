@@ -2,6 +2,7 @@
 
 import { isConversation } from '../../chat/names';
 import { queryOf } from '../../chat/queries';
+import type { WhichRoom } from '../../chat/rooms/address';
 import type { AnswerEvent, ClientEvent } from '../session/events';
 import { answerLines } from '../text/events';
 import { onLevels } from './attention';
@@ -9,7 +10,7 @@ import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { isJoined, personOf } from './room';
 import type { RoomModel } from './room-model';
-import { changeRoom, changeRooms, findRoom, notice } from './rooms';
+import { changeRooms, notice, replaceRoom, requestedRoom } from './rooms';
 import { onSettings } from './settings';
 
 /** How many rooms have their members loaded. */
@@ -22,23 +23,25 @@ export function subscribe(model: ChatModel, cause?: ClientEvent): Updated {
   if (cause?.type === 'message' || isOthersJoin) return noEffects(model);
   const { current, rooms, watchedRooms: before } = model;
   const [first = current] = rooms.values();
-  const watchedRooms = [...new Set([current.name, first.name, ...(before ?? [])])]
-    .filter((name) => {
-      const room = findRoom(model, name);
-      return room?.name === name && isJoined(room) && !isConversation(name);
+  const watchedRooms = [...new Set([current.id, first.id, ...(before ?? [])])]
+    .filter((id) => {
+      const room = requestedRoom(model, id);
+      return id > 0 && room && isJoined(room) && !isConversation(room.name);
     })
     .slice(0, MAX_WATCHED_ROOMS);
   if (watchedRooms.join() === before?.join()) return noEffects(model);
   const next = changeRooms(model, (room) =>
-    room.people.length === 0 || watchedRooms.includes(room.name) ? room : { ...room, people: [] },
+    room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
   const calls = [queryOf('threads'), queryOf('erasures'), ...watchedRooms.map((room) => queryOf('names', { room }))];
   return { model: { ...next, watchedRooms }, effects: [{ type: 'subscribe', calls }] };
 }
 
 export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
-  const inRoom = (name: string, change: Partial<RoomModel>) =>
-    findRoom(model, name) ? changeRoom(model, name, (room) => ({ ...room, ...change })) : model;
+  const inRoom = (which: WhichRoom, change: Partial<RoomModel>) => {
+    const room = requestedRoom(model, which);
+    return room ? replaceRoom(model, room, { ...room, ...change }) : model;
+  };
   switch (event.what) {
     case 'own-settings':
       return onSettings(model, event);

@@ -5,6 +5,7 @@ import type { ReplyFields } from '../../chat/messages/replies';
 import { utf8Length } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
+import type { ByName } from '../../chat/rooms/address';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
@@ -22,7 +23,7 @@ import { linksIn } from '../text/links';
 import { copiedOf } from '../text/markdown';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
-import { addEcho, roomOfPost, withoutFailed } from './echoes';
+import { addEcho, withoutFailed } from './echoes';
 import { andThen, type Effect, joinFirstRoom, noEffects, sendCommand, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
@@ -176,7 +177,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   }
 }
 
-function runCommand(model: ChatModel, command: Command): Updated {
+function runCommand(model: ChatModel, command: ByName<Command>): Updated {
   if (command.type === 'join') {
     const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
     const joining = { room: command.room, id: nextPostId(model) };
@@ -197,7 +198,7 @@ function nextPostId({ posts }: ChatModel): string {
 }
 
 /** Posts a command about a message. Without an index, it applies to the selected message, or else the last visible one. */
-function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
+function postAboutMessage(model: ChatModel, command: Extract<ByName<Command>, { readonly index: number }>): Updated {
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   if (command.type === 'mark-unread') return markUnread(pick(model, undefined), index);
@@ -237,18 +238,14 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 }
 
 /** Sends a command to the servers. A message is also shown at once, marked as pending. */
-function post(model: ChatModel, requested: Command): Updated {
-  const command =
-    requested.type === 'direct'
-      ? { ...requested, nick: normalizeName(model, `@${requested.nick}`).slice(1) }
-      : requested;
+function post(model: ChatModel, command: ByName<Command>): Updated {
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
-  if (!isPostCommand(command)) return { model: next, effects: [sendCommand(command, id)] };
-  const name = roomOfPost(command);
+  if (command.type !== 'say') return { model: next, effects: [sendCommand(command, id)] };
+  const name = normalizeName(model, command.room);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(model, name)));
   const reply = fold(name) === fold(model.current.name) ? replyFieldsOf(model.current) : {};
-  const message = { ...reply, ...command, text: withEmoji(command.text) };
+  const message = { ...reply, ...command, room: name, text: withEmoji(command.text) };
   if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
   const effects: Effect[] = [sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
@@ -277,7 +274,7 @@ function normalizeName({ nick }: ChatModel, name: string): string {
 /** Posts a destructive command. Its `confirmed` flag is set only when the user repeats the command after seeing the warning. */
 function confirmFirst(
   model: ChatModel,
-  command: Extract<Command, { readonly confirmed: boolean }>,
+  command: Extract<ByName<Command>, { readonly confirmed: boolean }>,
   typed: string,
 ): Updated {
   const room = model.current.name;
@@ -313,7 +310,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 }
 
 /** Sends a query that the user entered. The answer is printed. */
-function queryServer(model: ChatModel, query: Query): Updated {
+function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   return { model, effects: [sendQuery(query)] };

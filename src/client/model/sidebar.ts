@@ -1,7 +1,7 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
 
 import { isConversation, nicksIn } from '../../chat/names';
-import { addressOf } from '../../chat/rooms/address';
+import type { WhichRoom } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import { withCounts } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarRowsEvent } from '../session/events';
@@ -19,7 +19,7 @@ import { advanceRead, hasUnread, lastIndexOf, updateUnread } from './unread';
 export const MAX_CONVERSATIONS = 100;
 
 /** Fetches a room's row, or all rows for ''. */
-export function querySidebar(room: string): Effect {
+export function querySidebar(room: WhichRoom): Effect {
   return sendQuery({ type: 'sidebar', room, watch: true });
 }
 
@@ -28,7 +28,7 @@ export function querySidebar(room: string): Effect {
  * or a row that is on its way. A conversation that a message reopens needs its row too. @param room before the event
  */
 export function recountOnServer(room: RoomModel | undefined, event: MessageEvent | RoomEvent): readonly Effect[] {
-  return room && outdatesRow(room, event) ? [querySidebar(addressOf(event))] : [];
+  return room && outdatesRow(room, event) ? [querySidebar(event.roomId ?? event.room)] : [];
 }
 
 function outdatesRow({ name, readThrough, unreadSet }: RoomModel, event: MessageEvent | RoomEvent): boolean {

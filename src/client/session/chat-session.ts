@@ -4,6 +4,7 @@ import type { Command } from '../../chat/commands';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
 import type { Attachment } from '../../chat/messages/attachments';
 import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';
 import {
@@ -123,7 +124,7 @@ export class ChatSession {
   }
 
   /** Starts or stops the user's typing indicator in a room. */
-  typing(room: string, on: boolean): void {
+  typing(room: WhichRoom, on: boolean): void {
     this.client.typing(room, on);
   }
 
@@ -133,7 +134,7 @@ export class ChatSession {
   }
 
   /** Posts a read marker without waiting for its outcome. */
-  markRead(room: string, index: number): void {
+  markRead(room: WhichRoom, index: number): void {
     this.marked = this.post({ type: 'read', room, index }).then(() => {});
   }
 

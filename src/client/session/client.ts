@@ -3,6 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { type Attachment, urlOfFile } from '../../chat/messages/attachments';
 import type { QueryCall } from '../../chat/queries';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { Alarm, freshRandom } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
@@ -143,7 +144,7 @@ export class Client {
   }
 
   /** Marks a room as read up to this index. The marker is synced to the user's other clients. */
-  markRead(room: string, index: number): void {
+  markRead(room: WhichRoom, index: number): void {
     this.session.markRead(room, index);
     this.scheduleTick();
   }
@@ -159,7 +160,7 @@ export class Client {
   }
 
   /** Starts or stops the user's typing indicator in a room. */
-  typing(room: string, on: boolean): void {
+  typing(room: WhichRoom, on: boolean): void {
     this.perform(this.session.typing(room, on, this.now()));
   }
 

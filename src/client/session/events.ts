@@ -116,7 +116,7 @@ export interface RestoredEvent {
 
 export interface RestoredPost {
   readonly id: string;
-  readonly command: Extract<Command, { readonly type: 'say' | 'direct' }>;
+  readonly command: Extract<Command, { readonly type: 'say' }>;
   /** Whether the post may have been sent already. */
   readonly sent: boolean;
 }

@@ -5,7 +5,7 @@
 
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { isConversation } from '../../chat/names';
-import { addressOf } from '../../chat/rooms/address';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -66,11 +66,11 @@ export class GapDetector {
     // Messages from before the user's join are never delivered, so a join is not a gap.
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
     if (!isFirst && !isPostedMessage(event)) return;
-    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index }, addressOf(event));
+    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index }, roomId || room);
     this.lastIndexes.set(roomId, isFirst ? index : Math.max(index, last));
   }
 
-  private checkGap(gap: Gap, room: string): void {
+  private checkGap(gap: Gap, room: WhichRoom): void {
     const { after, before } = gap;
     const messages = before - after - 1;
     const limit = Math.min(messages, MAX_PAGE_MESSAGES);

@@ -9,7 +9,7 @@
 import { type Command, type CommandOf, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
-import { labelOf } from '../../chat/rooms/address';
+import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import { type ClientLimits, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
@@ -33,7 +33,7 @@ const GROUP_OVERHEAD_BYTES = 128;
 const COMMANDS_SHARE = 0.9;
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
-export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;
+export type PostCommand = CommandOf<'say'>;
 export type Post = OutstandingCommand & { readonly command: PostCommand };
 
 /** What a batch of acknowledgements means for the rest of the session. */
@@ -109,7 +109,7 @@ export class Posts {
   }
 
   /** Called when the user has lost a room. @param isLost whether a name is none of the user's remaining rooms */
-  onRoomLost(isLost: (room: string) => boolean): void {
+  onRoomLost(isLost: (room: WhichRoom) => boolean): void {
     for (const open of this.outstanding.pending) {
       const { command, sends } = open;
       if (sends > 0 && command.type !== 'join' && 'room' in command && isLost(command.room)) open.mayBeHidden = true;
@@ -144,7 +144,7 @@ export class Posts {
   }
 
   /** Queues a read marker. Emits nothing. @returns false if it cannot be sent now */
-  addReadMarker(room: string, index: number, nowMs: number): boolean {
+  addReadMarker(room: WhichRoom, index: number, nowMs: number): boolean {
     const command: Command = { type: 'read', room, index };
     if (this.closing || this.refuseIfFull() || refusalOf(command, this.limits.textBytes)) return false;
     this.enqueue(command, NO_ORIGIN, nowMs);
@@ -281,13 +281,12 @@ export class Posts {
 
   /**
    * Starts a new session when the outcome of sent commands can never be determined, because the log was replaced or another
-   * client uses the old session. Unsent commands are kept.
-   * @param sameLog if false, they lose their room IDs, which another log may not have
+   * client uses the old session. Unsent commands are kept with their room IDs, because no log gives those to other rooms.
    * @param sameCluster false if the commands restored from an earlier process were meant for another cluster; they are dropped
    * @param rooms the rooms to rejoin first
    * @returns how many posts have an unknown outcome
    */
-  restartDroppingSent(sameLog: boolean, sameCluster: boolean, rooms: readonly string[]): number {
+  restartDroppingSent(sameCluster: boolean, rooms: readonly string[]): number {
     const { sent, neverSent } = this.outstanding.clear();
     this.unconfirmed = 0;
     this.lastChange = 0;
@@ -299,8 +298,7 @@ export class Posts {
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
       if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isIntended = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isIntended && open.command.type !== 'read')
-        this.enqueue(sameLog ? open.command : mapRoom(open.command, labelOf), open, open.postedMs);
+      if (isIntended && open.command.type !== 'read') this.enqueue(open.command, open, open.postedMs);
       else this.out.emitError(NOT_POSTED, isPost(open) ? CLUSTER_REPLACED : formatDropped(open.command), open);
     }
     return unknown;
@@ -375,14 +373,26 @@ function joinsOf(rooms: readonly string[]): readonly Command[] {
   return rooms.map((room) => ({ type: 'join', room }));
 }
 
-/** Rewrites how a command refers to its room or conversation. A join always goes by name. */
-export function mapRoom(command: Command, change: (room: string) => string): Command {
-  if (command.type === 'direct') return { ...command, nick: change(`@${command.nick}`).slice(1) };
-  return 'room' in command && command.type !== 'join' ? { ...command, room: change(command.room) } : command;
+/** Replaces the name of a command's room with what `idOf` returns, if the command takes an ID. */
+export function withRoomId(command: Command, idOf: (name: string) => WhichRoom): Command {
+  if (!('room' in command) || typeof command.room !== 'string') return command;
+  // Joins and invitations are also for rooms that the sender is not in, and take only names.
+  if (command.type === 'join' || 'code' in command) return command;
+  const room = idOf(command.room);
+  return {
+    ...command,
+    room,
+    ...(command.type === 'say' && room !== command.room && { roomName: command.room }),
+  } as Command;
+}
+
+/** The name of the room that a post was written in. */
+export function roomOfPost({ room, roomName }: PostCommand): string {
+  return nameIn(room, roomName);
 }
 
 export function isPostCommand(command: Command): command is PostCommand {
-  return command.type === 'say' || command.type === 'direct';
+  return command.type === 'say';
 }
 
 function isPost(open: OutstandingCommand): open is Post {
@@ -401,7 +411,8 @@ function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
 
 /** The error text for a dropped command of an earlier process. It quotes the command, which the user can no longer see. */
 function formatDropped(command: Command): string {
-  const text = Object.values(mapRoom(command, labelOf)).join(' ').trimEnd();
+  const readable = 'room' in command ? { ...command, room: nameIn(command.room, '…') } : command;
+  const text = Object.values(readable).join(' ').trimEnd();
   const quoted = text.length > MAX_QUOTED_UNITS ? `${text.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : text;
   return `not sent, because ${CLUSTER_REPLACED}: ${quoted}`;
 }

@@ -11,6 +11,7 @@ import { eventsOf } from '../../chat/messages/events';
 import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
 import type { ParsedQuery } from '../../chat/messages/search-query';
 import { mayHaveMore, problemIn, type RowOf } from '../../chat/queries';
+import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { showBallot } from '../../paxos/ballot';
@@ -53,7 +54,7 @@ const REPLY_TYPES = {
 const PARALLEL_PAGES = 4;
 const PAGE_MESSAGES = 32;
 
-type MessageAddress = Pick<MessageEvent, 'room' | 'index'>;
+type MessageAddress = { readonly room: WhichRoom; readonly index: number };
 type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
@@ -62,7 +63,7 @@ export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'conten
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
-type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number } & {
+type ThreadQuery = { readonly type: 'thread'; readonly room: WhichRoom; readonly index: number } & {
   readonly [Name in 'before' | 'after' | 'limit']?: number | undefined;
 };
 
@@ -158,7 +159,7 @@ export class Queries {
   }
 
   /** Fetches a room's pins with their messages, and emits them as an answer. Deleted messages are left out. */
-  pins(room: string, options: QueryOptions): void {
+  pins(room: WhichRoom, options: QueryOptions): void {
     this.sendQuery({ type: 'query', what: 'pins', args: { room } }, options, (answer) => {
       const rows = answer.rows as readonly RowOf<'pins'>[];
       const wanted = rows.map(({ index }) => ({ room, index }));
@@ -344,9 +345,9 @@ export class Queries {
   }
 }
 
-/** The name of the room that a query is about; '' for none. */
+/** The name of the room that a query is about; '' for none, or if it gives the ID. */
 function roomIn(query: SingleQuery): string {
-  return ('room' in query && query.room) || '';
+  return 'room' in query ? nameIn(query.room ?? '') : '';
 }
 
 /** Why a query cannot be sent; undefined if it can. */
@@ -373,7 +374,7 @@ export interface SearchQuery {
 export interface SidebarQuery {
   readonly type: 'sidebar';
   /** The room whose row is wanted; by default, all. */
-  readonly room?: string | undefined;
+  readonly room?: WhichRoom | undefined;
   readonly onlyConversations?: boolean;
   /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
   readonly watch?: boolean;

@@ -1,25 +1,23 @@
 /** Sends read markers to the servers in batches: every few seconds, and only the newest marker of each room. */
 
-import { isConversation } from '../../chat/names';
-import { addressOf, parseAddress } from '../../chat/rooms/address';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../config/client-limits';
 
 export class ReadMarkers {
   /** Read markers still to send: the index of the last message read, by room. Oldest entries first. */
-  private readonly unsent = new Map<string, number>();
+  private readonly unsent = new Map<WhichRoom, number>();
   /** Read markers already sent, by room. Kept so that a new session can send them again. */
-  private readonly sent = new Map<string, number>();
+  private readonly sent = new Map<WhichRoom, number>();
   private lastMs = Number.NEGATIVE_INFINITY;
 
   /** @param post queues the marker's command; returns false if it cannot be queued now */
-  constructor(private readonly post: (room: string, index: number) => boolean) {}
+  constructor(private readonly post: (room: WhichRoom, index: number) => boolean) {}
 
   get isIdle(): boolean {
     return this.unsent.size === 0;
   }
 
-  mark(address: string, index: number): void {
-    const room = keyOf(address);
+  mark(room: WhichRoom, index: number): void {
     if (index <= (this.unsent.get(room) ?? this.sent.get(room) ?? 0)) return;
     // Updating a room's unsent marker keeps its place in the queue, because a Map preserves insertion order.
     this.unsent.set(room, index);
@@ -30,8 +28,7 @@ export class ReadMarkers {
    * Forgets what was sent for a room, because "Mark unread" can move the servers' marker back.
    * @param through an unsent marker up to this index is dropped too
    */
-  forget(address: string, through = Number.POSITIVE_INFINITY): void {
-    const room = keyOf(address);
+  forget(room: WhichRoom, through = Number.POSITIVE_INFINITY): void {
     this.sent.delete(room);
     if ((this.unsent.get(room) ?? 0) <= through) this.unsent.delete(room);
   }
@@ -73,14 +70,8 @@ export class ReadMarkers {
   }
 }
 
-/** An address without the room's name, so that a rename does not change it. */
-function keyOf(address: string): string {
-  const { room, roomId } = parseAddress(address);
-  return roomId ? addressOf({ room: isConversation(room) ? '@' : '#', roomId }) : room;
-}
-
-function dropOldest(markers: Map<string, number>): void {
+function dropOldest(markers: Map<WhichRoom, number>): void {
   if (markers.size <= MAX_READ_MARKERS) return;
   const [first] = markers.keys();
-  markers.delete(first as string);
+  markers.delete(first as WhichRoom);
 }

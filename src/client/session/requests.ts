@@ -1,11 +1,12 @@
 /** Turns a client's commands and queries into promises. The caller must pass the client's reply events to `settle`. */
 
 import type { Command } from '../../chat/commands';
+import type { WhichRoom } from '../../chat/rooms/address';
 import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';
 import { PendingReplies } from './pending-replies';
-import { mapRoom } from './posts';
+import { withRoomId } from './posts';
 import type { Query } from './queries';
 import type { FileToSend } from './transfers';
 
@@ -16,14 +17,14 @@ export class Requests extends PendingReplies<ClientEvent> {
   constructor(
     private readonly client: () => Client,
     prefix = '',
-    /** Adds the ID to the name of a room that the user has open. */
-    private readonly address = (room: string) => room,
+    /** Finds the ID of a room that the user has open. */
+    private readonly roomIdOf = (room: string): WhichRoom => room,
   ) {
     super(prefix);
   }
 
   post(command: Command): Promise<AckEvent | ErrorEvent> {
-    return this.withId((id) => this.client().post(mapRoom(command, this.address), id));
+    return this.withId((id) => this.client().post(withRoomId(command, this.roomIdOf), id));
   }
 
   /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */

@@ -6,7 +6,7 @@
 import type { Command } from '../../chat/commands';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { fold, isConversation } from '../../chat/names';
-import { addressOf, labelOf, parseAddress } from '../../chat/rooms/address';
+import { nameIn } from '../../chat/rooms/address';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -102,14 +102,14 @@ export class Rooms {
     return [...this.joined.values()];
   }
 
-  /** Whether this is the name or address of a room that the user is not in. A former name counts as such. */
+  /** Whether this is the name of a room that the user is not in. A former name counts as such. */
   isOutside(room: string): boolean {
-    return room !== '' && !isConversation(room) && !this.joined.has(this.idOf(room) ?? 0);
+    return room !== '' && !isConversation(room) && this.idOf(room) === undefined;
   }
 
-  /** The ID in an address, or that of the user's room with this name. */
+  /** The ID of the user's room with this name. */
   idOf(room: string): number | undefined {
-    return parseAddress(room).roomId ?? [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
+    return [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
   }
 
   /** Restores the names of the user's rooms from a saved session. Negative numbers stand in for their IDs until the welcome. */
@@ -123,7 +123,8 @@ export class Rooms {
       this.presentNames.delete(keyOf(command.room));
       this.requested.add(keyOf(command.room));
     }
-    if (command.type === 'leave') this.requested.delete(keyOf(labelOf(command.room)));
+    if (command.type === 'leave')
+      this.requested.delete(keyOf(nameIn(command.room, this.joined.get(Number(command.room)))));
   }
 
   /** Takes the user's list of rooms from the server's `welcome`. @param position where this client starts reading the log */
@@ -197,7 +198,7 @@ export class Rooms {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
     const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
     if (wanted > 0) {
-      const page = { room: addressOf(event), before: event.index + 1, limit: wanted };
+      const page = { room: event.roomId ?? event.room, before: event.index + 1, limit: wanted };
       delayed.queryId = this.queries.queryHistory(page, (messages, later) =>
         this.onHistory(Object.assign(delayed, { later }), messages),
       );

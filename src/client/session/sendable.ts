@@ -3,8 +3,9 @@
 import { Command, type CommandOf, carriedBy } from '../../chat/commands';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isLongerThan, utf8Length } from '../../chat/messages/text';
-import { isService, nicksIn } from '../../chat/names';
+import { isConversation, isService, nicksIn } from '../../chat/names';
 import { isTimeZone } from '../../chat/notifications/quiet-hours';
+import { nameIn } from '../../chat/rooms/address';
 import { isSendableName } from '../../config/client-limits';
 import { fromRow, SchemaError, toRow } from '../../lib/schema';
 import type { Refusal } from './events';
@@ -33,7 +34,7 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
   // IRC users send passwords to services such as NickServ. Refuse here, as even a command that servers refuse stays in the log.
-  if (command.type === 'direct' && nicksIn(`@${command.nick}`).some(isService)) return NO_SERVICES;
+  if (command.type === 'say' && isToService(nameIn(command.room))) return NO_SERVICES;
   if ('timeZone' in command && command.timeZone && !isTimeZone(command.timeZone))
     return { code: 'bad-text', message: 'there is no such time zone; use a name such as Europe/Paris' };
   for (const text of textsIn(command)) {
@@ -44,6 +45,10 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
     if (!text.isWellFormed()) return { code: 'bad-text', message: 'the text is not valid Unicode' };
   }
   return isPlainMessage(command) ? undefined : refuseMalformed(command);
+}
+
+function isToService(room: string): boolean {
+  return isConversation(room) && nicksIn(room).some(isService);
 }
 
 function refusalOfWrapper(command: CommandOf<'once' | 'advance'>, textBytes: number): Refusal | undefined {
@@ -88,7 +93,7 @@ function textsIn(command: Command): readonly string[] {
 
 function namesIn(command: Command): readonly string[] {
   const names: string[] = [];
-  if ('room' in command) names.push(command.room);
+  if ('room' in command) names.push(nameIn(command.room));
   if ('nick' in command) names.push(command.nick);
   if ('who' in command) names.push(command.who);
   return names;

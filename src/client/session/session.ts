@@ -15,7 +15,7 @@ import { type Command, toGroupCommands } from '../../chat/commands';
 import { MAX_WATCHED } from '../../chat/limits';
 import { changesTarget } from '../../chat/messages/event-kinds';
 import type { QueryCall } from '../../chat/queries';
-import { addressOf } from '../../chat/rooms/address';
+import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import { withCounts } from '../../chat/rooms/sidebar-row';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
@@ -162,7 +162,7 @@ export class ClientSession {
     this.sidebar = new Sidebar(queries, out, {
       nowMs: () => this.nowMs,
       onRows: (rows) => {
-        for (const row of rows) this.markers.forget(addressOf(row), row.read);
+        for (const row of rows) this.markers.forget(row.roomId, row.read);
         out.emit({ type: 'sidebar-rows', rows });
       },
     });
@@ -273,8 +273,8 @@ export class ClientSession {
   }
 
   /** Records that the user has read a room up to this index. A later `tick` sends the marker to the servers. */
-  markRead(room: string, index: number): void {
-    this.markers.mark(addressOf({ room, roomId: this.rooms.idOf(room) }), index);
+  markRead(room: WhichRoom, index: number): void {
+    this.markers.mark(this.rooms.idOf(nameIn(room)) ?? room, index);
   }
 
   /** Subscribes to the presence of these people, even if they share no room with the user. */
@@ -293,9 +293,10 @@ export class ClientSession {
   }
 
   /** Starts or stops the user's typing indicator in a room. Dropped if the session has no server. */
-  typing(room: string, on: boolean, nowMs: number): Effects {
+  typing(room: WhichRoom, on: boolean, nowMs: number): Effects {
     this.nowMs = nowMs;
-    if (this.stage === 'reading' && isSendableName(room)) this.connection.request({ type: 'typing', room, on }, nowMs);
+    if (this.stage === 'reading' && isSendableName(nameIn(room)))
+      this.connection.request({ type: 'typing', room, on }, nowMs);
     return this.out.take();
   }
 
@@ -569,7 +570,7 @@ export class ClientSession {
     else {
       if (code === SESSION_SHARED) this.outstanding.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();
-      this.outages.onPostsLost(posts.restartDroppingSent(sameLog, code !== OTHER_LOG || !this.isRestored, rooms));
+      this.outages.onPostsLost(posts.restartDroppingSent(code !== OTHER_LOG || !this.isRestored, rooms));
       this.out.emitError(code, `${message}; starting a new session`);
       this.markers.restart(sameLog);
     }
@@ -735,7 +736,7 @@ export class ClientSession {
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
     if (event.kind === 'room-deleted' || (isOwn && (event.kind === 'kick' || event.kind === 'leave')))
-      this.posts.onRoomLost((room) => this.rooms.isOutside(room));
+      this.posts.onRoomLost((room) => room === event.roomId || this.rooms.isOutside(nameIn(room)));
     if (event.session === identity.session && MAY_MENTION.has(event.kind))
       this.mentions.onOwnMessage(event, this.nowMs);
   }

@@ -1,5 +1,6 @@
 /** Fetches the sidebar (the user's rooms and conversations with their unread counts), and keeps it up to date on request. */
 import { isConversation } from '../../chat/names';
+import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
@@ -15,7 +16,7 @@ const [FETCHES_PER_SECOND, FETCHES_AT_ONCE] = [2, 32];
 
 export class Sidebar {
   /** The rooms whose rows must be fetched again; '' stands for all. */
-  private stale = new Set<string>();
+  private stale = new Set<WhichRoom>();
   /** Undefined until the client watches the sidebar. */
   private rate: TokenBucket | undefined;
   private isFetching = false;
@@ -45,14 +46,14 @@ export class Sidebar {
   }
 
   /** Fetches a room's row, or all for '', and subscribes to changes. @param after as in `QueryOptions` */
-  watch(room: string, after: number): void {
+  watch(room: WhichRoom, after: number): void {
     this.rate ??= new TokenBucket(FETCHES_PER_SECOND, FETCHES_AT_ONCE, this.session.nowMs());
     this.onChanged(room, after);
   }
 
-  onChanged(room: string, after = 0): void {
+  onChanged(room: WhichRoom, after = 0): void {
     if (!this.rate || this.stale.has('')) return;
-    this.stale.add(isSendableName(room) ? room : '');
+    this.stale.add(isSendableName(nameIn(room)) ? room : '');
     if (this.stale.size > MAX_SINGLE_ROWS) this.stale = new Set(['']);
     this.fetchStale(after);
   }

@@ -9,6 +9,7 @@ import type { Command } from '../../chat/commands';
 import type { PictureUse } from '../../chat/features/pictures';
 import { idOfSecret } from '../../chat/messages/attachments';
 import type { ReplyFields } from '../../chat/messages/replies';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
 import { PendingReplies } from './pending-replies';
@@ -16,7 +17,7 @@ import type { QueryReply, SingleQuery } from './queries';
 
 export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
-  readonly room: string;
+  readonly room: WhichRoom;
   /** If set, the file is only stored, and no message is posted yet. The permission to send it to `room` is still checked. */
   readonly isUnposted?: true;
   /** Makes the file the user's photo or the chat's icon. `room` is then ''. */

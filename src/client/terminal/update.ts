@@ -4,6 +4,7 @@
  */
 
 import { isConversation, nicksIn } from '../../chat/names';
+import { nameIn } from '../../chat/rooms/address';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
 import { andThen, noEffects, sendQuery } from '../model/effects';
@@ -169,7 +170,7 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
 /** Asks for the profiles of the people whom `/names` prints. The members that the window fetches for itself need none. */
 function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
   if (event.type !== 'answer' || event.what !== 'names' || event.isNews || !chat.profiles) return [];
-  const { room } = event.args;
+  const room = nameIn(event.args.room);
   const args = isConversation(room) ? { nicks: nicksIn(room) } : { room };
   return [sendQuery({ type: 'query', what: 'profiles', args }, LISTED_PROFILES_ID)];
 }

@@ -14,7 +14,6 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { labelOf } from '../../chat/rooms/address';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
@@ -33,10 +32,9 @@ import {
   toRow,
 } from '../../lib/schema';
 import { MAX_DRAFTS, mergeDrafts } from '../model/drafts';
-import { roomOfPost } from '../model/echoes';
 import type { Drafts } from '../model/model';
 import { fromOldDrafts, fromOldOutbox } from '../model/old-drafts';
-import { isPostCommand } from '../session/posts';
+import { isPostCommand, roomOfPost } from '../session/posts';
 import { SavedSession } from '../session/saved-session';
 
 /** The version of the file format. Files of other versions are not read. */
@@ -162,7 +160,7 @@ export function openWindowFiles(
 
 function unsentTexts({ commands, settled, done }: SavedSession): Drafts {
   const posts = commands.filter((_, at) => !done.includes(settled + at + 1)).filter(isPostCommand);
-  return posts.map((post) => ({ name: labelOf(roomOfPost(post)), text: post.text }));
+  return posts.map((post) => ({ name: roomOfPost(post), text: post.text }));
 }
 
 /**

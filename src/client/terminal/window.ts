@@ -13,7 +13,7 @@ import { writeError } from '../../lib/log';
 import { passToSession, type SessionOfView } from '../model/effects';
 import type { Drafts } from '../model/model';
 import type { PreferenceResult } from '../model/preferences';
-import { addressIn } from '../model/rooms';
+import { idOrName } from '../model/rooms';
 import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
@@ -276,7 +276,7 @@ class ChatWindow {
     path,
     ...destination
   }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
-    const room = 'room' in destination ? addressIn(this.state.chat, destination.room) : '';
+    const room = 'room' in destination ? idOrName(this.state.chat, destination.room) : '';
     const file = await fileAt(pathOf(path));
     this.uploads += 1;
     this.client.transfers.upload({ ...file, ...destination, room }, `${type} ${this.uploads}`);

@@ -1,5 +1,6 @@
 /** The `s/old/new/` shorthand, which edits the user's last message. */
 import type { CommandOf } from '../../chat/commands';
+import type { ByName } from '../../chat/rooms/address';
 import type { RecentMessage } from './recent-messages';
 
 const CORRECTION = /^s\/([^/\n]+)\/([^/\n]*)\/$/;
@@ -16,7 +17,7 @@ export function correctionIn(
   typed: string,
   room: string,
   lastOwn: () => RecentMessage | undefined,
-): CommandOf<'edit'> | undefined {
+): ByName<CommandOf<'edit'>> | undefined {
   const [, old, better = ''] = CORRECTION.exec(typed) ?? [];
   const message = old === undefined ? undefined : lastOwn();
   if (old === undefined || !message?.text.includes(old) || message.invitation || message.isCut) return undefined;

@@ -3,12 +3,10 @@
 import type { Command } from '../../chat/commands';
 import { MAX_WELCOME_CONVERSATIONS } from '../../chat/limits';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
-import { addressOf } from '../../chat/rooms/address';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
 import { isIgnored } from '../../client/text/relevance';
 import { deferred } from '../../lib/deferred';
-import { memoizeLast } from '../../lib/memoize';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
 import type { Connection } from './connection';
@@ -19,9 +17,6 @@ import { isSameForAllClients } from './shared-lines';
 import { tagsOf } from './tag-messages';
 
 const AVAILABLE_AGAIN = 'the chat is available again; no messages were lost';
-
-/** All members of a room get the same message object in turn. */
-const cachedAddressOf = memoizeLast(addressOf);
 
 export class Delivery {
   /** Commands, such as NICK or TAGMSG, that are waiting for their chat event. The event is sent as the command's reply. */
@@ -210,7 +205,7 @@ export class Delivery {
     // must stay unread to be replayed when the client reconnects.
     if (this.setsOwnReadMarkers || isLeaving) return;
     const token = receipts.onSent();
-    output.afterWritten(() => receipts.onWritten(cachedAddressOf(message), message.index));
+    output.afterWritten(() => receipts.onWritten(message.roomId ?? message.room, message.index));
     if (token !== undefined) this.connection.ping(token);
   }
 

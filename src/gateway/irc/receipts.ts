@@ -6,6 +6,8 @@
  * which the gateway cannot tell what the client has read.
  */
 
+import type { WhichRoom } from '../../chat/rooms/address';
+
 /**
  * The delay between sending a message and sending the PING whose PONG confirms its delivery. If another message is sent in the
  * second half of this delay, the PING is sent early, together with that message.
@@ -20,8 +22,8 @@ const MARK_MS = 60_000;
 /** The delay before writing read markers is at least this value times the number of clients, to limit writes to the log. */
 const MARK_PER_CLIENT_MS = 30;
 
-/** The index of the last message, by the room's address. */
-type Indexes = Map<string, number>;
+/** The index of the last message, by the room's ID. */
+type Indexes = Map<WhichRoom, number>;
 
 export class Receipts {
   /** Messages that the client has confirmed, but that are not yet marked as read in the log. */
@@ -39,7 +41,7 @@ export class Receipts {
    * @param jitter from 0 to 1, so that clients that received the same message do not all act at once
    */
   constructor(
-    private readonly markRead: (room: string, index: number) => void,
+    private readonly markRead: (room: WhichRoom, index: number) => void,
     private readonly jitter = 0,
   ) {}
 
@@ -53,7 +55,7 @@ export class Receipts {
     return this.due && this.requestReceipt(this.due);
   }
 
-  onWritten(room: string, index: number): void {
+  onWritten(room: WhichRoom, index: number): void {
     raise(this.written, room, index);
   }
 
@@ -103,6 +105,6 @@ export class Receipts {
   }
 }
 
-function raise(indexes: Indexes, room: string, index: number): void {
+function raise(indexes: Indexes, room: WhichRoom, index: number): void {
   indexes.set(room, Math.max(index, indexes.get(room) ?? 0));
 }

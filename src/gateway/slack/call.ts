@@ -8,7 +8,7 @@ import { fail } from '../http-error';
 import { type Fields, stringOf, truncateJson } from '../webhooks/json';
 import { cleanText } from '../webhooks/parse';
 import { plainMessage } from '../webhooks/slack-message';
-import { personOf, roomQueryOf } from './ids';
+import { personOf, roomQueryOf, whichRoom } from './ids';
 import { Lookup } from './lookup';
 
 /** The maximum number of different users and channels that one message names. Each costs a query. */
@@ -67,7 +67,7 @@ export class Call extends Lookup {
     const room = await this.channel();
     const message = await this.message(room, this.text(argument));
     if (message.deleted) fail('message_not_found', 'the message was deleted');
-    return { room, message, at: { room: room.name, index: message.index } };
+    return { room, message, at: { room: whichRoom(room), index: message.index } };
   }
 
   /** The Markdown for a text argument together with `blocks` and `attachments`; '' if they show nothing. */

@@ -8,7 +8,7 @@ import type { Caller } from '../http/api/callers';
 import { orThrow } from '../http/api/responses';
 import { LOOKUP_RETRY_MS } from '../http/files';
 import { fail } from '../http-error';
-import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
+import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf, whichRoom } from './ids';
 import { messageObject } from './objects';
 
 /** Converting a character of a message to mrkdwn costs as much as parsing this many bytes of a request. */
@@ -42,8 +42,8 @@ export class Lookup {
   }
 
   /** The messages before an index, oldest first. @param before 0 for the latest */
-  async history({ name: room }: RoomRow, before: number, limit: number) {
-    const page = await this.caller.session.sendQuery({ type: 'history', room, before, limit });
+  async history(room: RoomRow, before: number, limit: number) {
+    const page = await this.caller.session.sendQuery({ type: 'history', room: whichRoom(room), before, limit });
     if (page.type === 'error' && page.code === 'no-such-room') return { messages: [], more: false };
     const { messages, more } = orThrow(page);
     return { messages: messages.filter((one) => one.type === 'message'), more };
@@ -69,7 +69,7 @@ export class Lookup {
   async boundsOf(room: RoomRow, ts: string, error: string): Promise<{ firstAtOrAfter: number; firstAfter: number }> {
     const { seconds, fraction } = parseTs(ts) ?? fail(error, 'a timestamp is a number of seconds since 1970');
     const firstFrom = async (ms: number) => {
-      const query = { type: 'place', room: room.name, time: 1000 * seconds + ms, position: 0 } as const;
+      const query = { type: 'place', room: whichRoom(room), time: 1000 * seconds + ms, position: 0 } as const;
       return (room.messages && orThrow(await this.caller.session.sendQuery(query)).index) || room.messages + 1;
     };
     const [first, end] = [await firstFrom(0), await firstFrom(1000)];

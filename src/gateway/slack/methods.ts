@@ -13,7 +13,18 @@ import { orThrow } from '../http/api/responses';
 import { fail } from '../http-error';
 import { fieldsOf, listOf, stringOf } from '../webhooks/json';
 import type { Call } from './call';
-import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
+import {
+  channelId,
+  channelType,
+  fileId,
+  parseFileId,
+  personOf,
+  type RoomRow,
+  TEAM_ID,
+  tsOf,
+  userId,
+  whichRoom,
+} from './ids';
 import { emojiName } from './mrkdwn';
 import { channelObject, fileObject, messageObject, userObject } from './objects';
 
@@ -41,8 +52,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'chat.postEphemeral': async (call) => {
     const [room, { person }] = [await call.channel(), await call.user(call.text('user'))];
     if (!(await membersOf(call, room)).includes(person)) fail('user_not_in_channel', 'that user is not in the room');
-    const { name } = await call.room(userId(person));
-    return { message_ts: tsOf(await call.post(messageCommandOf(name, await textOf(call)))) };
+    const conversation = whichRoom(await call.room(userId(person)));
+    return { message_ts: tsOf(await call.post(messageCommandOf(conversation, await textOf(call)))) };
   },
   'chat.update': async (call) => {
     const { room, message, at } = await call.target('ts');
@@ -81,7 +92,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   },
   'pins.list': async (call) => {
     const room = await call.channel();
-    const pins = orThrow(await call.caller.session.sendQuery(queryOf('pins', { room: room.name })));
+    const pins = orThrow(await call.caller.session.sendQuery(queryOf('pins', { room: whichRoom(room) })));
     const messages = await call.toSlackMessages(room, pins.messages ?? []);
     return { items: messages.map((message) => ({ type: 'message', channel: channelId(room), message })) };
   },
@@ -110,7 +121,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   },
   'conversations.setTopic': async (call) => {
     const [room, topic] = [await call.channel(), await call.content('topic')];
-    await call.submit({ type: 'topic', room: room.name, text: topic });
+    await call.submit({ type: 'topic', room: whichRoom(room), text: topic });
     return { channel: channelObject({ ...room, topic }) };
   },
   'conversations.history': history,
@@ -157,7 +168,7 @@ async function postMessage(call: Call, kind: 'message' | 'action') {
   const room = await call.channel();
   const [root, text] = [await threadOf(call, room), await textOf(call)];
   const reply = root && { target: root.index, inRoom: call.flag('reply_broadcast') };
-  const posted = await call.post({ ...messageCommandOf(room.name, text, reply), kind });
+  const posted = await call.post({ ...messageCommandOf(whichRoom(room), text, reply), kind });
   return { channel: channelId(room), ts: tsOf(posted), message: messageObject(posted, root, call.url) };
 }
 
@@ -229,7 +240,7 @@ async function replies(call: Call) {
   const named = await call.message(room, call.text('ts'), 'thread_not_found');
   const [{ after, before, cursor }, index] = [await rangeOf(call, room), rootOf(named) ?? named.index];
   const limit = Math.min(call.count('limit') || MAX_THREAD_MESSAGES, MAX_THREAD_MESSAGES);
-  const query = { type: 'thread', room: room.name, index, after: Math.max(cursor, after, index), limit } as const;
+  const query = { type: 'thread', room: whichRoom(room), index, after: Math.max(cursor, after, index), limit } as const;
   const { messages, moreAfter } = orThrow(await call.caller.session.sendQuery(query));
   const last = messages.at(-1)?.index ?? 0;
   const shown = messages.filter((one) => (one.index === index ? cursor === 0 : one.index < before && isShown(one)));
@@ -249,7 +260,14 @@ async function completeUpload(call: Call) {
   const shared: object[] = [];
   for (const { id, name } of files) {
     const text = shared.length === 0 ? comment : '';
-    const { file } = await call.post({ type: 'share', room: room.name, file: id, name, text, target: root?.index });
+    const { file } = await call.post({
+      type: 'share',
+      room: whichRoom(room),
+      file: id,
+      name,
+      text,
+      target: root?.index,
+    });
     shared.push(fileObject(file ?? { id, name }, call.url));
   }
   return { files: shared };

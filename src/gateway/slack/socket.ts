@@ -2,7 +2,6 @@
  * One Socket Mode connection (ADR 59). It sends the events after the bot's consumer, and advances the consumer past those that the
  * bot has received. Of several connections only one sends: the one that last added a marker to the bot's list of consumers.
  */
-import { addressOf } from '../../chat/rooms/address';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
@@ -136,7 +135,7 @@ export class SlackSocket {
    * @returns undefined if the bot is no longer in the event's room
    */
   private async roomOf(event: LoggedEvent): Promise<RoomRow | undefined> {
-    const which = { room: addressOf(event), position: event.position };
+    const which = { room: event.roomId ?? event.room, position: event.position };
     return (await this.retry(() => this.lookup.rows('own-rooms', which)))[0];
   }
 

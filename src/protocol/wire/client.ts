@@ -32,6 +32,7 @@ import {
   countTo,
   flag,
   listOf,
+  nameOrId,
   type Of,
   oneOf,
   optional,
@@ -129,16 +130,16 @@ export const ClientRequest = union(
   /** Requests the person's events after a position. Also subscribes to the presence of the `watched` nicks. */
   typed('read', { after: count, watched: optional(listOf(Name, MAX_WATCHED)) }),
   /** The last `limit` events of a room before an index (0: from the end). */
-  typed('history', { id: count, room: text, before: count, limit: count }),
+  typed('history', { id: count, room: nameOrId, before: count, limit: count }),
   /** Searches for the last `limit` matching messages before a position (0: from the end). */
   typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
   withId('query', QueryCall),
   /** Queries the status of all servers. */
   typed('cluster', { id: count }),
   /** Asks for the index of a room's last message up to log `position`. If `position` is 0: of its first message since `time`. */
-  typed('place', { id: count, room: text, time: count, position: count }),
+  typed('place', { id: count, room: nameOrId, time: count, position: count }),
   /** The person has started or stopped typing in a room. Best effort: it has no response and is not stored. */
-  typed('typing', { room: Name, on: flag }),
+  typed('typing', { room: nameOrId, on: flag }),
   /** Uploads one chunk of a file, by its 1-based index. Index 0 only queries the progress of the upload. */
   typed('chunk', { id: count, file: FileId, index: count, bytes }),
   /** Downloads up to `length` bytes of a file or its preview, for the session's person or the owner of `ticket` (ticket.ts). */
@@ -147,7 +148,7 @@ export const ClientRequest = union(
   typed('active', { on: flag }),
   PushesRequest,
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
-  typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
+  typed('thread', { id: count, room: nameOrId, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
   SyncRequest,
 );
@@ -257,7 +258,7 @@ export const ServerMessage = union(
    * The response to `history`. `more`: whether there are earlier events. `later`: the events up to now that target one of these
    * messages, such as reactions.
    */
-  typed('history', { id: count, room: text, runs: WireRuns, more: flag, later: WireRuns }),
+  typed('history', { id: count, room: nameOrId, runs: WireRuns, more: flag, later: WireRuns }),
   /**
    * The response to `search`, newest first. To get older results, repeat the query with this `before`; 0 means that none are
    * left. `indexed` is the percentage of the log, from its start, that the search index covers.

@@ -1,11 +1,11 @@
 /** The messages that fetch a person's sidebar and keep it up to date (ADR 53). */
 import { SidebarRow } from '../../chat/rooms/sidebar-row';
-import { count, flag, listOf, type Of, optional, text, typed } from '../../lib/schema';
+import { count, flag, listOf, nameOrId, type Of, optional, typed } from '../../lib/schema';
 
 /** Requests one room's row, or else a page of rows. `from`: 0, or the last page's `next`. `watch` subscribes to changes. */
 export const SidebarRequest = typed('sidebar', {
   id: count,
-  room: optional(text),
+  room: optional(nameOrId),
   onlyConversations: optional(flag),
   from: count,
   watch: flag,
@@ -16,4 +16,4 @@ export type SidebarRequest = Of<typeof SidebarRequest>;
 export const SidebarAnswer = typed('sidebar', { id: count, rows: listOf(SidebarRow), next: count });
 
 /** Tells a subscribed client that a room's row is out of date; '' stands for all rooms. */
-export const SidebarChanged = typed('sidebar-changed', { room: text });
+export const SidebarChanged = typed('sidebar-changed', { room: nameOrId });

@@ -17,7 +17,7 @@ import { utf8Length } from '../../chat/messages/text';
 import { fold } from '../../chat/names';
 import { answerQuery, QUERIES } from '../../chat/queries';
 import { payerOf } from '../../chat/quotas/budgets';
-import { labelOf } from '../../chat/rooms/address';
+import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import type { Room } from '../../chat/rooms/rooms';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
@@ -218,7 +218,7 @@ export class ClientRequests {
         'this command is not available until all servers are upgraded; synod members shows their versions';
       return refuse('upgrading', message);
     }
-    if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
+    if (commands.some(({ type }) => type === 'messages')) this.typing.onSubmit(client);
     this.checks.add(client, group, request.group);
   }
 
@@ -356,7 +356,7 @@ export class ClientRequests {
       const [more, moreAfter] = after ? [hasPrevious, isCut] : [isCut, hasPrevious];
       if (runs.length > 0 || hasPrevious)
         this.context.sendTo(client, { type: 'thread', id, root, runs, more, moreAfter });
-      else this.sendError(client, id, 'no-such-message', formatNotFound(labelOf(room), index));
+      else this.sendError(client, id, 'no-such-message', formatNotFound(nameIn(room, 'this room'), index));
       return bytesOf(runs);
     });
   }
@@ -494,11 +494,16 @@ export class ClientRequests {
    * time and may find messages posted after the reader left the room, so call this again before sending the result.
    * @param key for that second call, the result of the first: the name may have passed to another room since
    */
-  private readable(client: AssignedClient, id: number, name: string, key?: string): string | undefined {
+  private readable(client: AssignedClient, id: number, name: WhichRoom, key?: string): string | undefined {
     const { chat } = this.context;
     const room = key ?? chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
-    this.sendError(client, id, 'no-such-room', `there is no room or direct message ${labelOf(name)}`);
+    this.sendError(
+      client,
+      id,
+      'no-such-room',
+      `there is no room or direct message ${nameIn(name, 'of yours that matches')}`,
+    );
     return undefined;
   }
 
@@ -560,6 +565,6 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
   const index = (yield* firstMessage(span, history, (message) => message.position > upTo)) - 1;
   const position = yield* positionOf(span, history, index);
   if (position !== undefined && position <= upTo) return { type: 'place', id, index, position };
-  const message = `${room} no longer has the messages before ${span.floor.index + 1}`;
+  const message = `${nameIn(room, 'this room')} no longer has the messages before ${span.floor.index + 1}`;
   return { type: 'error', id, seq: 0, code: 'no-such-message', message };
 }

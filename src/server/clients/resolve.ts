@@ -19,6 +19,7 @@ import type { PersonKey } from '../../chat/ids';
 import { findMentions, mayMention } from '../../chat/notifications/mentions';
 import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notifications/notified';
 import { isReachable } from '../../chat/notifications/notify';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { listenersOf } from '../../chat/rooms/rooms';
 import type { ChatState } from '../../chat/state/state';
 import { toRow } from '../../lib/schema';
@@ -34,13 +35,13 @@ const MAX_LOOKUPS = 128;
 
 /** A command that has a text or names a thread. `index`: the message that it answers, edits or follows. */
 interface Post {
-  readonly room: string;
+  readonly room: WhichRoom;
   readonly text: string;
   readonly index?: number | undefined;
   readonly isEdit?: true;
 }
 
-function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: string) => boolean): readonly Post[] {
+function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: WhichRoom) => boolean): readonly Post[] {
   switch (command.type) {
     case 'messages': {
       const { room, texts, target: index } = command;
@@ -50,8 +51,6 @@ function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: string
     case 'say':
     case 'share':
       return [{ room: command.room, text: command.text, index: command.target }];
-    case 'direct':
-      return [{ room: `@${command.nick}`, text: command.text, index: command.target }];
     case 'edit':
       return [{ ...command, isEdit: true }];
     case 'follow':
@@ -102,8 +101,8 @@ export function resolveTexts(
   const { owners } = chat.table(Settings).customIndex;
   // A webhook posts in its own room, whatever room the command names.
   const [ownRoom] = (chat.isWebhook(sender) && chat.people.get(sender)?.rooms.keys()) || [];
-  const keyOf = (name: string) => ownRoom ?? chat.resolveRoom(sender, name) ?? '';
-  const hasKeywords = (name: string) => {
+  const keyOf = (name: WhichRoom) => ownRoom ?? chat.resolveRoom(sender, name) ?? '';
+  const hasKeywords = (name: WhichRoom) => {
     const room = owners.size > 0 && chat.roomsByKey.get(keyOf(name));
     return room ? listenersOf(room).some((key) => owners.has(key)) : false;
   };

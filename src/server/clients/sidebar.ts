@@ -16,7 +16,6 @@ import { isConversation } from '../../chat/names';
 import { levelOf } from '../../chat/notifications/notification-levels';
 import { isReachable } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
-import { addressOf } from '../../chat/rooms/address';
 import type { Room } from '../../chat/rooms/rooms';
 import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/rooms/sidebar-row';
 import type { ChatState } from '../../chat/state/state';
@@ -182,7 +181,7 @@ export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, 
   for (const [person, key] of changed) {
     const watching = clients.liveOf(person).filter(({ watchesSidebar }) => watchesSidebar);
     if (watching.length === 0 || (key !== '' && !mayRead(chat, person, key))) continue;
-    const room = addressOf({ room: chat.nameFor(person, key), roomId: chat.roomsByKey.get(key)?.id });
+    const room = chat.roomsByKey.get(key)?.id ?? '';
     sendToAll(watching, { type: 'sidebar-changed', room });
   }
 }

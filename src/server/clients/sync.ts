@@ -237,7 +237,7 @@ function mayChangeRows(entry: Entry): boolean {
   if (entry.type !== 'group') return true;
   return entry.commands
     .flatMap(carriedBy)
-    .some((one) => !['messages', 'say', 'direct', 'read'].includes(one.type) || ('target' in one && one.target));
+    .some((one) => !['messages', 'say', 'read'].includes(one.type) || ('target' in one && one.target));
 }
 
 /** The scopes that the last round has probably changed. @param present the people whose presence has changed */

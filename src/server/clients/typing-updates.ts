@@ -6,6 +6,7 @@
 import { refuseResponse, roomOrConversation } from '../../chat/access/preconditions';
 import type { PersonKey } from '../../chat/ids';
 import { payerOf } from '../../chat/quotas/budgets';
+import type { WhichRoom } from '../../chat/rooms/address';
 import { listenersOf } from '../../chat/rooms/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerContext } from '../context';
@@ -25,7 +26,7 @@ export class TypingUpdates {
   constructor(private readonly context: ServerContext) {}
 
   /** Queues a client's typing indicator, provided that the person may post in the room. */
-  onClient({ person: key }: AssignedClient, name: string, on: boolean): void {
+  onClient({ person: key }: AssignedClient, name: WhichRoom, on: boolean): void {
     const { chat } = this.context;
     const person = chat.people.get(key);
     const room = person && roomOrConversation(chat, person, name);

@@ -2,6 +2,7 @@
 
 import type { ComponentProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { idOrName } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { DialogButton } from './catalog';
@@ -15,7 +16,7 @@ export function Members() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
   const { rows: [settings] = [], refusal } = useSettings();
-  const members = useRows('names', { room: model.current.name });
+  const members = useRows('names', { room: idOrName(model, model.current.name) });
   const invited = useRows('invited', model.current.isPrivate ? { room: model.current.name } : undefined).rows ?? [];
   const sorted = useMemo(
     () =>

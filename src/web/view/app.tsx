@@ -3,7 +3,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
-import { labelOf } from '../../chat/rooms/address';
 import { addOutsiders, countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
@@ -219,14 +218,14 @@ function Outsiders({ chat }: { chat: Chat }) {
 
 /** The banner shown after a kick. The room's messages stay visible until the user closes the room. */
 function Kicked({ chat }: { chat: Chat }) {
-  const { name, isKicked } = chat.model.current;
+  const { name, lostName, isKicked } = chat.model.current;
   if (!isKicked) return null;
   return (
     <div class="banner prompt">
       <p>
-        You are no longer in <bdi>{sanitize(roomLabel(labelOf(name)))}</bdi>.
+        You are no longer in <bdi>{sanitize(roomLabel(lostName ?? name))}</bdi>.
       </p>
-      {name === labelOf(name) && (
+      {!lostName && (
         <button type="button" onClick={() => chat.post({ type: 'join', room: name, create: false })}>
           Join again
         </button>

@@ -2,6 +2,7 @@
 
 import { useContext } from 'preact/hooks';
 import type { Command } from '../../chat/commands';
+import type { ByName } from '../../chat/rooms/address';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
@@ -48,7 +49,7 @@ export function Badges({ chat, message, pane }: Props) {
   );
   if (badges.length === 0) return null;
   const send = (command: object) =>
-    chat.post({ ...command, room: chat.model.current.name, index: message.index } as Command);
+    chat.post({ ...command, room: chat.model.current.name, index: message.index } as ByName<Command>);
   const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
   const { thread } = message;
   const repliers = withoutIgnored(settings.ignored, thread?.repliers ?? []);

@@ -1,6 +1,7 @@
 /** The panel that lists the pinned messages. A click on a message shows it in the room. */
 
 import { answeredBy } from '../../client/model/message-changes';
+import { idOrName } from '../../client/model/rooms';
 import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import { rowsOf, useSubscription } from '../dialogs/queries';
@@ -15,7 +16,8 @@ export function showPins(chat: Chat): void {
 
 export function PinsView({ chat }: { chat: Chat }) {
   const { current, settings } = chat.model;
-  const { rows, refusal } = rowsOf<'pins'>(useSubscription(chat, { what: 'pins', args: { room: current.name } }));
+  const room = idOrName(chat.model, current.name);
+  const { rows, refusal } = rowsOf<'pins'>(useSubscription(chat, { what: 'pins', args: { room } }));
   const messages = rows?.flatMap(({ index }) => answeredBy(current, { target: index }) ?? []) ?? [];
   const cards = withoutIgnored(settings.ignored, messages).filter(({ deleted }) => !deleted);
   const error = rows?.some(({ index }) => current.quoted.get(index) === 'gone') ? 'a message is missing' : refusal;

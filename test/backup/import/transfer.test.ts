@@ -167,7 +167,7 @@ describe('in JSON Lines exports and imports,', () => {
       world.does(ALICE, { type: 'react', room: 'secret', index, emoji: `on ${index}`, on: true });
     world.sweep(5);
     world.say(BOB, 'lobby', ' two\nlines ✓');
-    world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'direct', nick: 'alice', text: 'waves', kind: 'action' });
+    world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'say', room: '@alice', text: 'waves', kind: 'action' });
     world.does(
       ALICE,
       { type: 'silence', room: 'lobby', who: 'robert', on: true },

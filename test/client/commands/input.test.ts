@@ -45,8 +45,8 @@ describe('the chat input parser', () => {
     ['/join', problem('/join needs ROOM')],
     ['/leave', command({ type: 'leave', room: 'lobby', text: '' })],
     ['/leave #dev', command({ type: 'leave', room: 'dev', text: '' })],
-    ['/msg bob  hi there', command({ type: 'direct', nick: 'bob', text: 'hi there', kind: 'message' })],
-    ['/msg @bob hi', command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' })],
+    ['/msg bob  hi there', command({ type: 'say', room: '@bob', text: 'hi there', kind: 'message' })],
+    ['/msg @bob hi', command({ type: 'say', room: '@bob', text: 'hi', kind: 'message' })],
     ['/msg bob', { type: 'switch', room: '@bob' }],
     [
       '/invite bob, @eve',
@@ -163,10 +163,10 @@ test.each([
 
 test('a line typed in a direct conversation is sent as a direct message', () => {
   expect(parseInput('hi', '@bob', 'window')).toEqual(
-    command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' }),
+    command({ type: 'say', room: '@bob', text: 'hi', kind: 'message' }),
   );
   expect(parseInput('/me waves', '@bob', 'window')).toEqual(
-    command({ type: 'direct', nick: 'bob', text: 'waves', kind: 'action' }),
+    command({ type: 'say', room: '@bob', text: 'waves', kind: 'action' }),
   );
 });
 
@@ -280,7 +280,7 @@ describe('the parser of --json input', () => {
     ],
     [
       { type: 'post', room: '@bob', text: 'hi' },
-      { action: command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' }), id: '' },
+      { action: command({ type: 'say', room: '@bob', text: 'hi', kind: 'message' }), id: '' },
     ],
     [
       { type: 'join', room: 'dev' },

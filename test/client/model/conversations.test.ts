@@ -38,7 +38,7 @@ describe('direct conversations', () => {
 describe('a group direct message', () => {
   test('is the same for any order of its participants, and follows a nick change', () => {
     const client = TestClient.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
-    expect(ofType(client, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
+    expect(ofType(client, 'post')).toMatchObject([{ command: { type: 'say', room: '@bob,carol', text: 'hi' } }]);
     client.hear(message({ room: '@bob,carol', roomId: 7, nick: 'alice', text: 'hi' }));
     client.hear(
       roomEvent({ event: 'nick', room: '@carol,rob', roomId: 7, nick: 'bob', text: 'rob', index: 0, position: 5 }),

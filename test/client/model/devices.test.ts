@@ -129,11 +129,11 @@ describe('a direct conversation', () => {
     },
   );
 
-  test('is kept under a different name when a post is refused because another user now has the nick', () => {
+  test('is kept under a different name when a post is refused because the other person is gone', () => {
     const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
-    client.show(2).enter('secret').hear({ type: 'error', code: 'nick-reassigned', message: '', id: '1' });
+    client.show(2).enter('secret').hear({ type: 'error', code: 'not-in-room', message: '', id: '1' });
     expect(client.enter('/msg gus').rooms.slice(1)).toMatchObject([
-      { name: '@gus#7', id: 7, failed: [{ text: 'secret' }] },
+      { name: '@gus (old)', id: 7, failed: [{ text: 'secret' }] },
       { name: '@gus', id: 0, failed: [] },
     ]);
   });

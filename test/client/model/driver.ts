@@ -75,7 +75,7 @@ export abstract class Driver<Wanted> {
     for (const one of this.joined)
       if (one.row.name === nick)
         one.row = { ...one.row, online: event !== 'offline', away: event === 'away' ? text || 'away' : '' };
-    for (const name of this.chat.watchedRooms ?? [])
+    for (const { name } of this.rooms.filter(({ id }) => this.chat.watchedRooms?.includes(id)))
       this.hear(
         members(
           [...new Map(this.joined.filter((one) => one.room === name).map(({ row }) => [row.name, row])).values()],

@@ -4,6 +4,7 @@ import { MAX_ENTRIES } from '../../../src/client/model/messages';
 import { newRoom } from '../../../src/client/model/room';
 import type { RoomModel } from '../../../src/client/model/room-model';
 import { message, OWN, sidebar, TIME } from '../events';
+import { idOfRoom } from '../rows';
 import { TestClient } from './driver';
 
 function room(client: TestClient, name = client.current): RoomModel {
@@ -231,9 +232,14 @@ describe('a client that resumes a saved session', () => {
     expect(requested()).toMatchObject([{ type: 'history', room: 'dev', before: 0 }]);
     client.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
     expect(requested()).toEqual([]);
-    expect(client.subscribed.map(({ args }) => args)).toEqual([{}, {}, { room: 'Lobby' }, { room: 'dev' }]);
+    expect(client.subscribed.map(({ args }) => args)).toEqual([
+      {},
+      {},
+      { room: idOfRoom('Lobby') },
+      { room: idOfRoom('dev') },
+    ]);
     for (const name of rooms.slice(2, 20)) client.enter(`/join ${name}`);
-    expect(client.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11']);
+    expect(client.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11'].map(idOfRoom));
   });
 
   test('drops the pending copy of a restored post when its acknowledgement follows its message', () => {

@@ -5,7 +5,7 @@ import { newRoom } from '../../../src/client/model/room';
 import type { RoomModel } from '../../../src/client/model/room-model';
 import type { Presence } from '../../../src/client/session/events';
 import { members, OTHER, OWN, roomEvent, sidebar } from '../events';
-import { personRow } from '../rows';
+import { idOfRoom, personRow } from '../rows';
 import { TestClient } from './driver';
 
 function room(client: TestClient, name = client.current): RoomModel {
@@ -78,7 +78,7 @@ describe("a room's members", () => {
     expect(nicks(client)).toEqual([]);
     client.effects();
     client.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
-    expect(client.subscribed).toMatchObject([{}, {}, { what: 'names', args: { room: 'lobby' } }]);
+    expect(client.subscribed).toMatchObject([{}, {}, { what: 'names', args: { room: idOfRoom('lobby') } }]);
     expect(client.effects()).toMatchObject([{}, { query: { type: 'history' } }]);
   });
 

@@ -118,7 +118,7 @@ test('an unloaded room counts new messages as unread, and refetches the count if
   const afterDeleting = (target: number) => client.hear(roomEvent({ room: 'dev', event: 'delete', target })).effects();
   expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([
     [],
-    [{ query: { type: 'sidebar', room: `dev#${idOfRoom('dev')}` } }],
+    [{ query: { type: 'sidebar', room: idOfRoom('dev') } }],
   ]);
 });
 

@@ -257,7 +257,7 @@ export class ModelCluster {
       this.answer(entry, { type: 'page', after: request.after, through, live: entry.live, epoch, runs });
     } else if (request.type === 'history') {
       const { id, room, before, limit } = request;
-      const query = { room, before: before === 0 ? Number.POSITIVE_INFINITY : before, limit, floor: 0 };
+      const query = { room: String(room), before: before === 0 ? Number.POSITIVE_INFINITY : before, limit, floor: 0 };
       const ofRoom = this.events.filter((event) => event.room === this.chat.resolveRoom(entry.person, room));
       const { runs, more } = lastMessages(ofRoom.map(runOf), query);
       const seen = runs.map((run) => viewOf(run, entry.person, this.chat));

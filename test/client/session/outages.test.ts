@@ -202,8 +202,8 @@ describe('messages missing after a failover', () => {
     script.page({ after: 4, through: 9, live: true, events: [message(8, 5), message(9, 8)] });
     const requested = requestsIn(script.look(), 'history');
     expect(requested).toMatchObject([
-      { room: `lobby#${idOfRoom('lobby')}`, before: 5, limit: 1 },
-      { room: `lobby#${idOfRoom('lobby')}`, before: 8, limit: 2 },
+      { room: idOfRoom('lobby'), before: 5, limit: 1 },
+      { room: idOfRoom('lobby'), before: 8, limit: 2 },
     ]);
     const answer = (at: number, events: readonly WireEvent[]) => {
       script.says({

@@ -141,9 +141,9 @@ describe('when a client posts,', () => {
     ['bad-text', { type: 'say', room: 'lobby', text: 'half \ud83d', kind: 'message' }],
     ['bad-room', { type: 'join', room: 'r'.repeat(257) }],
     ['bad-room', { type: 'say', room: '\udc00', text: 'x', kind: 'message' }],
-    ['bad-nick', { type: 'direct', nick: 'n'.repeat(257), text: 'x', kind: 'message' }],
-    ['no-such-nick', { type: 'direct', nick: 'nickserv', text: 'IDENTIFY sesame', kind: 'message' }],
-    ['no-such-nick', { type: 'direct', nick: 'Q@services.example.org', text: 'AUTH bob sesame', kind: 'message' }],
+    ['bad-room', { type: 'say', room: `@${'n'.repeat(257)}`, text: 'x', kind: 'message' }],
+    ['no-such-nick', { type: 'say', room: '@nickserv', text: 'IDENTIFY sesame', kind: 'message' }],
+    ['no-such-nick', { type: 'say', room: '@Q@services.example.org', text: 'AUTH bob sesame', kind: 'message' }],
   ] as const)('an invalid command is refused with the error %s before it is sent', (code, command) => {
     const script = new Script().online();
     script.look();

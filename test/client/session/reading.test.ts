@@ -131,7 +131,7 @@ describe('history', () => {
     script.look();
     const joined = script.deliver(ownJoin(20, 7), message(21, 1, { room: 'quiet' })).look();
     const [history] = requestsIn(joined, 'history');
-    expect(history).toMatchObject({ room: `lobby#${idOfRoom('lobby')}`, before: 8, limit: 2 });
+    expect(history).toMatchObject({ room: idOfRoom('lobby'), before: 8, limit: 2 });
     expect(eventsIn(joined, 'message')).toEqual([]);
     const answer = { type: 'history', id: history?.id ?? 0, room: 'lobby', more: true, later: [] } as const;
     const events = [message(9, 6), message(10, 6, { kind: 'join' }), message(12, 7), message(20, 7, { kind: 'join' })];

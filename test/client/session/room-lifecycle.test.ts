@@ -107,7 +107,7 @@ describe.each([
     expect(story.rooms.at(-1)).toMatchObject({ name: 'old', draft: '', unread: 1 });
     client.markRead('old', 1);
     client.close();
-    await until('it is read', () => reads().at(-1) === `##${story.rooms.at(-1)?.id} 1`);
+    await until('it is read', () => reads().at(-1) === `${story.rooms.at(-1)?.id} 1`);
   });
 });
 
@@ -130,7 +130,7 @@ describe('while the user is offline', () => {
 
   test('the partner changes their nick, and a queued direct message still reaches them', async () => {
     const { story, bobDoes, meanwhile, untilTold } = await withBob(false);
-    bobDoes({ type: 'direct', nick: 'alice', text: 'hi', kind: 'message' });
+    bobDoes({ type: 'say', room: '@alice', text: 'hi', kind: 'message' });
     await untilTold('@bob hi');
     enter(story.press('M-3'), 'secret');
     meanwhile('offline', { type: 'nick', nick: 'rob' });

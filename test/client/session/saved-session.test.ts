@@ -4,6 +4,7 @@ import type { SessionEffect } from '../../../src/client/session/effects';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
 import { MAX_SAVED_COMMANDS } from '../../../src/config/client-limits';
+import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { idOfRoom } from '../rows';
 import { eventsIn, groupsIn, message, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
@@ -240,13 +241,17 @@ describe('a restarted client', () => {
     },
   );
 
-  test('keeps the room ID of an unsent post if another client has used the saved session', () => {
-    const script = reopened(left()).command({ type: 'say', room: 'dev#17', text: 'new', kind: 'message' });
-    script.assigned(1).welcome({ lastSeq: 9 }).look();
-    script.salts = 2;
-    const sent = requestsIn(script.welcome().look(), 'submit').map(({ group }) => Buffer.from(group).toString());
-    expect(sent.join()).toContain('dev#17');
-  });
+  test.each(['session-shared', 'log-rolled-back', 'other-log'])(
+    'sends an unsent post by its room ID after %s',
+    (code) => {
+      const script = reopened(left()).command({ type: 'say', room: 17, roomName: 'dev', text: 'new', kind: 'message' });
+      if (code === 'session-shared') script.assigned(1).welcome({ lastSeq: 9 }).look();
+      else script.assigned(1).refused(code).look();
+      script.salts = 2;
+      const sent = requestsIn(script.welcome().look(), 'submit').map(({ group }) => decodeGroup(group));
+      expect(sent).toMatchObject([{ commands: expect.arrayContaining([expect.objectContaining({ room: 17 })]) }]);
+    },
+  );
 
   test('opens a new session if the saved one was never accepted by a server', () => {
     const saved = lastSaved(new Script({ outbox: NOTHING }).post('a'));

@@ -277,7 +277,7 @@ describe('when a client resumes its session,', () => {
 
   test('if the session has ended, its posts are looked for in the log, and those that are not there are sent again', () => {
     const script = new Script({ limits: { window: 4 } }).online().deliver(ownJoin(1, 0));
-    script.command({ type: 'direct', nick: 'bob', text: 'psst', kind: 'message' }, 'direct');
+    script.command({ type: 'say', room: '@bob', text: 'psst', kind: 'message' }, 'direct');
     script.post('a', 'b', 'c', 'waiting').assigned(2, 'moved').look();
     const gone = script.refused('session-gone').look();
     expect(eventsIn(gone, 'error')).toEqual([]);
@@ -320,7 +320,7 @@ describe('when a client resumes its session,', () => {
   ])('a post of an ended session to a room that the user %s is unconfirmed, and is not sent again', (_, changes) => {
     const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
     script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
-    script.command({ type: 'direct', nick: 'bob', text: 'psst', kind: 'message' }).flush();
+    script.command({ type: 'say', room: '@bob', text: 'psst', kind: 'message' }).flush();
     script.refused('session-gone').welcome().post('new').look();
     const events = [ownJoin(2, 0, 'attic'), ...changes.map((change, at) => message(5 + at, 1, change))];
     const read = script.page({ after: 1, through: 9, live: true, events }).look();

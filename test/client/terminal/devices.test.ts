@@ -77,7 +77,7 @@ describe('a direct conversation', () => {
     ];
     expect(rows(story).slice(-4)).toEqual(said);
     expect(story.press('return').effects()).toContainEqual(
-      expect.objectContaining({ command: { type: 'direct', nick: 'rob', text: 'a draft', kind: 'message' } }),
+      expect.objectContaining({ command: { type: 'say', room: '@rob', text: 'a draft', kind: 'message' } }),
     );
   });
 

@@ -39,7 +39,7 @@ const KEPT: SavedSession = {
   sent: 4,
   done: [4],
   commands: [
-    { type: 'say', room: 'lobby#7', text: 'one\u0007 “two” 👍', kind: 'message' },
+    { type: 'say', room: 7, roomName: 'lobby', text: 'one\u0007 “two” 👍', kind: 'message' },
     { type: 'role', who: 'bob', role: 'member' },
     { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true },
   ],
@@ -195,7 +195,7 @@ test.each([
   [KEPT_TEXT.replace('"version":5', '"version":1'), 'written by an older version of synod'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers are inconsistent'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, logId: 'x'.repeat(16) }), 'logId: not a log ID'],
-  [KEPT_TEXT.replace('[0,"lobby', '[99,"lobby'), 'commands: unknown kind'],
+  [KEPT_TEXT.replace('[0,7,"one', '[99,7,"one'), 'commands: unknown kind'],
   [KEPT_TEXT.replace('"bob",1', '"bob",9'), 'role: unknown kind'],
   [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],
 ])('an outbox file is moved aside if it has the damaged content %.30s', (content, why) => {

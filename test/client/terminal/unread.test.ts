@@ -163,7 +163,7 @@ class Reader {
     this.seesArrival = false;
     for (const effect of this.story.effects()) {
       if (effect.type === 'query' && effect.query.type === 'history')
-        this.requested.push({ ...effect.query, purpose: effect.purpose });
+        this.requested.push({ ...effect.query, room: String(effect.query.room), purpose: effect.purpose });
       if (effect.type !== 'read') continue;
       expect(effect.index).toBeGreaterThan(this.told[effect.room] ?? 0);
       // The user's own messages count as read.

@@ -414,7 +414,7 @@ describe('in the HTTP API,', () => {
       await until('the stream ends', () => first.read.hasEnded);
       gateway.restart();
       await say('two');
-      await does({ type: 'direct', nick: botNick, text: 'three', kind: 'message' });
+      await does({ type: 'say', room: `@${botNick}`, text: 'three', kind: 'message' });
       const second = await stream('', { 'last-event-id': first.lastId() });
       await does({ type: 'react', room, index: 1, emoji: '👍', on: true });
       await until('it has all', () => second.events().length === 3);

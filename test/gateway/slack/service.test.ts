@@ -396,7 +396,7 @@ story(
     await say('reply', { target: 1 });
     for (const on of [true, false]) await does({ type: 'react', room, index: 1, emoji: '👍🏿', on });
     await does({ type: 'edit', room, index: 1, text: 'edited' });
-    await does({ type: 'direct', nick, text: 'direct', kind: 'message' });
+    await does({ type: 'say', room: `@${nick}`, text: 'direct', kind: 'message' });
     await bot.gets('direct');
     await does({ type: 'delete', room, index: 1 });
     await does({ type: 'set-room-option', room, option: 'invite-only', on: true });

@@ -1,6 +1,7 @@
 /** What every codec of payloads must do, whatever it encodes. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { isCount } from '../../../src/lib/schema';
 import { SUPPORTED_VERSIONS } from '../../../src/protocol/wire/frames';
 import type { Bad } from '../../../src/protocol/wire/msgpack';
 import { corrupted, mutated, packed, prefixes, samples, unpacked } from './hostile';
@@ -36,7 +37,9 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
 
     test('a wrong type or an invalid number is refused in every field', () => {
       for (const value of examples) {
-        const taken = [...corrupted(encode(value))].filter(({ bytes }) => !isBad(bytes)).map(({ what }) => what);
+        const taken = [...corrupted(encode(value))]
+          .filter(({ bytes }) => !isBad(bytes) && !differOnlyInRoom(decode(encode(value)), decode(bytes)))
+          .map(({ what }) => what);
         expect({ value, taken }).toEqual({ value, taken: [] });
       }
     });
@@ -65,6 +68,16 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
       for (const value of examples) expect(decode(Uint8Array.from(encode(value)))).toEqual(value);
     });
   });
+}
+
+/** A room may be given by its name or by its ID, so one in place of the other is no wrong type. */
+function differOnlyInRoom(one: object, other: object): boolean {
+  const withoutRoom = (key: string, value: unknown) =>
+    key === 'room' && (typeof value === 'string' || isCount(value)) ? '' : value;
+  return (
+    JSON.stringify(one) !== JSON.stringify(other) &&
+    JSON.stringify(one, withoutRoom) === JSON.stringify(other, withoutRoom)
+  );
 }
 
 /** How large an example may be, and how many there are of each kind. */

@@ -13,7 +13,7 @@ function withFive(): ServerHarness {
   const server = new ServerHarness();
   for (const [at, nick] of NICKS.entries()) server.enter(at + 1, at + 1, nick);
   for (const one of [3, 4, 5]) server.submit(one, one, 2, [{ type: 'leave', room: 'lobby', text: '' }]);
-  server.submit(3, 3, 3, [{ type: 'direct', nick: 'ann', text: 'hi', kind: 'message' }]);
+  server.submit(3, 3, 3, [{ type: 'say', room: '@ann', text: 'hi', kind: 'message' }]);
   server.request(4, { type: 'read', after: server.core.status().position, watched: ['bob', 'ANN'] });
   server.pass(1000);
   server.told.length = 0;

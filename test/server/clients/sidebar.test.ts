@@ -6,7 +6,7 @@ import type { SidebarRequest } from '../../../src/protocol/wire/sidebar';
 import { ServerHarness, say } from '../harness';
 
 const [ALICE, BOB, CLEO] = [1, 2, 3];
-const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'psst', kind: 'message' });
 const reply = (target: number) => ({ ...say('reply'), target }) as Command;
 
 function team(limits = {}) {
@@ -73,12 +73,12 @@ test('only a new message moves a direct conversation up in the sidebar, or reope
 });
 
 test("a changed read marker is sent only to its owner's subscribed clients", () => {
-  const { server, does, page } = team();
+  const { server, does, page, row } = team();
   does(CLEO, say('hi'));
   page();
   for (const who of [ALICE, BOB]) does(who, { type: 'read', room: 'lobby', index: 1 });
   expect([ALICE, BOB].map((who) => server.toldTo(who, 'sidebar-changed'))).toMatchObject([
-    [{ room: expect.stringMatching(/^lobby#\d+$/) }],
+    [{ room: row('lobby')?.roomId }],
     [],
   ]);
 });

@@ -3,7 +3,7 @@
 import type { Command } from '../../../chat/commands';
 import { type MessageKind, refuseTags } from '../../../chat/features/messages';
 import { safeName } from '../../../chat/messages/attachments';
-import { fold, isConversation, isService } from '../../../chat/names';
+import { fold, isService } from '../../../chat/names';
 import { explain } from '../../../chat/refusals';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
@@ -98,13 +98,10 @@ function post(
       kind,
       ...(tagText !== '' && !tagError && { tags: tagText, target: targetIn(name, relayed), inRoom: true }),
     };
-    const plainMessage: Command = isConversation(name)
-      ? { type: 'direct', nick: name.slice(1), ...message }
-      : { type: 'say', room: name, ...message };
     const upload = kind === 'message' ? uploadIn(text) : undefined;
     const command: Command = upload
       ? { type: 'share', room: name, text, ...upload, target: message.target, inRoom: true, isLink: true }
-      : plainMessage;
+      : { type: 'say', room: name, ...message };
     const say = (sent: Command) =>
       connection.session.say(sent, (posted, { resends }) => connection.delivery.echo(posted, reply, resends));
     let outcome = await say(command);

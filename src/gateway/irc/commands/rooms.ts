@@ -279,7 +279,7 @@ async function changeMode(connection: Connection, reply: Reply, target: string, 
   if (who && command.on && connection.rooms.has(fold(target.slice(1)))) {
     const [found] = (await connection.session.query('whois', { nick: who })) ?? [];
     if (!found) return reply.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
-    const isMember = found.rooms.some((room) => fold(room) === fold(command.room));
+    const isMember = found.rooms.some((room) => fold(room) === fold(target.slice(1)));
     if (!isMember) return reply.numeric(ERR.USERNOTINCHANNEL, who, target, 'This person is not in the room');
   }
   const outcome = await connection.session.post(command);
