@@ -3,15 +3,37 @@
  * Jest's own sends each use of a global, such as `Math`, through a proxy, which makes hashes and codecs many times slower.
  */
 'use strict';
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { mkdtempSync } = require('node:fs');
 const path = require('node:path');
 const { setFlagsFromString } = require('node:v8');
-const { constants, createContext } = require('node:vm');
+const vm = require('node:vm');
 const { ModernFakeTimers } = require('@jest/fake-timers');
 const { ModuleMocker } = require('jest-mock');
 const { installCommonGlobals } = require('jest-util');
 
 for (const flag of require('./v8-flags')) setFlagsFromString(flag);
+
+// Jest compiles each module again for each test file. A script can run in any context, so with this a worker compiles it once.
+const scripts = new Map();
+const { compileFunction } = vm;
+vm.compileFunction = (source, parameters, options) => {
+  if (!options?.parsingContext) return compileFunction(source, parameters, options);
+  const { filename, parsingContext } = options;
+  if (scripts.get(filename)?.source !== source) {
+    const script = new vm.Script(`(function (${parameters}) {\n${source}\n})`, { filename, lineOffset: -1 });
+    scripts.set(filename, { source, script });
+  }
+  return scripts.get(filename).script.runInContext(parsingContext);
+};
+
+// Jest leaves an AsyncLocalStorage enabled for each test file. Before Node 24, each of them slows down all later promises.
+const usedStorages = new Set();
+const { run } = AsyncLocalStorage.prototype;
+AsyncLocalStorage.prototype.run = function (...args) {
+  usedStorages.add(this);
+  return run.apply(this, args);
+};
 
 module.exports = class {
   constructor({ projectConfig }) {
@@ -39,12 +61,14 @@ module.exports = class {
   async teardown() {
     this.fakeTimersModern.dispose();
     this.context = null;
+    for (const storage of usedStorages) storage.disable();
+    usedStorages.clear();
   }
 };
 
 /** A new context has only the globals of the language. This adds those of Node, such as `fetch`. */
 function newGlobal() {
-  const global = createContext(constants.DONT_CONTEXTIFY);
+  const global = vm.createContext(vm.constants.DONT_CONTEXTIFY);
   for (const name of Object.getOwnPropertyNames(globalThis).filter((one) => !(one in global))) {
     const set = (value) => Object.defineProperty(global, name, { value, writable: true })[name];
     // Node loads some globals at their first use, and warns about experimental ones, so none is read before a test needs it.
