@@ -300,7 +300,7 @@ function applyCommand(
   const dispatch = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
-    if (person.role === 'webhook' && !isForWebhooks(one)) return refuse('webhook-only-posts');
+    if (person.role === 'webhook' && !WEBHOOK_COMMANDS.has(one.type)) return refuse('webhook-only-posts');
     if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return refuse('not-for-guests');
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields>).apply(request, one);
   };
@@ -316,9 +316,7 @@ function applyCommand(
 }
 
 /** Besides posting text, a webhook may end its session, and post files in its room. */
-function isForWebhooks(command: PlainCommand): boolean {
-  return ['upload', 'share', 'cancel-upload', 'close'].includes(command.type);
-}
+const WEBHOOK_COMMANDS = new Set(['upload', 'share', 'cancel-upload', 'close']);
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {
   const { state, monotonicTime } = application;

@@ -37,7 +37,7 @@ import { hasLogId, LogId } from './log/log-id';
 import { CheckedMessage } from './messages/events';
 import { Texts } from './messages/text';
 import { Resolution } from './notifications/notified';
-import type { WhichRoom } from './rooms/address';
+import type { WhichMessage } from './rooms/address';
 import { describeAdvance, describeOnce } from './sessions/exactly-once';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -176,7 +176,7 @@ export function needsLookup({ type }: { readonly type: string }): boolean {
 }
 
 /** The messages whose authors the server must look up in the history before it proposes this group. */
-export function messagesNeededBy({ commands }: Group): readonly { readonly room: WhichRoom; readonly index: number }[] {
+export function messagesNeededBy({ commands }: Group): readonly WhichMessage[] {
   return commands.flatMap(carriedBy).flatMap((one) => (needsLookup(one) && 'index' in one ? [one] : []));
 }
 

@@ -3,13 +3,14 @@
  * values are derived from the declaration. CONTRIBUTING.md shows how to add a feature.
  */
 import { invariant } from '../lib/assert';
-import { type Fields, type Schema, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
+import { type Fields, nameOrId, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
 import { notInRoom, roomOrConversation } from './access/preconditions';
 import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
+import { isConversation } from './names';
 import { type Refusal, refuse } from './refusals';
 import type { WhichRoom } from './rooms/address';
-import type { Room } from './rooms/rooms';
+import type { EditableRoom, Room } from './rooms/rooms';
 import type { ChatState } from './state/state';
 import type { TableDeclaration } from './state/table';
 import type { Triggers } from './state/triggers';
@@ -72,16 +73,28 @@ export function command<const Type extends string, const Described extends Field
   return { ...described, publish: (summary) => ({ ...described, summary }) };
 }
 
-/** Declares a command about one of the sender's rooms or conversations, which its field `room` names. */
-export function roomCommand<const Type extends string, const Described extends Fields & { room: Schema<WhichRoom> }>(
+/** Declares a command about one of the sender's rooms or conversations. It gets the field `room`, for a name or an ID. */
+export function roomCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
   apply: (request: Request, command: ValuesOf<Described>, room: Room) => Result,
-): CommandDescription<Type, Described> {
-  return command(type, fields, (request, given): Result => {
-    const name = Reflect.get(given, 'room') as WhichRoom;
-    const room = roomOrConversation(request.state, request.person, name);
-    return room ? apply(request, given, room) : notInRoom(name);
+) {
+  return command(type, { room: nameOrId, ...fields }, (request, given): Result => {
+    const sent = given as ValuesOf<Fields> as ValuesOf<Described> & { readonly room: WhichRoom };
+    const room = roomOrConversation(request.state, request.person, sent.room);
+    return room ? apply(request, sent, room) : notInRoom(sent.room);
+  });
+}
+
+/** Like `roomCommand`, for a command that changes a room or its members. It is refused in a conversation. */
+export function roomChange<const Type extends string, const Described extends Fields>(
+  type: Type,
+  fields: Described,
+  apply: (request: Request, command: ValuesOf<Described>, room: EditableRoom) => Result,
+) {
+  return roomCommand(type, fields, (request, given, { key }): Result => {
+    const { state, person } = request;
+    return isConversation(key) ? notInRoom(state.nameFor(person.key, key)) : apply(request, given, state.editRoom(key));
   });
 }
 

@@ -2,6 +2,7 @@
 
 import { excerpt } from '../../lib/format';
 import type { Request } from '../application';
+import { type QueryContext } from '../feature';
 import { CODE_HASH, type PersonKey } from '../ids';
 import type { CheckedMessage } from '../messages/events';
 import { fold, isConversation } from '../names';
@@ -16,13 +17,9 @@ import { JoinLinks } from './join-link-table';
 import { mayRead } from './visibility';
 
 /** The room with this name or ID, if the person is in it. For a webhook, any name resolves to its only room. */
-export function roomOf(
-  state: ChatState,
-  { key: person, rooms, role }: Person,
-  name: WhichRoom,
-): EditableRoom | undefined {
-  const key = (role === 'webhook' ? rooms.keys().next().value : state.resolveRoom(person, name)) ?? '';
-  return rooms.has(key) ? state.editRoom(key) : undefined;
+export function roomOf(state: ChatState, person: Person, name: WhichRoom): EditableRoom | undefined {
+  const key = person.role === 'webhook' ? person.rooms.keys().next().value : state.resolveRoom(person.key, name);
+  return key !== undefined && person.rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
 /** The room with this name or ID if the person is in it, or their existing conversation named `@nick`. */
@@ -31,28 +28,23 @@ export function roomOrConversation(state: ChatState, person: Person, name: Which
   return room && (isConversation(room.key) || person.rooms.has(room.key)) ? room : undefined;
 }
 
-export type Sender = { readonly state: ChatState; readonly person: Person };
-
-export function noSuchMessage({ state, person }: Sender, key: string, index: number): Refusal {
-  return refuse('no-such-message', state.nameFor(person.key, key), state.roomsByKey.get(key)?.messages ?? 0, index);
+export function noSuchMessage({ state, person }: Request, { key, messages }: Room, index: number): Refusal {
+  return refuse('no-such-message', state.nameFor(person.key, key), messages, index);
 }
 
 /** Resolves the message index in a command, where 0 means the latest. Refuses if the room has no such message, or no longer keeps it. */
-export function messageIn({ state, person }: Sender, room: Room, index: number): number | Refusal {
+export function messageIn(request: Request, room: Room, index: number): number | Refusal {
   const found = index || room.messages;
-  if (found === 0 || found > room.messages) return noSuchMessage({ state, person }, room.key, found || 1);
+  if (found === 0 || found > room.messages) return noSuchMessage(request, room, found || 1);
   if (found > room.floor.index) return found;
-  return refuse('message-deleted', found, state.nameFor(person.key, room.key));
+  return refuse('message-deleted', found, request.state.nameFor(request.person.key, room.key));
 }
 
 /** Returns the facts that the server read from the history about a command's target message, or a refusal if the message is gone. */
-export function checkedMessage(
-  { state, person, checked }: Request,
-  room: Room,
-  index: number,
-): CheckedMessage | Refusal {
+export function checkedMessage(request: Request, room: Room, index: number): CheckedMessage | Refusal {
+  const { state, person, checked } = request;
   if (index === 0) return refuse('message-number-needed');
-  const kept = messageIn({ state, person }, room, index);
+  const kept = messageIn(request, room, index);
   if (typeof kept !== 'number') return kept;
   const name = state.nameFor(person.key, room.key);
   const found = checked.find((one) => one.room === room.key && one.index === index);
@@ -65,10 +57,7 @@ export function checkedMessage(
 }
 
 /** The room that a query names, if the sender may read it. */
-export function readableRoom(
-  { state, person }: { state: ChatState; person: PersonKey },
-  name: WhichRoom,
-): Room | undefined {
+export function readableRoom({ state, person }: QueryContext, name: WhichRoom): Room | undefined {
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }

@@ -6,16 +6,24 @@ import {
   mayEnter,
   newRoomKey,
   noSuchRoom,
-  notInRoom,
   readableRoom,
   refuseInRoom,
   refuseRoom,
   refuseTakeover,
-  roomOf,
 } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import { roomOfKey } from '../application';
-import { command, event, feature, type Happened, listed, type QueryContext, query, type Result } from '../feature';
+import {
+  command,
+  event,
+  feature,
+  type Happened,
+  listed,
+  type QueryContext,
+  query,
+  type Result,
+  roomChange,
+} from '../feature';
 import type { PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
@@ -61,21 +69,15 @@ export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: 
   return fold(room.name) === fold(roomName(name, state.limits) ?? name) ? undefined : room;
 }
 
-const leave = command(
-  'leave',
-  { room: nameOrId, text: withDefault(text, '') },
-  (request, { room: name, text }): Result => {
-    const { application, state, person } = request;
-    const refusal = refuseNote(text, state.limits);
-    if (refusal) return refusal;
-    const room = roomOf(state, person, name);
-    if (!room) return notInRoom(name);
-    const blocked = text === '' ? undefined : refuseInRoom(state, room, person.key);
-    request.emit(room, { kind: 'leave', text: blocked ? '' : text });
-    application.remove(person, room);
-    removeStrayBots(application, [room.key]);
-  },
-).publish('leave a room; text is a parting note');
+const leave = roomChange('leave', { text: withDefault(text, '') }, (request, { text }, room): Result => {
+  const { application, state, person } = request;
+  const refusal = refuseNote(text, state.limits);
+  if (refusal) return refusal;
+  const blocked = text === '' ? undefined : refuseInRoom(state, room, person.key);
+  request.emit(room, { kind: 'leave', text: blocked ? '' : text });
+  application.remove(person, room);
+  removeStrayBots(application, [room.key]);
+}).publish('leave a room; text is a parting note');
 
 /** Ends the session. The person stays in their rooms. */
 const close = command('close', {}, ({ application, state, author }): Result => {

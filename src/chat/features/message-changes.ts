@@ -25,7 +25,7 @@ import { refuse } from '../refusals';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-const edit = roomCommand('edit', { room: nameOrId, index: count, text }, (request, { index, text }, room): Result => {
+const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result => {
   const { application, state, person } = request;
   const found = checkedMessage(request, room, index);
   if ('code' in found) {

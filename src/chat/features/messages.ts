@@ -1,16 +1,7 @@
 /** Messages in rooms, and direct messages. */
 
 import { checked, count, flag, nameOrId, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
-import {
-  noSuchMessage,
-  notInRoom,
-  refuseInRoom,
-  refuseMuted,
-  refuseResponse,
-  refuseRoom,
-  roomOf,
-  type Sender,
-} from '../access/preconditions';
+import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
 import { type Application, roomOfKey } from '../application';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
 import { ALERT_SENDER, Name } from '../ids';
@@ -44,24 +35,15 @@ const DETAILS = {
   ...MENTION_DETAILS,
 };
 
-/** The client-side form of a message to a room or conversation. On the wire, consecutive ones are batched into one command. */
-export const Say = typed('say', {
-  room: nameOrId,
-  text,
-  kind: MessageKind,
-  tags,
-  ...REPLY_FIELDS,
-  /** If `room` is an ID: the name that the author saw, under which a restarted client shows the post. Servers ignore it. */
-  roomName: optional(Name),
-});
+const POST_FIELDS = { kind: MessageKind, tags, ...REPLY_FIELDS };
 
-const MESSAGES_FIELDS = {
-  room: nameOrId,
-  texts: textsTo(MAX_GROUP_COMMANDS),
-  kind: MessageKind,
-  tags,
-  ...REPLY_FIELDS,
-};
+/**
+ * The client-side form of a message to a room or conversation. On the wire, consecutive ones are batched into one command.
+ * If `room` is an ID, `roomName` is what the author saw. A restarted client shows the post there, and servers ignore it.
+ */
+export const Say = typed('say', { room: nameOrId, text, ...POST_FIELDS, roomName: optional(Name) });
+
+const MESSAGES_FIELDS = { room: nameOrId, texts: textsTo(MAX_GROUP_COMMANDS), ...POST_FIELDS };
 /** A batch of messages. Each text has its own sequence number and result, so apply.ts handles this command specially. */
 const Messages = checked(
   { ...typed('messages', MESSAGES_FIELDS), type: 'messages' } as const,
@@ -112,9 +94,10 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
 type ReplyFields = Pick<Messages, 'tags' | 'target' | 'inRoom'>;
 
 /** Refuses a reply to a nonexistent message. Replies with IRC tags are exempt, as an IRC client may cite any message ID. */
-export function refuseTarget(sender: Sender, key: string, { tags, target }: ReplyFields): Result {
-  if (target === undefined || tags !== undefined) return undefined;
-  return target > (sender.state.roomsByKey.get(key)?.messages ?? 0) ? noSuchMessage(sender, key, target) : undefined;
+export function refuseTarget(state: ChatState, sender: Person, key: string, { tags, target = 0 }: ReplyFields): Result {
+  const { messages = 0 } = state.roomsByKey.get(key) ?? {};
+  if (target <= messages || tags !== undefined) return undefined;
+  return refuse('no-such-message', state.nameFor(sender.key, key), messages, target);
 }
 
 /** The fields that make a message a reply; none if its target does not exist. */
@@ -202,7 +185,7 @@ export function applyMessages(
   const refuseAll = () =>
     refuseTags(messages.tags, state.limits) ??
     (typeof key === 'string'
-      ? (refuseTarget({ state, person }, key, messages) ?? (room && refuseSender(state, room, person.key)))
+      ? (refuseTarget(state, person, key, messages) ?? (room && refuseSender(state, room, person.key)))
       : key);
   // Fast path: most batches are valid as a whole.
   if (texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];

@@ -1,8 +1,8 @@
 /** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, nameOrId, text, type ValuesOf, withDefault } from '../../lib/schema';
-import { invitedTo, notInRoom, requireAdmin, roomOf } from '../access/preconditions';
+import { invitedTo, notInRoom, requireAdmin, requireModerator, roomOf } from '../access/preconditions';
 import type { Request } from '../application';
-import { command, feature, messageKind, type Result } from '../feature';
+import { command, feature, messageKind, type Result, roomChange } from '../feature';
 import { refuseNote, withReason } from '../messages/text';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../people/bot-owners';
 import { findPerson, findPresent } from '../people/nicks';
@@ -10,7 +10,7 @@ import { type Refusal, refuse } from '../refusals';
 import { nameIn } from '../rooms/address';
 import type { EditableRoom } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { actorEvent, findIn } from './room-options';
+import { actorEvent } from './room-options';
 
 /** The result of an admin command: the text for the audit room, or the refusal. */
 export type AdminResult = string | Refusal;
@@ -42,13 +42,15 @@ const kickAnywhere = adminCommand(
   },
 );
 
-const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
+const kickAsModerator = roomChange('kick', kickAnywhere.fields, (request, { who, text }, room): Result => {
   const { state, person } = request;
-  if (state.isAdmin(person.key)) return kickAnywhere.apply(request, given);
-  const found = findIn(request, given, 'kick');
-  if ('code' in found) return found;
-  const done = refuseNote(given.text, state.limits) ?? removeFrom(request, found.room, given.who, given.text);
+  const found = requireModerator(state, room, person.key, 'kick') ?? findPresent(state, who);
+  const done = 'key' in found ? (refuseNote(text, state.limits) ?? removeFrom(request, room, who, text)) : found;
   return typeof done === 'string' ? undefined : done;
+});
+
+const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
+  return (request.state.isAdmin(request.person.key) ? kickAnywhere : kickAsModerator).apply(request, given);
 }).publish('remove somebody from a room; for its moderators, and for admins');
 
 /** Removes somebody from a room, or withdraws their invitation. They cannot return to an invite-only room by themselves. */

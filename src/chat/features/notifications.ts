@@ -1,6 +1,6 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
 
-import { flag, listOf, nameOrId, oneOf, text } from '../../lib/schema';
+import { flag, listOf, oneOf, text } from '../../lib/schema';
 import { noSuchRoom, readableRoom } from '../access/preconditions';
 import { visiblePerson } from '../access/visibility';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
@@ -14,7 +14,7 @@ import { refuse } from '../refusals';
 import { listenersOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 
-const setLevel = roomCommand('level', { room: nameOrId, level: Level }, (request, { level }, room): Result => {
+const setLevel = roomCommand('level', { level: Level }, (request, { level }, room): Result => {
   const { application, state, person } = request;
   const others = levelsOf(state, person).filter((one) => one.room !== room.key);
   const isUsual = level === usualLevel(room.key);

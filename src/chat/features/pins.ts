@@ -36,9 +36,7 @@ export const Pins = table('pins', {
   deleteOn: { personErased: ['author', 'by'] },
 });
 
-const MESSAGE = { room: nameOrId, index: count };
-
-const pin = roomCommand('pin', MESSAGE, (request, { index }, room): Result => {
+const pin = roomCommand('pin', { index: count }, (request, { index }, room): Result => {
   const { state, person } = request;
   const message = refusePinner(request, room) ?? checkedMessage(request, room, index);
   if ('code' in message) return message;
@@ -50,7 +48,7 @@ const pin = roomCommand('pin', MESSAGE, (request, { index }, room): Result => {
 }).publish('pin a message in its room; pinning it again has no effect');
 
 /** The event is emitted even without a pin: erasing a person erases their `unpin` events, which can leave a message marked as pinned. */
-const unpin = roomCommand('unpin', MESSAGE, (request, { index }, room): Result => {
+const unpin = roomCommand('unpin', { index: count }, (request, { index }, room): Result => {
   const target = refusePinner(request, room) ?? messageIn(request, room, index);
   if (typeof target !== 'number') return target;
   request.state.table(Pins).delete(messageKey({ room: room.key, index: target }));

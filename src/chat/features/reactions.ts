@@ -1,6 +1,6 @@
 /** Reactions: an emoji or a short word below a message. */
 import { counted } from '../../lib/format';
-import { count, flag, nameOrId, textTo, withDefault } from '../../lib/schema';
+import { count, flag, textTo, withDefault } from '../../lib/schema';
 import { messageIn, refuseResponse } from '../access/preconditions';
 import { event, feature, type Happened, type Result, roomCommand } from '../feature';
 import { refuseText } from '../messages/text';
@@ -25,21 +25,17 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
-const react = roomCommand(
-  'react',
-  { room: nameOrId, index: count, ...REACTION },
-  (request, { index, emoji, on }, room): Result => {
-    const { state, person } = request;
-    const target = messageIn(request, room, index);
-    if (typeof target !== 'number') return target;
-    if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
-    return (
-      refuseText(emoji, state.limits, 'reaction') ??
-      refuseResponse(state, room, person.key) ??
-      request.emit(room, { kind: 'reaction', target, emoji, on })
-    );
-  },
-).publish('react to a message; index 0 is the last one, and on: false removes the reaction');
+const react = roomCommand('react', { index: count, ...REACTION }, (request, { index, emoji, on }, room): Result => {
+  const { state, person } = request;
+  const target = messageIn(request, room, index);
+  if (typeof target !== 'number') return target;
+  if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
+  return (
+    refuseText(emoji, state.limits, 'reaction') ??
+    refuseResponse(state, room, person.key) ??
+    request.emit(room, { kind: 'reaction', target, emoji, on })
+  );
+}).publish('react to a message; index 0 is the last one, and on: false removes the reaction');
 
 const reaction = event('reaction', {
   details: REACTION,

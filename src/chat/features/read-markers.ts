@@ -1,16 +1,16 @@
 /** Read markers: how far a person has read in each room. They are shared by the person's devices, and hidden from other people. */
 
 import { mapOfPairs, valueInPairs, withPair } from '../../lib/compact';
-import { count, countFrom, flatListOf, nameOrId, record, SchemaError, text } from '../../lib/schema';
-import { noSuchMessage, notInRoom, roomOrConversation } from '../access/preconditions';
+import { count, countFrom, flatListOf, record, SchemaError, text } from '../../lib/schema';
+import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
-import { command, feature, listed, query, type Result } from '../feature';
+import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { PersonKey } from '../ids';
 import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation } from '../names';
 import { refuse } from '../refusals';
-import { nameIn, type WhichRoom } from '../rooms/address';
+import type { Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { type MessageId, table } from '../state/table';
 
@@ -77,43 +77,32 @@ function advance(state: ChatState, key: PersonKey, { room, index }: MessageId): 
   if (index > (markerOf(state, key, room) ?? 0)) setMarker(state, key, room, index);
 }
 
-/** Checks that a command names a message in one of the sender's rooms, applies `change`, and tells the sender's devices. */
-export function changeMarker(
-  request: Request,
-  { room: name, index }: { readonly room: WhichRoom; readonly index: number },
-  change: (marker: MessageId) => void,
-): Result {
-  const { application, state, person } = request;
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
-  if (index > room.messages) return noSuchMessage(request, room.key, index);
+/** Checks that a command names a message of the room, applies `change`, and tells the sender's devices. */
+export function changeMarker(request: Request, room: Room, index: number, change: (marker: MessageId) => void): Result {
+  if (index > room.messages) return noSuchMessage(request, room, index);
   change({ room: room.key, index });
-  application.onAttentionChanged(person.key, room.key);
+  request.application.onAttentionChanged(request.person.key, room.key);
 }
 
-const read = command(
-  'read',
-  { room: nameOrId, index: count },
-  (request, sent): Result =>
-    changeMarker(request, sent, (marker) => {
-      const { state, person } = request;
-      advance(state, person.key, marker);
-      state.trigger('roomRead', person, marker);
-    }),
-).publish('mark a room as read up to a message, unless you have already read farther');
-
-const markUnread = command('mark-unread', { room: nameOrId, index: countFrom(1) }, (request, sent): Result => {
+const read = roomCommand('read', { index: count }, (request, sent, room): Result => {
   const { state, person } = request;
-  return changeMarker(request, sent, ({ room, index }) => {
+  return changeMarker(request, room, sent.index, (marker) => {
+    advance(state, person.key, marker);
+    state.trigger('roomRead', person, marker);
+  });
+}).publish('mark a room as read up to a message, unless you have already read farther');
+
+const markUnread = roomCommand('mark-unread', { index: countFrom(1) }, (request, sent, room): Result => {
+  const { state, person } = request;
+  return changeMarker(request, room, sent.index, ({ room, index }) => {
     if (index <= (markerOf(state, person.key, room) ?? 0)) setMarker(state, person.key, room, index - 1);
   });
 }).publish('mark a message and all later ones as unread');
 
-const closeConversation = command('close-conversation', { room: nameOrId, index: count }, (request, sent): Result => {
+const closeConversation = roomCommand('close-conversation', { index: count }, (request, sent, room): Result => {
   const { state, person } = request;
-  if (!isConversation(state.resolveRoom(person.key, sent.room) ?? nameIn(sent.room)))
-    return refuse('not-a-conversation');
-  return changeMarker(request, sent, (marker) => {
+  if (!isConversation(room.key)) return refuse('not-a-conversation');
+  return changeMarker(request, room, sent.index, (marker) => {
     advance(state, person.key, marker);
     const { closed } = state.table(ConversationMarkers).of(marker.room);
     state.table(ConversationMarkers).merge({ room: marker.room, closed: withPair(closed, person.key, marker.index) });

@@ -1,26 +1,17 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
-import { count, flag, nameOrId } from '../../lib/schema';
-import {
-  notInRoom,
-  refuseInRoom,
-  refuseMuted,
-  requireModerator,
-  requireStrictModerator,
-  roomOf,
-} from '../access/preconditions';
-import { command, event, feature, type Result } from '../feature';
+import { count, flag } from '../../lib/schema';
+import { refuseInRoom, refuseMuted, requireModerator, requireStrictModerator } from '../access/preconditions';
+import { event, feature, type Result, roomChange } from '../feature';
 import { type Refusal, refuse } from '../refusals';
 import { forecast, retentionText } from '../rooms/retention';
 import type { EditableRoom } from '../rooms/rooms';
 
 /** Sets a room's retention; 0 keeps everything. If that would delete messages, it is refused without `confirmed`. */
-const retain = command(
+const retain = roomChange(
   'retain',
-  { room: nameOrId, ageMs: count, confirmed: flag },
-  (request, { room: name, ageMs, confirmed }): Result => {
+  { ageMs: count, confirmed: flag },
+  (request, { ageMs, confirmed }, room): Result => {
     const { application, state, person, author } = request;
-    const room = roomOf(state, person, name);
-    if (!room) return notInRoom(name);
     const isLess = ageMs > 0 && (room.retentionMs === 0 || ageMs < room.retentionMs);
     const refusal =
       refuseMuted(state, person.key) ??

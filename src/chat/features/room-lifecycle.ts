@@ -1,55 +1,50 @@
 /** Renaming and deleting rooms, and suggestions for a mistyped room name. Archiving is a room option (room-options.ts). */
 
 import { counted } from '../../lib/format';
-import { flag, nameOrId, text, withDefault } from '../../lib/schema';
-import { notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../access/preconditions';
+import { flag, text, withDefault } from '../../lib/schema';
+import { refuseMuted, refuseTakeover, requireLifecycleRight } from '../access/preconditions';
 import { mayList, mayRead } from '../access/visibility';
 import type { Request } from '../application';
-import { command, event, feature, query, type Result } from '../feature';
+import { event, feature, query, type Result, roomChange } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people/people';
 import type { Action } from '../refusal-texts';
-import { type Refusal, refuse } from '../refusals';
-import type { WhichRoom } from '../rooms/address';
+import { refuse } from '../refusals';
 import { endOf } from '../rooms/retention';
-import { type EditableRoom, namesOf } from '../rooms/rooms';
+import { namesOf, type Room } from '../rooms/rooms';
 
 const MAX_SUGGESTED = 3;
 
-const rename = command(
-  'rename-room',
-  { room: nameOrId, name: text },
-  (request, { room: named, name: requested }): Result => {
-    const { application, state, author } = request;
-    const room = ownRoom(request, named, 'rename-room');
-    if ('code' in room) return room;
-    const name = roomName(requested, state.limits);
-    if (name === undefined) return badRoom(requested, state.limits);
-    if (name === room.name) return undefined;
-    const other = state.roomNamed(name);
-    if (other && other.key !== room.key) {
-      const refusal =
-        fold(other.name) === fold(name)
-          ? refuse('room-exists', name)
-          : refuseTakeover(state, other, request.person.key, name);
-      if (refusal) return refusal;
-    }
-    const before = room.name;
-    request.emit(room, { kind: 'renamed', text: name });
-    state.renameRoom(room, name);
-    application.audit(author, `renamed #${before} to #${name}`);
-  },
-).publish('rename a room; the old name still works in links and posts until another room takes it');
+const rename = roomChange('rename-room', { name: text }, (request, { name: requested }, room): Result => {
+  const { application, state, author } = request;
+  const forbidden = refuseSender(request, room, 'rename-room');
+  if (forbidden) return forbidden;
+  const name = roomName(requested, state.limits);
+  if (name === undefined) return badRoom(requested, state.limits);
+  if (name === room.name) return undefined;
+  const other = state.roomNamed(name);
+  if (other && other.key !== room.key) {
+    const refusal =
+      fold(other.name) === fold(name)
+        ? refuse('room-exists', name)
+        : refuseTakeover(state, other, request.person.key, name);
+    if (refusal) return refusal;
+  }
+  const before = room.name;
+  request.emit(room, { kind: 'renamed', text: name });
+  state.renameRoom(room, name);
+  application.audit(author, `renamed #${before} to #${name}`);
+}).publish('rename a room; the old name still works in links and posts until another room takes it');
 
-const deleteRoom = command(
+const deleteRoom = roomChange(
   'delete-room',
-  { room: nameOrId, confirmed: withDefault(flag, false) },
-  (request, requested): Result => {
+  { confirmed: withDefault(flag, false) },
+  (request, requested, room): Result => {
     const { application, state, author } = request;
-    const room = ownRoom(request, requested.room, 'delete-room');
-    if ('code' in room) return room;
+    const forbidden = refuseSender(request, room, 'delete-room');
+    if (forbidden) return forbidden;
     const kept = room.messages - room.floor.index;
     const what = `#${room.name} with ${counted(kept, 'message')}`;
     if (kept > 0 && !requested.confirmed) return refuse('confirm-room-deletion', room.name, kept);
@@ -67,11 +62,9 @@ const deleteRoom = command(
   },
 ).publish('delete a room; one that has messages needs confirmed, and the refusal says how many');
 
-/** The room that a command names, if the sender is in it and may rename or delete it. */
-function ownRoom({ state, person }: Request, name: WhichRoom, what: Action): EditableRoom | Refusal {
-  const room = roomOf(state, person, name);
-  if (!room) return notInRoom(name);
-  return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what) ?? room;
+/** Refuses a sender who may not rename or delete the room. */
+function refuseSender({ state, person }: Request, room: Room, what: Action): Result {
+  return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what);
 }
 
 const similar = query('similar', {

@@ -5,12 +5,11 @@
  * before that.
  */
 
-import { count, flag, listOf, nameOrId, text, withDefault } from '../../lib/schema';
+import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import {
   invitedTo,
   mayManageBot,
   noSuchRoom,
-  notInRoom,
   readableRoom,
   refuseBotMembership,
   refuseMuted,
@@ -19,11 +18,10 @@ import {
   requireLifecycleRight,
   requireModerator,
   requireStrictModerator,
-  roomOf,
 } from '../access/preconditions';
 import { maySee } from '../access/visibility';
 import { type Request, roomOfKey } from '../application';
-import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
+import { event, feature, listed, messageKind, query, type Result, roomChange } from '../feature';
 import type { PersonKey } from '../ids';
 import { withReason } from '../messages/text';
 import { isConversation, roomLabel } from '../names';
@@ -32,9 +30,7 @@ import { findPresent } from '../people/nicks';
 import { isBot, type Person } from '../people/people';
 import { dropForgotten } from '../people/temporary-accounts';
 import { leaksToInviter } from '../quotas/allowances';
-import type { Action } from '../refusal-texts';
-import { type Refusal, refuse } from '../refusals';
-import type { WhichRoom } from '../rooms/address';
+import { refuse } from '../refusals';
 import { retentionText } from '../rooms/retention';
 import {
   conversationKey,
@@ -72,11 +68,11 @@ const TABLES = {
 /** Declares a command that adds a person to a room's moderators or muted people, or with `on: false` removes them. */
 function changeList<Type extends keyof typeof TABLES>(type: Type) {
   const { list, what, kinds } = TABLES[type];
-  return command(type, { room: nameOrId, who: text, on }, (request, change): Result => {
+  return roomChange(type, { who: text, on }, (request, change, room): Result => {
     const { application, state, author } = request;
-    const found = findIn(request, change, what);
-    if ('code' in found) return found;
-    const { room, key } = found;
+    const found = requireModerator(state, room, request.person.key, what) ?? findPresent(state, change.who);
+    if (!('key' in found)) return found;
+    const { key } = found;
     const refusal =
       type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
@@ -97,13 +93,11 @@ function changeList<Type extends keyof typeof TABLES>(type: Type) {
 const setModerator = changeList('set-moderator').publish('make somebody a moderator of a room; on: false ends that');
 const silence = changeList('silence').publish('mute somebody in one room; on: false ends that');
 
-const setRoomOption = command(
+const setRoomOption = roomChange(
   'set-room-option',
-  { room: nameOrId, option: RoomOption, on },
-  (request, { room: name, option, on }): Result => {
+  { option: RoomOption, on },
+  (request, { option, on }, room): Result => {
     const { application, state, person } = request;
-    const room = roomOf(state, person, name);
-    if (!room) return notInRoom(name);
     const options = ROOM_OPTIONS.filter((one) => (one === option ? on : room.options.includes(one)));
     const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
     if (refusal) return refusal;
@@ -148,22 +142,20 @@ function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOpti
   return refuse('too-many-auto-joins', MAX_AUTO_JOINED);
 }
 
-const inviteToRoom = command(
+const inviteToRoom = roomChange(
   'invite-to-room',
-  { room: nameOrId, nick: text },
-  (request, { room, nick }): Result => letIn(request, room, nick, false),
+  { nick: text },
+  (request, { nick }, room): Result => letIn(request, room, nick, false),
 ).publish('invite somebody into a room by a direct message; a bot or guest is added at once');
 
-const addToRoom = command(
+const addToRoom = roomChange(
   'add-to-room',
-  { room: nameOrId, nick: text },
-  (request, { room, nick }): Result => letIn(request, room, nick, true),
+  { nick: text },
+  (request, { nick }, room): Result => letIn(request, room, nick, true),
 ).publish('add somebody to a room without asking them; where that is not allowed, they are invited');
 
-function letIn(request: Request, name: WhichRoom, nick: string, isAdding: boolean): Result {
+function letIn(request: Request, room: EditableRoom, nick: string, isAdding: boolean): Result {
   const { application, state, person } = request;
-  const room = roomOf(state, person, name);
-  if (!room) return notInRoom(name);
   const isClosed = room.options.includes('invite-only');
   const refusal =
     refuseMuted(state, person.key) ?? (isClosed ? requireModerator(state, room, person.key, 'invite') : undefined);
@@ -312,17 +304,3 @@ export const roomOptions = feature({
   ],
   queries: [invited, settings],
 });
-
-/** Resolves the room and the person that a command names. Refuses unless the sender may moderate that room. */
-export function findIn(
-  { state, person }: Request,
-  { room: name, who }: { readonly room: WhichRoom; readonly who: string },
-  what: Action,
-): { readonly room: EditableRoom; readonly key: PersonKey } | Refusal {
-  const room = roomOf(state, person, name);
-  if (!room) return notInRoom(name);
-  const refusal = requireModerator(state, room, person.key, what);
-  if (refusal) return refusal;
-  const found = findPresent(state, who);
-  return 'key' in found ? { room, key: found.key } : found;
-}

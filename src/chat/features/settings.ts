@@ -8,7 +8,6 @@ import {
   countTo,
   flag,
   listOf,
-  nameOrId,
   type Of,
   optional,
   record,
@@ -107,7 +106,7 @@ function save({ application, state, person }: Request, change: Partial<PersonalS
 
 const on = withDefault(flag, true);
 
-const favourite = roomCommand('favourite', { room: nameOrId, on }, (request, { on }, room): Result => {
+const favourite = roomCommand('favourite', { on }, (request, { on }, room): Result => {
   const { state, person } = request;
   const { favourites } = state.table(Settings).of(person.key);
   const others = favourites.filter((key) => key !== room.key);

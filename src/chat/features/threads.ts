@@ -1,10 +1,10 @@
 /** Who follows a thread, and how far they have read it. A thread is a root message and its replies (ADR 51). */
 
 import { lowest } from '../../lib/binary-search';
-import { count, flag, listOf, nameOrId, type Of, record, text, withDefault } from '../../lib/schema';
+import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import { command, feature, listed, query, type Result, roomCommand } from '../feature';
+import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
@@ -135,10 +135,10 @@ export function unreadReplies(state: ChatState, reader: Reader, ignored: readonl
 
 const follow = roomCommand(
   'follow',
-  { room: nameOrId, index: count, on: withDefault(flag, true) },
+  { index: count, on: withDefault(flag, true) },
   (request, { index, on }, room): Result => {
     const { application, state, person, resolved } = request;
-    if (index === 0 || index > room.messages) return noSuchMessage(request, room.key, index);
+    if (index === 0 || index > room.messages) return noSuchMessage(request, room, index);
     const thread = { room: room.key, root: resolved[0]?.thread?.root ?? index };
     touchThread(state, thread);
     const known = readerOf(state, thread, person.number);
@@ -148,9 +148,9 @@ const follow = roomCommand(
   },
 ).publish('follow the thread of a message, whose earlier replies count as read; on: false unfollows it');
 
-const readThread = command('read-thread', { room: nameOrId, root: count, index: count }, (request, sent): Result => {
+const readThread = roomCommand('read-thread', { root: count, index: count }, (request, sent, room): Result => {
   const { application, state, person } = request;
-  return changeMarker(request, sent, ({ room, index }) => {
+  return changeMarker(request, room, sent.index, ({ room, index }) => {
     const [{ root }, { number }, readers] = [sent, person, state.table(ThreadReaders)];
     for (const reader of root === 0 ? threadsOf(state, number, room) : [readerOf(state, { room, root }, number)]) {
       if (!reader || index <= reader.read) continue;

@@ -1,16 +1,14 @@
 /** The topic of a room. */
-import { nameOrId, text } from '../../lib/schema';
-import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../access/preconditions';
-import { command, event, feature, type Result } from '../feature';
+import { text } from '../../lib/schema';
+import { refuseInRoom, refuseMuted, requireModerator } from '../access/preconditions';
+import { event, feature, type Result, roomChange } from '../feature';
 import { TOPIC } from '../messages/erasure';
 import { refuseNote } from '../messages/text';
 
-const setTopic = command('topic', { room: nameOrId, text }, (request, { room: name, text }): Result => {
+const setTopic = roomChange('topic', { text }, (request, { text }, room): Result => {
   const { state, person } = request;
   const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
-  const room = roomOf(state, person, name);
-  if (!room) return notInRoom(name);
   const blocked = requireModerator(state, room, person.key, 'set-topic') ?? refuseInRoom(state, room, person.key);
   if (blocked) return blocked;
   if (room.topic !== '') {

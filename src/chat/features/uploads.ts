@@ -164,7 +164,7 @@ const share = command(
     const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
     const refusal =
       refuseText(text, state.limits) ??
-      refuseTarget(request, key, sent) ??
+      refuseTarget(state, person, key, sent) ??
       (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), person.key));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);

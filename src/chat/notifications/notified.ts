@@ -1,18 +1,8 @@
 /** Whom a message notifies, as the log and the history record it (ADR 51). */
 
-import {
-  count,
-  flag,
-  listOf,
-  nameOrId,
-  nested,
-  type Of,
-  oneOf,
-  optional,
-  record,
-  type ValuesOf,
-} from '../../lib/schema';
+import { count, flag, listOf, nested, type Of, oneOf, optional, record, type ValuesOf } from '../../lib/schema';
 import { MAX_MENTIONS } from '../limits';
+import { WhichMessage } from '../rooms/address';
 
 /** The maximum number of people in each list of a `Resolution`. The texts of one command share it. */
 export const MAX_RESOLVED = 4096;
@@ -45,7 +35,7 @@ export const Resolution = record({
   /** For a reply: its thread, the author whom it answers, and who follows the thread if the state does not have it. */
   thread: optional(record({ root: count, answered: count, writers: People })),
   /** The parent of a reply, if the server could not look it up yet. `room` is the name in the command. */
-  early: optional(record({ room: nameOrId, index: count })),
+  early: optional(WhichMessage),
   /** For an edit: the message as it was. Its text notified `named`, and as a reply it notified `reply`. */
   edited: optional(
     record({ position: count, root: count, threadOnly: flag, everyone: Everyone, named: People, reply: People }),

@@ -1,5 +1,7 @@
 /** How clients and servers refer to a room whose name may change (ADR 66). */
 
+import { count, nameOrId, type Of, record } from '../../lib/schema';
+
 /** The room that an event or a row is about. */
 export interface RoomRef {
   /** The room's name. For a direct conversation, `@` and the nicks of the other people: `@bob,carol`. */
@@ -9,7 +11,10 @@ export interface RoomRef {
 }
 
 /** The room that a command or query is about: its name or its ID. */
-export type WhichRoom = string | number;
+export type WhichRoom = Of<typeof nameOrId>;
+
+export const WhichMessage = record({ room: nameOrId, index: count });
+export type WhichMessage = Of<typeof WhichMessage>;
 
 /** A command or query as users and programs write it, with the name of its room. */
 export type ByName<Request> = Request extends { readonly room: WhichRoom }

@@ -48,7 +48,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   const room = bareRoom(flags.room);
   await withUserSession(target, flags, 'chat', async (user) => {
     const { session, done } = user;
-    const command: Command = { type: 'say', room, text, kind: 'message' };
+    const command = { type: 'say', room, text, kind: 'message' } as const;
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
     const { position, ...sent } = file ? await send(user, { ...file, room, text }) : await done(session.post(command));
     const url = file && 'id' in sent && { url: session.linkTo({ id: sent.id, name: file.name }) };

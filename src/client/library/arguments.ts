@@ -22,9 +22,9 @@ export function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
 }
 
-export function messageCommandOf(room: WhichRoom, text: string, options: PostOptions = {}): CommandOf<'say'> {
+export function messageCommandOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say'> {
   const { target, inRoom, isNotice } = options;
-  checkTexts({ text });
+  checkTexts({ room, text });
   if (target !== undefined) checkNumber('target', target, 1);
   return { type: 'say', room, text, kind: isNotice ? 'notice' : 'message', target, ...(inRoom && { inRoom: true }) };
 }

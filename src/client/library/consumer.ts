@@ -175,13 +175,9 @@ class AnswerBuffer {
     // The room's name may belong to another room or person when the answer is committed.
     const add = (command: Command) =>
       this.add(withRoomId(command, (room) => (room === event.room && event.roomId) || room));
-    const post: Answers['post'] = (room, text, options) => {
-      checkTexts({ room });
-      add(messageCommandOf(room, text, options));
-    };
     this.methods = {
-      reply: (text, options) => post(event.room, text, { ...options, ...(target && { target }) }),
-      post,
+      reply: (text, options) => add(messageCommandOf(event.room, text, { ...options, ...(target && { target }) })),
+      post: (room, text, options) => add(messageCommandOf(room, text, options)),
       send: (command) => add(commandOf(command)),
     };
   }

@@ -129,7 +129,6 @@ class OpenChat implements Chat {
   }
 
   async post(room: string, text: string, options?: PostOptions): Promise<Message> {
-    checkTexts({ room });
     const message = messageCommandOf(room, text, options);
     let posted: Message | undefined;
     await this.request(() =>

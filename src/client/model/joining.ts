@@ -20,6 +20,7 @@ import {
   nameRoom,
   notIn,
   notice,
+  openRoomOf,
   roomsOf,
   showRoom,
 } from './rooms';
@@ -89,22 +90,17 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
 }
 
 /** Opens a room that the user is in. */
-function openJoinedRoom(model: ChatModel, { room: name, roomId }: RoomRef): ChatModel {
-  return changeRoom(model, name, (room) => ({
-    ...room,
-    id: roomId ?? room.id,
-    ...(room.readThrough === undefined && { readThrough: 0, awaitsMarker: true }),
-  }));
+function openJoinedRoom(model: ChatModel, place: RoomRef): ChatModel {
+  return openRoomOf(model, place, (room) =>
+    room.readThrough === undefined ? { ...room, readThrough: 0, awaitsMarker: true } : room,
+  );
 }
 
 /** Closes the rooms that the user is no longer in, unless they have pending posts. A deleted room has no events that say so. */
 export function closeStaleRooms(model: ChatModel): ChatModel {
   const open = model.assumedRooms.flatMap((one) => findRoom(model, one) ?? []);
   const stale = open.filter(({ echoes, isKicked }) => echoes.length === 0 && !isKicked);
-  const kept = stale.reduce(
-    (next, { name, lostName }) => notice(leaveRoom(next, name), notIn(model, lostName ?? name)),
-    model,
-  );
+  const kept = stale.reduce((next, { name }) => notice(leaveRoom(next, name), notIn(model, name)), model);
   return { ...kept, assumedRooms: [] };
 }
 

@@ -142,7 +142,7 @@ function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
     const place = { room: roomOfPost(command), roomId: typeof command.room === 'number' ? command.room : undefined };
-    return changeRoom(openRoomOf(changed, place), place.room, (room) => addEcho(room, id, model.nick, command, state));
+    return openRoomOf(changed, place, (room) => addEcho(room, id, model.nick, command, state));
   }, model);
   const what = counted(posts.length, 'unsent message');
   return notice(next, `sending ${what} from last time`);

@@ -96,8 +96,8 @@ export function openRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => room);
 }
 
-export function openRoomOf(model: ChatModel, place: RoomRef): ChatModel {
-  return changeRoom(nameRoom(model, place), place.room, (room) => ({ ...room, id: place.roomId ?? room.id }));
+export function openRoomOf(model: ChatModel, place: RoomRef, change = (room: RoomModel) => room): ChatModel {
+  return changeRoom(nameRoom(model, place), place.room, (room) => change({ ...room, id: place.roomId ?? room.id }));
 }
 
 /** Replaces the open rooms with these, in this display order. */
@@ -192,7 +192,8 @@ export function hint({ hidesHints }: ChatModel, text: string): string {
   return hidesHints ? '' : text;
 }
 
-export function notIn(model: ChatModel, room: string): string {
+export function notIn(model: ChatModel, name: string): string {
+  const room = findRoom(model, name)?.lostName ?? name;
   return `you are not in ${room}${hint(model, `; /join ${room}`)}`;
 }
 

@@ -14,7 +14,6 @@ import type { MessageCommand } from '../commands/table';
 import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
 import { kindOf } from '../session/log-events';
-import { isPostCommand } from '../session/posts';
 import type { Query } from '../session/queries';
 import { withEmoji } from '../text/emoji';
 import { eventText } from '../text/events';
@@ -119,7 +118,7 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
 export function tooLong(action: Action, max: number): string {
-  if (action.type !== 'command' || !(isPostCommand(action.command) || action.command.type === 'edit')) return '';
+  if (action.type !== 'command' || !(action.command.type === 'say' || action.command.type === 'edit')) return '';
   const bytes = utf8Length(withEmoji(action.command.text));
   if (bytes <= max) return '';
   return `the message is ${counted(bytes - max, 'byte')} too long: shorten it to ${max} and press Enter again`;
@@ -129,7 +128,7 @@ export function tooLong(action: Action, max: number): string {
 function warnIfOffline({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.connection;
   // A message needs no "will run later" notice, because it is already shown as pending in the timeline.
-  if (effects.some((effect) => effect.type === 'post' && isPostCommand(effect.command))) return model;
+  if (effects.some((effect) => effect.type === 'post' && effect.command.type === 'say')) return model;
   // A server without a majority still answers queries, so a query only waits if there is no server at all.
   const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'query' && server === 0));
   if (!waits || state === 'online' || state === 'slowed') return model;

@@ -5,7 +5,6 @@
 
 import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { isConversation } from '../../chat/names';
-import type { WhichRoom } from '../../chat/rooms/address';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -66,11 +65,11 @@ export class GapDetector {
     // Messages from before the user's join are never delivered, so a join is not a gap.
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
     if (!isFirst && !isPostedMessage(event)) return;
-    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index }, roomId || room);
+    if (!isFirst && index > last + 1) this.checkGap({ room, after: last, before: index }, roomId);
     this.lastIndexes.set(roomId, isFirst ? index : Math.max(index, last));
   }
 
-  private checkGap(gap: Gap, room: WhichRoom): void {
+  private checkGap(gap: Gap, room: number): void {
     const { after, before } = gap;
     const messages = before - after - 1;
     const limit = Math.min(messages, MAX_PAGE_MESSAGES);

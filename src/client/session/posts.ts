@@ -231,7 +231,7 @@ export class Posts {
   /** Handles a command that was committed to the log, and emits its `ack` if one is wanted. */
   private onOutcome(settled: OutstandingCommand, position: number, round: number, nowMs: number): void {
     const { id, seq, command, sends, postedMs } = settled;
-    if (isPostCommand(command)) this.unconfirmed -= 1;
+    if (command.type === 'say') this.unconfirmed -= 1;
     else if (id === '' || isSilent(settled)) return;
     const ack: AckEvent =
       postedMs === undefined
@@ -261,7 +261,7 @@ export class Posts {
 
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
     for (const refused of this.outstanding.settle(seq, 1)) {
-      if (isPostCommand(refused.command)) this.unconfirmed -= 1;
+      if (refused.command.type === 'say') this.unconfirmed -= 1;
       const wasPlaceholder = refused.isTooNew && code === 'not-allowed';
       if (!isSilent(refused)) this.out.emitError(code, wasPlaceholder ? NOT_UPGRADED : message, refused);
       this.retry.arm(nowMs);
@@ -328,7 +328,7 @@ export class Posts {
   }
 
   private onAdded(command: Command, seq: number): void {
-    if (isPostCommand(command)) this.unconfirmed += 1;
+    if (command.type === 'say') this.unconfirmed += 1;
     if (isChange(command)) this.lastChange = seq;
   }
 
@@ -391,17 +391,13 @@ export function roomOfPost({ room, roomName }: PostCommand): string {
   return nameIn(room, roomName);
 }
 
-export function isPostCommand(command: Command): command is PostCommand {
-  return command.type === 'say';
-}
-
 function isPost(open: OutstandingCommand): open is Post {
-  return isPostCommand(open.command);
+  return open.command.type === 'say';
 }
 
 /** Whether a command may change the answers to later queries, so that they must wait for its outcome. */
 function isChange(command: Command): boolean {
-  return !isPostCommand(command) && command.type !== 'read';
+  return command.type !== 'say' && command.type !== 'read';
 }
 
 /** Whether to suppress a command's `ack` or `error` event. True for read markers that no caller in this process waits for. */

@@ -11,7 +11,7 @@ import { eventsOf } from '../../chat/messages/events';
 import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
 import type { ParsedQuery } from '../../chat/messages/search-query';
 import { mayHaveMore, problemIn, type RowOf } from '../../chat/queries';
-import { nameIn, type WhichRoom } from '../../chat/rooms/address';
+import { nameIn, type WhichMessage, type WhichRoom } from '../../chat/rooms/address';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { showBallot } from '../../paxos/ballot';
@@ -54,7 +54,6 @@ const REPLY_TYPES = {
 const PARALLEL_PAGES = 4;
 const PAGE_MESSAGES = 32;
 
-type MessageAddress = { readonly room: WhichRoom; readonly index: number };
 type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
@@ -172,12 +171,12 @@ export class Queries {
 
   /** Fetches messages, with one query for those that are close together. If a query fails, its error is the answer. */
   fetchMessages(
-    wanted: readonly MessageAddress[],
+    wanted: readonly WhichMessage[],
     { origin }: QueryOptions,
-    then: (find: (one: MessageAddress) => MessageEvent | undefined) => void,
+    then: (find: (one: WhichMessage) => MessageEvent | undefined) => void,
   ): void {
     const found = new Map<string, MessageEvent>();
-    const find = ({ room, index }: MessageAddress) => found.get(`${index} ${room}`);
+    const find = ({ room, index }: WhichMessage) => found.get(`${index} ${room}`);
     let left = wanted.toSorted((a, b) => b.index - a.index);
     let running = PARALLEL_PAGES;
     let hasFailed = false;

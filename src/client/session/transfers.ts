@@ -64,7 +64,6 @@ interface Upload {
 const NARROW_WINDOW = 3;
 const WIDE_WINDOW = 8;
 const QUICK_MS = 250;
-const ID_PREFIX = 'transfer ';
 
 /** The error with which a transfer fails. */
 export class TransferError extends Error {
@@ -80,7 +79,7 @@ export class Transfers {
   /** The queue of uploads. Only the first one is being sent. */
   private uploads: readonly Upload[] = [];
   private lastUpload = Promise.resolve();
-  private readonly replies = new PendingReplies<QueryReply | AckEvent | ErrorEvent>(ID_PREFIX);
+  private readonly replies = new PendingReplies<QueryReply | AckEvent | ErrorEvent>('transfer ');
   private interrupt = () => {};
 
   constructor(private readonly client: TransferClient) {}
@@ -127,8 +126,9 @@ export class Transfers {
   /** Must be called with every client event. @returns true if the event was the outcome of a transfer's internal command */
   take(event: ClientEvent): boolean {
     if (event.type === 'ended') this.replies.end(SESSION_ENDED);
-    if ((event.type !== 'ack' && event.type !== 'error') || !event.id?.startsWith(ID_PREFIX)) return false;
-    this.replies.settle(event.id, event);
+    const id = this.replies.idOf(event);
+    if ((event.type !== 'ack' && event.type !== 'error') || id === undefined) return false;
+    this.replies.settle(id, event);
     return true;
   }
 

@@ -34,7 +34,7 @@ import {
 import { MAX_DRAFTS, mergeDrafts } from '../model/drafts';
 import type { Drafts } from '../model/model';
 import { fromOldDrafts, fromOldOutbox } from '../model/old-drafts';
-import { isPostCommand, roomOfPost } from '../session/posts';
+import { roomOfPost } from '../session/posts';
 import { SavedSession } from '../session/saved-session';
 
 /** The version of the file format. Files of other versions are not read. */
@@ -159,7 +159,7 @@ export function openWindowFiles(
 }
 
 function unsentTexts({ commands, settled, done }: SavedSession): Drafts {
-  const posts = commands.filter((_, at) => !done.includes(settled + at + 1)).filter(isPostCommand);
+  const posts = commands.filter((_, at) => !done.includes(settled + at + 1)).filter((one) => one.type === 'say');
   return posts.map((post) => ({ name: roomOfPost(post), text: post.text }));
 }
 

@@ -8,8 +8,8 @@ import { fail } from '../http-error';
 import { type Fields, stringOf, truncateJson } from '../webhooks/json';
 import { cleanText } from '../webhooks/parse';
 import { plainMessage } from '../webhooks/slack-message';
-import { personOf, roomQueryOf, whichRoom } from './ids';
-import { Lookup } from './lookup';
+import { personOf, roomQueryOf } from './ids';
+import { Lookup, whichRoom } from './lookup';
 
 /** The maximum number of different users and channels that one message names. Each costs a query. */
 const MAX_REFERENCES = 500;

@@ -1,7 +1,6 @@
 /** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
 import type { Attachment } from '../../chat/messages/attachments';
 import type { ArgsOf, RowOf } from '../../chat/queries';
-import type { WhichRoom } from '../../chat/rooms/address';
 
 export type RoomRow = RowOf<'own-rooms'>;
 
@@ -34,11 +33,6 @@ export function channelId({ id, people }: RoomRow): string {
 export function channelType({ people, private: isPrivate }: RoomRow) {
   if (people.length > 0) return people.length === 1 ? 'im' : 'mpim';
   return isPrivate ? 'group' : 'channel';
-}
-
-/** How commands refer to a room. A conversation has no ID before its first message. */
-export function whichRoom({ id, name }: RoomRow): WhichRoom {
-  return id || name;
 }
 
 /** Translates the argument `channel` (a channel ID, a user ID or a name) for the query `own-rooms`. */

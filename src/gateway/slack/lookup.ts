@@ -8,11 +8,14 @@ import type { Caller } from '../http/api/callers';
 import { orThrow } from '../http/api/responses';
 import { LOOKUP_RETRY_MS } from '../http/files';
 import { fail } from '../http-error';
-import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf, whichRoom } from './ids';
+import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
 import { messageObject } from './objects';
 
 /** Converting a character of a message to mrkdwn costs as much as parsing this many bytes of a request. */
 const CONVERSION_COST = 8;
+
+/** How commands refer to a room. A conversation has no ID before its first message. */
+export const whichRoom = ({ id, name }: RoomRow) => id || name;
 
 export class Lookup {
   /** @param url where the bot reaches the gateway, with a final slash */

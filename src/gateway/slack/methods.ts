@@ -13,18 +13,8 @@ import { orThrow } from '../http/api/responses';
 import { fail } from '../http-error';
 import { fieldsOf, listOf, stringOf } from '../webhooks/json';
 import type { Call } from './call';
-import {
-  channelId,
-  channelType,
-  fileId,
-  parseFileId,
-  personOf,
-  type RoomRow,
-  TEAM_ID,
-  tsOf,
-  userId,
-  whichRoom,
-} from './ids';
+import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
+import { whichRoom } from './lookup';
 import { emojiName } from './mrkdwn';
 import { channelObject, fileObject, messageObject, userObject } from './objects';
 
@@ -52,8 +42,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'chat.postEphemeral': async (call) => {
     const [room, { person }] = [await call.channel(), await call.user(call.text('user'))];
     if (!(await membersOf(call, room)).includes(person)) fail('user_not_in_channel', 'that user is not in the room');
-    const conversation = whichRoom(await call.room(userId(person)));
-    return { message_ts: tsOf(await call.post(messageCommandOf(conversation, await textOf(call)))) };
+    const to = whichRoom(await call.room(userId(person)));
+    return { message_ts: tsOf(await call.post({ type: 'say', room: to, text: await textOf(call), kind: 'message' })) };
   },
   'chat.update': async (call) => {
     const { room, message, at } = await call.target('ts');
@@ -168,7 +158,7 @@ async function postMessage(call: Call, kind: 'message' | 'action') {
   const room = await call.channel();
   const [root, text] = [await threadOf(call, room), await textOf(call)];
   const reply = root && { target: root.index, inRoom: call.flag('reply_broadcast') };
-  const posted = await call.post({ ...messageCommandOf(whichRoom(room), text, reply), kind });
+  const posted = await call.post({ ...messageCommandOf(room.name, text, reply), room: whichRoom(room), kind });
   return { channel: channelId(room), ts: tsOf(posted), message: messageObject(posted, root, call.url) };
 }
 
