@@ -4,7 +4,7 @@
  */
 
 import { type Action, post, say } from '../client/commands/actions';
-import { setDraft } from '../client/model/drafts';
+import { REPLY_PREFIX, setDraft } from '../client/model/drafts';
 import { noEffects } from '../client/model/effects';
 import { messageAt } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
@@ -27,8 +27,6 @@ export interface Draft {
   readonly about?: number | undefined;
   readonly isEdit?: boolean;
 }
-
-const REPLY = /^\/reply #([1-9]\d{0,14}) /;
 
 /** An edit in progress. `key` identifies its room or thread. */
 type Edit = Draft & { readonly about: number; readonly key: string };
@@ -67,7 +65,7 @@ export class Drafts {
     const { edit } = this;
     const { draft, cursor } = this.chat.modelOf(pane).current;
     if (edit?.key === this.keyOf(pane)) return edit;
-    const [command = '', index] = REPLY.exec(draft) ?? [];
+    const [command = '', index] = REPLY_PREFIX.exec(draft) ?? [];
     return { text: draft.slice(command.length), cursor: cursor - command.length, about: Number(index) || undefined };
   }
 

@@ -2,7 +2,6 @@
 
 import { excerpt } from '../../lib/format';
 import type { Request } from '../application';
-import { type QueryContext } from '../feature';
 import { CODE_HASH, type PersonKey } from '../ids';
 import type { CheckedMessage } from '../messages/events';
 import { fold, isConversation } from '../names';
@@ -57,7 +56,8 @@ export function checkedMessage(request: Request, room: Room, index: number): Che
 }
 
 /** The room that a query names, if the sender may read it. */
-export function readableRoom({ state, person }: QueryContext, name: WhichRoom): Room | undefined {
+export function readableRoom(context: { state: ChatState; person: PersonKey }, name: WhichRoom): Room | undefined {
+  const { state, person } = context;
   const key = state.resolveRoom(person, name);
   return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }

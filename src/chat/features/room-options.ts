@@ -142,19 +142,15 @@ function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOpti
   return refuse('too-many-auto-joins', MAX_AUTO_JOINED);
 }
 
-const inviteToRoom = roomChange(
-  'invite-to-room',
-  { nick: text },
-  (request, { nick }, room): Result => letIn(request, room, nick, false),
-).publish('invite somebody into a room by a direct message; a bot or guest is added at once');
+const inviteToRoom = roomChange('invite-to-room', { nick: text }, letIn).publish(
+  'invite somebody into a room by a direct message; a bot or guest is added at once',
+);
 
-const addToRoom = roomChange(
-  'add-to-room',
-  { nick: text },
-  (request, { nick }, room): Result => letIn(request, room, nick, true),
-).publish('add somebody to a room without asking them; where that is not allowed, they are invited');
+const addToRoom = roomChange('add-to-room', { nick: text }, (...sent): Result => letIn(...sent, true)).publish(
+  'add somebody to a room without asking them; where that is not allowed, they are invited',
+);
 
-function letIn(request: Request, room: EditableRoom, nick: string, isAdding: boolean): Result {
+function letIn(request: Request, { nick }: { readonly nick: string }, room: EditableRoom, isAdding = false): Result {
   const { application, state, person } = request;
   const isClosed = room.options.includes('invite-only');
   const refusal =

@@ -1,6 +1,5 @@
 /** `synod post`: posts its arguments, its standard input or a file as one message. */
 
-import type { Command } from '../../chat/commands';
 import { isLongerThan, utf8Length } from '../../chat/messages/text';
 import { isConversation } from '../../chat/names';
 import { bareRoom } from '../../client/commands/actions';

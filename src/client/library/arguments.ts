@@ -1,6 +1,5 @@
 /** Validates arguments at run time, as callers may not use TypeScript, and builds commands. Throws SynodError `bad-option`. */
 import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/commands';
-import type { WhichRoom } from '../../chat/rooms/address';
 import { fromJson, SchemaError } from '../../lib/schema';
 import type { ChatCommand, PostOptions } from './chat';
 import { SynodError } from './error';

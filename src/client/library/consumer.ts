@@ -9,7 +9,7 @@ import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
 import { withRoomId } from '../session/posts';
 import { refusalOf } from '../session/sendable';
-import { badOption, checkTexts, commandOf, messageCommandOf } from './arguments';
+import { badOption, commandOf, messageCommandOf } from './arguments';
 import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
 import { errorOf, SynodError } from './error';
 import { EventQueue } from './event-queue';

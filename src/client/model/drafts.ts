@@ -2,14 +2,16 @@
 
 import { fold, roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
+import { sanitizeWithTabs } from '../text/sanitize';
 import type { ChatModel, Drafts, RoomDraft } from './model';
 import type { RoomModel } from './room-model';
-import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, roomsOf } from './rooms';
+import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, requestedRoom, roomsOf } from './rooms';
 
 /** Max drafts that are saved for the next run. */
 export const MAX_DRAFTS = 256;
 /** Max total length of the saved drafts, in UTF-16 units. */
 const MAX_UNITS = 1024 * 1024;
+export const REPLY_PREFIX = /^\/reply #([1-9]\d{0,14}) /;
 
 /** Sets a room's draft and cursor, and closes the completion menu. */
 export function setDraft(model: ChatModel, draft: string, cursor: number, room = model.current): ChatModel {
@@ -23,32 +25,42 @@ export function setDraft(model: ChatModel, draft: string, cursor: number, room =
 export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.draft): Drafts {
   const kept: RoomDraft[] = [];
   let units = 0;
-  const open = roomsOf(model).map((room) => ({ name: room.lostName ?? room.name, text: unsentIn(room) }));
-  if (model.thread) open.push({ name: threadDraftName(model.thread), text: unsentIn(model.thread) });
-  for (const { name, text } of [...mergeDrafts(open.filter((one) => one.text !== '')), ...model.drafts]) {
+  const open = roomsOf(model).map((room) => draftOf(room, unsentIn(room)));
+  if (model.thread) open.push(draftOf(model.thread, unsentIn(model.thread)));
+  for (const draft of [...mergeDrafts(open.filter((one) => one.text !== '')), ...model.drafts]) {
+    const { name, text } = draft;
     const fits = units + text.length <= MAX_UNITS;
     if (fits) units += text.length;
     if (kept.length >= MAX_DRAFTS) break;
     // Skip an overlong name, because it would make the whole file of drafts fail validation when it is loaded.
     if (name.length > MAX_NAME_UNITS) continue;
-    if (fits && text !== '') kept.push({ name, text });
+    if (fits && text !== '') kept.push(draft);
   }
   return kept;
 }
 
-/** Joins the drafts of each room into one, with a line for each. */
+/** Joins the drafts of each room or thread into one, with a line for each. */
 export function mergeDrafts(drafts: Drafts): Drafts {
   const merged = new Map<string, RoomDraft>();
-  for (const { name, text } of drafts) {
-    const before = merged.get(fold(name));
-    merged.set(fold(name), { name, text: before ? `${before.text}\n${text}` : text });
+  for (const draft of drafts) {
+    const key = JSON.stringify([fold(draft.name), draft.thread]);
+    const before = merged.get(key);
+    merged.set(key, before ? { ...draft, text: `${before.text}\n${draft.text}` } : draft);
   }
   return [...merged.values()];
 }
 
-/** The name under which the draft of a thread is saved. No room has such a name. */
-export function threadDraftName({ id, name, root }: RoomModel): string {
-  return `thread ${root} ${id || fold(name)}`;
+/** The saved form of a room's or thread's draft. */
+export function draftOf({ id, name, lostName, root }: RoomModel, text: string): RoomDraft {
+  return { name: lostName ?? name, text, ...(root && { thread: { roomId: id, root } }) };
+}
+
+/** An import numbers rooms and messages anew, so the draft of a thread whose room ID is gone moves to the room with its name. */
+export function rescueThreadDraft(model: ChatModel, saved: RoomDraft): ChatModel {
+  const room = findRoom(model, saved.name);
+  if (!room?.id || !saved.thread?.roomId || requestedRoom(model, saved.thread.roomId)) return model;
+  const text = [room.draft, sanitizeWithTabs(saved.text).replace(REPLY_PREFIX, '')].filter(Boolean).join('\n');
+  return setDraft({ ...model, drafts: model.drafts.filter((one) => one !== saved) }, text, text.length, room);
 }
 
 /** Closes a room, and keeps its draft and that of its open thread. */

@@ -158,6 +158,8 @@ interface PendingConfirmation {
 export interface RoomDraft {
   readonly name: string;
   readonly text: string;
+  /** Set for the draft of a thread. `roomId` is 0 if the room's ID was not known. */
+  readonly thread?: { readonly roomId: number; readonly root: number } | undefined;
 }
 
 /** Drafts in the order of the rooms. Those of rooms that are not open yet come last. */

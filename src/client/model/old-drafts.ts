@@ -1,5 +1,6 @@
 /** Keeps the texts that release 0.3.0 saved. They become drafts, because nobody can tell whether they were posted before the export. */
 
+import { REPLY_PREFIX } from './drafts';
 import type { Drafts } from './model';
 
 /** The commands with a text, by their numbers in 0.3.0: a message, a direct message and an edit. */
@@ -20,6 +21,6 @@ export function fromOldOutbox(saved: unknown): Drafts {
 export function fromOldDrafts(drafts: Drafts): Drafts {
   return drafts.map(({ name, text }) => ({
     name: name.replace(/^thread \d+ /, ''),
-    text: text.replace(/^\/reply #\d+ /, ''),
+    text: text.replace(REPLY_PREFIX, ''),
   }));
 }

@@ -13,13 +13,12 @@ import {
   type StatusEvent,
   UNCONFIRMED,
 } from '../session/events';
-import { roomOfPost } from '../session/posts';
 import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { onAbsent, onInbox, onTyping } from './attention';
 import { onFoundRooms } from './completion';
-import { leaveRoom, setDraft } from './drafts';
+import { leaveRoom, rescueThreadDraft, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
 import { addPage, onFetched } from './fetch-messages';
@@ -28,13 +27,12 @@ import { closeStaleRooms, onWelcome } from './joining';
 import { changeMessages, changesOf, onSingleMessage, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
-import { onMessage, onMessageChanged, onRoomEvent } from './on-message';
+import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
 import { forgetLog } from './room';
 import type { RoomModel } from './room-model';
 import {
   changeCurrent,
   changeOpenThread,
-  changeRoom,
   changeRooms,
   closeRoom,
   errorNotice,
@@ -59,7 +57,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
   const model = changesOf(before, event).reduce(changeMessages, before);
   switch (event.type) {
     case 'message':
-      return andThen(onMessage(nameRoom(model, event), event), (next) => onReply(next, event));
+      return andThen(onMessage(nameRoom(identifyByEcho(model, event), event), event), (next) => onReply(next, event));
     case 'room-event':
       if (event.target || event.event === 'erased') return onMessageChanged(before, nameRoom(model, event), event);
       return onRoomEvent(nameRoom(model, event), event);
@@ -85,7 +83,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'answer':
       return noEffects(onAnswer(model, event));
     case 'sidebar-rows':
-      return noEffects(onSidebar(event.rows.reduce(nameRoom, model), event));
+      return noEffects(model.drafts.reduce(rescueThreadDraft, onSidebar(event.rows.reduce(nameRoom, model), event)));
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
@@ -141,8 +139,9 @@ function onStatus(model: ChatModel, connection: StatusEvent): Updated {
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
-    const place = { room: roomOfPost(command), roomId: typeof command.room === 'number' ? command.room : undefined };
-    return openRoomOf(changed, place, (room) => addEcho(room, id, model.nick, command, state));
+    const { room, roomName = '' } = command;
+    const place = typeof room === 'string' ? { room } : { room: roomName, roomId: room };
+    return openRoomOf(changed, place, (opened) => addEcho(opened, id, model.nick, command, state));
   }, model);
   const what = counted(posts.length, 'unsent message');
   return notice(next, `sending ${what} from last time`);

@@ -40,6 +40,13 @@ import { hasUnread } from './unread';
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
+/** Gives a new conversation the ID from the user's first post in it, which arrives under another name if a nick has changed. */
+export function identifyByEcho(model: ChatModel, { session, position, roomId }: MessageEvent): ChatModel {
+  if (session !== model.session) return model;
+  const opened = roomsOf(model).find(({ id, echoes }) => id === 0 && echoes.some((echo) => echo.position === position));
+  return opened ? nameRoom(model, { room: opened.name, roomId }) : model;
+}
+
 export function onMessage(before: ChatModel, event: MessageEvent): Updated {
   const model = { ...before, position: Math.max(before.position, event.position) };
   const room = roomOf(model, event);

@@ -41,7 +41,7 @@ export function idOrName(model: ChatModel, which: WhichRoom): WhichRoom {
 export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string, id = 0): RoomModel {
   if (name === current.name) return current;
   const room = newRoom(name, draftIds);
-  const draft = sanitizeWithTabs(drafts.find((each) => fold(each.name) === fold(name))?.text ?? '');
+  const draft = sanitizeWithTabs(drafts.find((each) => !each.thread && fold(each.name) === fold(name))?.text ?? '');
   return { ...room, id, draft, cursor: draft.length, level: levels.get(fold(name)) ?? room.level };
 }
 
@@ -54,7 +54,7 @@ export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel
   const roomKeys = new Map<number | string, number>();
   for (const { key, id, name } of rooms.values()) roomKeys.set(id, key).set(fold(name), key);
   if (rooms.size === model.rooms.size) return { ...next, roomKeys };
-  const drafts = model.drafts.filter(({ name }) => fold(name) !== fold(room.name));
+  const drafts = model.drafts.filter(({ name, thread }) => thread || fold(name) !== fold(room.name));
   return { ...next, roomKeys, drafts, draftIds: model.draftIds + 1 };
 }
 

@@ -6,7 +6,7 @@
 import { rootOf } from '../../chat/messages/replies';
 import { isConversation } from '../../chat/names';
 import type { ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
-import { threadDraftName } from './drafts';
+import { draftOf } from './drafts';
 import { withoutEchoOf } from './echoes';
 import {
   andThen,
@@ -37,7 +37,7 @@ import type { ChatModel } from './model';
 import { AT_END, hasScrolledToEnd, type VisibleMessages } from './read-markers';
 import { newRoom } from './room';
 import type { RoomModel, ThreadModel } from './room-model';
-import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, showRoom } from './rooms';
+import { errorNotice, findRoom, notIn, openRoom, replaceRoom, requestedRoom, roomAsCurrent, showRoom } from './rooms';
 
 /** The command ID of a read marker. The user is not told if one is refused. */
 export const THREAD_MARKER = 'thread marker';
@@ -58,7 +58,9 @@ export function openThread(before: ChatModel, name: string, index: number): Upda
 
 function openAt(model: ChatModel, root: number, index: number): Updated {
   const room = model.current;
-  const saved = model.drafts.find(({ name }) => name === threadDraftName({ ...room, root }));
+  const saved = model.drafts.find(
+    ({ name, thread }) => thread?.root === root && requestedRoom(model, thread.roomId || name) === room,
+  );
   const followed = followedAt(model, root);
   const read = Math.max(root, followed?.read ?? 0);
   const thread: ThreadModel = {
@@ -92,7 +94,7 @@ export function closeThread(before: ChatModel): ChatModel {
   const model = roomAsCurrent(before);
   const { thread } = model;
   if (!thread) return model;
-  const draft = thread.draft === '' ? [] : [{ name: threadDraftName(thread), text: thread.draft }];
+  const draft = thread.draft === '' ? [] : [draftOf(thread, thread.draft)];
   const closed = { ...model, thread: undefined, drafts: [...draft, ...model.drafts] };
   const room = findRoom(model, thread.key);
   if (!room) return closed;

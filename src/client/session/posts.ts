@@ -34,7 +34,6 @@ const COMMANDS_SHARE = 0.9;
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
 export type PostCommand = CommandOf<'say'>;
-export type Post = OutstandingCommand & { readonly command: PostCommand };
 
 /** What a batch of acknowledgements means for the rest of the session. */
 export interface Acknowledged {
@@ -386,12 +385,7 @@ export function withRoomId(command: Command, idOf: (name: string) => WhichRoom):
   } as Command;
 }
 
-/** The name of the room that a post was written in. */
-export function roomOfPost({ room, roomName }: PostCommand): string {
-  return nameIn(room, roomName);
-}
-
-function isPost(open: OutstandingCommand): open is Post {
+function isPost(open: OutstandingCommand): open is OutstandingCommand & { readonly command: PostCommand } {
   return open.command.type === 'say';
 }
 

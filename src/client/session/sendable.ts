@@ -34,7 +34,8 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
   // IRC users send passwords to services such as NickServ. Refuse here, as even a command that servers refuse stays in the log.
-  if (command.type === 'say' && isToService(nameIn(command.room))) return NO_SERVICES;
+  const room = command.type === 'say' ? nameIn(command.room) : '';
+  if (isConversation(room) && nicksIn(room).some(isService)) return NO_SERVICES;
   if ('timeZone' in command && command.timeZone && !isTimeZone(command.timeZone))
     return { code: 'bad-text', message: 'there is no such time zone; use a name such as Europe/Paris' };
   for (const text of textsIn(command)) {
@@ -45,10 +46,6 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
     if (!text.isWellFormed()) return { code: 'bad-text', message: 'the text is not valid Unicode' };
   }
   return isPlainMessage(command) ? undefined : refuseMalformed(command);
-}
-
-function isToService(room: string): boolean {
-  return isConversation(room) && nicksIn(room).some(isService);
 }
 
 function refusalOfWrapper(command: CommandOf<'once' | 'advance'>, textBytes: number): Refusal | undefined {

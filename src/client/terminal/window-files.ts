@@ -14,6 +14,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { nameIn } from '../../chat/rooms/address';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
@@ -21,9 +22,11 @@ import { thisMachine } from '../../lib/machine';
 import { processMark, stateOfProcess } from '../../lib/processes';
 import {
   checked,
+  count,
   fromRow,
   isCount,
   listOf,
+  optional,
   record,
   type Schema,
   SchemaError,
@@ -34,7 +37,6 @@ import {
 import { MAX_DRAFTS, mergeDrafts } from '../model/drafts';
 import type { Drafts } from '../model/model';
 import { fromOldDrafts, fromOldOutbox } from '../model/old-drafts';
-import { roomOfPost } from '../session/posts';
 import { SavedSession } from '../session/saved-session';
 
 /** The version of the file format. Files of other versions are not read. */
@@ -94,13 +96,13 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
   maxBytes: 8 * 1024 * 1024,
   schema: listOf(
     checked(
-      record({ name: textTo(MAX_NAME_UNITS), text }),
+      record({ name: textTo(MAX_NAME_UNITS), text, thread: optional(record({ roomId: count, root: count })) }),
       ({ name, text }) => name.isWellFormed() && text.isWellFormed(),
       'not well-formed Unicode',
     ),
     MAX_DRAFTS,
   ),
-  oldTexts: (row) => fromOldDrafts(fromRow(DRAFTS_FILE.schema, row, 'drafts')),
+  oldTexts: (row) => fromOldDrafts(fromRow(listOf(record({ name: textTo(MAX_NAME_UNITS), text })), row, 'drafts')),
   isWorthKeeping: (drafts) => drafts.some(({ text }) => text !== ''),
   warnings: {
     damaged: 'your saved drafts cannot be read',
@@ -160,7 +162,7 @@ export function openWindowFiles(
 
 function unsentTexts({ commands, settled, done }: SavedSession): Drafts {
   const posts = commands.filter((_, at) => !done.includes(settled + at + 1)).filter((one) => one.type === 'say');
-  return posts.map((post) => ({ name: roomOfPost(post), text: post.text }));
+  return posts.map((post) => ({ name: nameIn(post.room, post.roomName), text: post.text }));
 }
 
 /**

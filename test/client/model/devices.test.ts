@@ -129,6 +129,15 @@ describe('a direct conversation', () => {
     },
   );
 
+  test('is listed once if the other person is renamed before its first message comes back', () => {
+    const client = TestClient.online().enter('/query bob').enter('hi').type('more');
+    client.hear(
+      { type: 'ack', id: '1', seq: 2, position: 9, round: 9 },
+      message({ room: '@rob', roomId: 7, nick: 'alice', session: OWN, text: 'hi', index: 1, position: 9 }),
+    );
+    expect(client.rooms.slice(1)).toMatchObject([{ name: '@rob', id: 7, echoes: [], draft: 'more' }]);
+  });
+
   test('is kept under a different name when a post is refused because the other person is gone', () => {
     const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
     client.show(2).enter('secret').hear({ type: 'error', code: 'not-in-room', message: '', id: '1' });

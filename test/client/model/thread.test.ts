@@ -1,6 +1,6 @@
 /** The open thread, against a server that has the root 2 and the replies 3 to 502. */
 
-import { setDraft } from '../../../src/client/model/drafts';
+import { draftsOf, setDraft } from '../../../src/client/model/drafts';
 import { andThen, type Effect, noEffects, type Updated } from '../../../src/client/model/effects';
 import { scrollTo } from '../../../src/client/model/fetch-messages';
 import { goToPlace } from '../../../src/client/model/goto';
@@ -12,7 +12,8 @@ import type { ThreadModel } from '../../../src/client/model/room-model';
 import { enter } from '../../../src/client/model/run-command';
 import { closeThread, inThread, openThread, setInRoom, updateThread } from '../../../src/client/model/thread';
 import type { ClientEvent, RoomEvent } from '../../../src/client/session/events';
-import { message, OWN, roomEvent, TIME } from '../events';
+import { message, OWN, roomEvent, sidebar, TIME } from '../events';
+import { idOfRoom } from '../rows';
 import { TestClient } from './driver';
 
 const ROOT = message({ index: 2 });
@@ -166,4 +167,14 @@ test('a room fetches earlier messages if all its loaded messages are thread-only
   expect(client.effects()).toContainEqual(
     expect.objectContaining({ query: { type: 'history', room: 'lobby', before: 900, limit: 500 } }),
   );
+});
+
+test("a thread's saved draft stays in its thread after a restart, and moves to its room after an import", () => {
+  const drafts = draftsOf(
+    new Scene().open().inside((model) => noEffects(setDraft(model, '/reply #3 unsent', 0))).model,
+  );
+  const restarted = (roomId: number) =>
+    new TestClient({ drafts }).type('other').hear(sidebar({ room: 'lobby', roomId })).chat;
+  expect(openThread(restarted(idOfRoom('lobby')), 'lobby', 2).model.thread?.draft).toBe('/reply #3 unsent');
+  expect(restarted(7)).toMatchObject({ current: { draft: 'other\nunsent' }, drafts: [] });
 });
