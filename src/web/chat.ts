@@ -244,10 +244,11 @@ export class Chat {
     this.redraw();
   }
 
-  /** Tells the model which thread the navigation shows, and whether the room is covered. Covered messages do not count as read. */
+  /** Tells the model which thread or list the navigation shows, and whether the room is covered. Covered messages do not count as read. */
   followNavigation(): void {
-    const { coversRoom: covered, threadRoot } = this.navigation;
-    if (covered !== this.model.covered) this.act((model) => ({ ...model, covered }));
+    const { coversRoom: covered, threadRoot, panel } = this.navigation;
+    const list = panel === 'inbox' || panel === 'pins' ? panel : undefined;
+    if (covered !== this.model.covered || list !== this.model.list) this.act((model) => ({ ...model, covered, list }));
     if (threadRoot !== this.model.thread?.root)
       this.act((model) => (threadRoot ? openThread(model, model.current.name, threadRoot) : closeThread(model)));
   }
@@ -364,11 +365,9 @@ export class Chat {
         this.missingRoom = event;
         return model;
       }
-      const hasPanel = event.type === 'answer' && event.messages;
-      return hasPanel ? model : onEvent(model, event);
+      return onEvent(model, event);
     }, event);
     this.attachments.onEvent(event);
-    if (event.type === 'answer' && event.messages) this.navigation.open({ type: 'pins' });
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     this.forgetCopies(changesOf(before, event), event);
@@ -457,6 +456,8 @@ export class Chat {
         return this.show('help');
       case 'copy':
         return void this.copy(effect.text);
+      case 'pins':
+        return this.navigation.open({ type: 'pins' });
       case 'found':
         return this.navigation.open({ type: 'search' });
       case 'upload':

@@ -14,7 +14,7 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
     ['ann', { type: 'kick', room: 'ops', who: 'gus', text: '' }],
     ['ann', { type: 'delete-room', room: 'ops', confirmed: true }],
   ],
-  'a username changed hands, another device followed a thread, and people returned to a room': [
+  'a username changed hands, another device followed a thread, people returned to a room, and a partner was ignored': [
     ['dan', { type: 'nick', nick: 'rob' }],
     ['ann', { type: 'nick', nick: 'dan' }],
     ['ann', { type: 'follow', room: 'dev', index: 1, on: true }],
@@ -24,6 +24,7 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
     ['cat', { type: 'edit', room: 'dev', index: 1, text: 'edited' }],
     ['bea', { type: 'join', room: 'dev' }],
     ['ann', { type: 'add-to-room', room: 'dev', nick: 'gus' }],
+    ['bea', { type: 'ignore', nick: 'cat', on: true }],
   ],
 };
 
@@ -62,7 +63,7 @@ test('the test generator produces an accepted instance of every public command, 
   const types = [...DESCRIPTIONS.keys()].sort((a, b) => isDestructive(a) - isDestructive(b));
   const refused = await check(
     types.map((type, seed) => [type, seed]),
-    40,
+    100,
   );
   expect(refused.toSorted()).toEqual(Object.keys(NEVER_APPLIED));
 });

@@ -1,7 +1,11 @@
 /** A small team on a simulated cluster. An admin, a member and a guest keep a window open while everybody sends commands. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from '../../src/chat/commands';
+import { PUBLIC_QUERIES, problemIn, type QueryCall } from '../../src/chat/queries';
 import type { ChatModel } from '../../src/client/model/model';
+import { findRoom } from '../../src/client/model/rooms';
+import { foundItems } from '../../src/client/model/search';
 import type { ChatSession } from '../../src/client/session/chat-session';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { type Random, seededRandom } from '../../src/lib/prng';
@@ -10,7 +14,7 @@ import { FIRST_ADMIN } from '../sim/config';
 import { planOf } from '../sim/plan';
 import { PushRun } from '../sim/push-run';
 import { inventCommand, pick } from './commands';
-import { listedRooms, shownOfChat, shownOfRoom } from './shown';
+import { listedRooms, shownOfChat, shownOfLists, shownOfRoom } from './shown';
 import { Window } from './window';
 
 /** People by their first usernames. Ann is the admin, and Gus is a guest. The first three have a window. */
@@ -43,9 +47,10 @@ const BEGINNING: readonly Step[] = [
   ['ann', { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('link') }],
   ['cat', { type: 'add-bot', nick: 'helper', room: 'dev', renew: false, code: code('helper') }],
   ['ann', { type: 'set-moderator', room: 'dev', who: 'cat', on: true }],
-  ['cat', { type: 'say', room: '@bea', text: 'hello', kind: 'message' }],
+  ['cat', { type: 'say', room: '@bea', text: 'a question', kind: 'message' }],
+  ['dan', { type: 'say', room: '@gus', text: 'a question', kind: 'message' }],
   ...['dev', 'ops'].flatMap((room): Step[] => [
-    ['cat', say(room, 'question')],
+    ['cat', say(room, 'a question for @bea and @gus')],
     ['bea', say(room, 'answer', { target: 1 })],
     ['dan', say(room, 'another answer', { target: 1 })],
     ['dan', { type: 'react', room, index: 1, emoji: '🎉', on: true }],
@@ -53,12 +58,25 @@ const BEGINNING: readonly Step[] = [
   ]),
 ];
 
+/** Only the model subscribes to these queries, and `shown.ts` compares them. */
+const IN_MODEL = ['own-settings', 'branding', 'pins'];
+/** What a dialog can subscribe to: each public query that needs no arguments, or only a room or a username. */
+function dialogQueries(room: number): readonly QueryCall[] {
+  return PUBLIC_QUERIES.filter(({ what }) => !IN_MODEL.includes(what)).flatMap(({ what }) => {
+    // The dialog of the members shares its subscription with the model.
+    if (what === 'names') return { what, args: { room } };
+    const calls = [{}, { room: 'dev' }, { nick: 'cat' }].map((args) => ({ what, args }) as QueryCall);
+    return calls.find((call) => !problemIn(call)) ?? [];
+  });
+}
+
 export class Scene {
   /** What has happened since the windows were opened, for the report of a failure. */
   readonly story: string[] = [];
   private readonly run: PushRun;
   private sessions: readonly ChatSession[];
   private windows: readonly Window[] = [];
+  private queries: readonly QueryCall[] = [];
 
   constructor(servers: number) {
     this.run = new PushRun(1, { ...planOf(1, { servers, kinds: [] }), balancers: 1 }, LIMITS);
@@ -73,6 +91,12 @@ export class Scene {
     await this.take(['ann', say('ops', 'late answer', { target: 1, inRoom: true })]);
     this.windows = [0, 1, 2].map((at) => new Window(this.run, FIRST_ADMIN.number + at));
     await this.draw(this.windows, shownOfChat);
+    for (const [at, window] of this.windows.entries()) {
+      this.queries = dialogQueries(findRoom(window.model, 'dev')?.id ?? 0);
+      window.client.subscribe(this, this.queries);
+      window.search('question');
+      window.showList(at === 0 ? 'pins' : 'inbox');
+    }
     for (const [room, index] of [
       ['ops', 0],
       ['dev', 1],
@@ -149,13 +173,26 @@ export class Scene {
     await this.untilIdle(this.windows);
     await this.wait(SETTLE_MS);
     const found: string[] = [];
-    for (const open of this.windows.filter(({ client }) => !client.state.ended)) {
+    const windows = this.windows.filter(({ client }) => !client.state.ended);
+    // Opening a session makes the servers check all subscriptions, which would hide a stale one.
+    for (const open of windows) {
+      if ((await this.differencesInDialogs(open)).length === 0) continue;
+      // Retention may have deleted messages just now.
+      await this.wait(2 * SETTLE_MS);
+      found.push(...(await this.differencesInDialogs(open)));
+    }
+    for (const open of windows) {
       const fresh = new Window(this.run, open.key);
       const compare = async (where: string, shown: (model: ChatModel) => object) => {
         const [was = {}, is = {}] = await this.draw([open, fresh], shown);
         found.push(...differencesOf(was, is, `${open.model.nick}'s ${where}`));
       };
       await compare('window', shownOfChat);
+      fresh.search('question');
+      fresh.showList(open.model.list);
+      const hits = foundItems(open.model).flatMap(({ text, position }) => (text.includes('question') ? position : []));
+      await compare('lists', (model) => shownOfLists(model, hits));
+      for (const window of [open, fresh]) window.showList('pins');
       const { current, thread } = open.model;
       const rooms = listedRooms(fresh.model).map(({ name }) => name);
       if (rooms.includes(current.name)) {
@@ -169,6 +206,17 @@ export class Scene {
       }
     }
     return found;
+  }
+
+  /** Compares a window's subscribed rows with the answers that its person's other session gets now. */
+  private async differencesInDialogs({ client, model, key }: Window): Promise<readonly string[]> {
+    const session = this.sessions[key - FIRST_ADMIN.number] as ChatSession;
+    const comparing = this.queries.map(async (call) => {
+      const [was, is] = [client.state.rows.get(call), await session.sendQuery({ type: 'query', ...call })];
+      const fresh = is.type === 'error' ? is.message : { ...is.rows };
+      return differencesOf(was?.refusal ?? { ...was?.rows }, fresh, `${model.nick}'s query ${call.what}`);
+    });
+    return (await this.run.settled(Promise.all(comparing)))?.flat() ?? ['a query got no answer'];
   }
 
   /** Draws repeatedly, because drawing a person fetches their profile. */
@@ -187,6 +235,7 @@ export class Scene {
       await this.run.until(areIdle);
       if (!areIdle()) throw new Error(`a window is still busy after:\n${this.story.join('\n')}`);
       await this.wait(10);
+      for (const window of windows) window.tick();
     } while (!areIdle());
   }
 

@@ -1,10 +1,11 @@
 /** What the terminal and the web app display of a model, by aspect. Only this file of the test reads the model's contents. */
 
 import { countsOf } from '../../src/client/model/attention';
-import { answeredBy } from '../../src/client/model/message-changes';
+import { answeredBy, pinnedMessages } from '../../src/client/model/message-changes';
 import { isHidden, messagesIn } from '../../src/client/model/messages';
 import type { ChatModel } from '../../src/client/model/model';
 import type { RoomModel } from '../../src/client/model/room-model';
+import { foundItems } from '../../src/client/model/search';
 import { roomsBySection } from '../../src/client/model/settings';
 import type { MessageEvent } from '../../src/client/session/events';
 import { shownText } from '../../src/client/text/events';
@@ -33,6 +34,22 @@ export function shownOfChat(model: ChatModel) {
   };
 }
 
+function shownCard({ profiles }: ChatModel, message: MessageEvent) {
+  return [namedLabel(profiles, message.room), message.index, nameOf(profiles, message), shownText(message)];
+}
+
+/** The inbox and the search results. @param hits the positions of the results to show, because a search finds no later messages */
+export function shownOfLists(model: ChatModel, hits: readonly number[]) {
+  const { conversations, messages, threads } = model.inbox ?? {};
+  const found = foundItems(model).filter(({ position }) => hits.includes(position));
+  return {
+    'conversations in the inbox': conversations,
+    'messages in the inbox': messages?.map((one) => [...shownCard(model, one), one.unread]),
+    'threads in the inbox': threads?.map(({ room, root, unread }) => [room, ...shownCard(model, root), unread]),
+    'search results': Object.fromEntries(found.map((one) => [one.position, shownCard(model, one)])),
+  };
+}
+
 export function shownOfRoom(model: ChatModel) {
   const { current, thread, profiles, settings, person } = model;
   const drawn = (who: Named) => nameOf(profiles, who) + guestMark(profiles, who);
@@ -47,7 +64,7 @@ export function shownOfRoom(model: ChatModel) {
   const byMessage = (show: (message: MessageEvent) => unknown) =>
     Object.fromEntries(messages.map(([label, one]) => [label, show(one)]));
   return {
-    members: current.people.map((one) => ({ ...one, name: drawn(one) })),
+    members: { ...current.people.map((one) => ({ ...one, name: drawn(one) })) },
     messages: byMessage((one) => [shownText(one), one.edited === true]),
     authors: byMessage(drawn),
     'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),
@@ -56,6 +73,7 @@ export function shownOfRoom(model: ChatModel) {
     quotes: onScreen(current)
       .flatMap((one) => answeredBy(current, one) ?? [])
       .map((one) => shownText(one)),
+    pins: pinnedMessages(model).map((one) => shownCard(model, one)),
     following: thread && onScreen(thread).length > 0 ? thread.isFollowed : undefined,
   };
 }

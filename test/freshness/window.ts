@@ -1,8 +1,10 @@
 /** A real client with the shared model, on the simulator's cluster. It has no focus, so looking at it marks nothing as read. */
+
 import { andThen, noEffects, passToSession, type Updated } from '../../src/client/model/effects';
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
 import { NO_ROOM, showRoom } from '../../src/client/model/rooms';
+import { startSearch } from '../../src/client/model/search';
 import { closeThread, openThread } from '../../src/client/model/thread';
 import { afterChange, opening } from '../../src/client/model/update';
 import type { Client } from '../../src/client/session/client';
@@ -15,6 +17,7 @@ export class Window {
   readonly client: Client;
   /** The effects of `opening` are left out, because joining a room would change the chat. */
   model: ChatModel = { ...opening({ nick: '', room: NO_ROOM, greeting: [] }, 0).model, focused: false, notices: [] };
+  private skippedMs = 0;
 
   constructor(
     run: PushRun,
@@ -40,8 +43,22 @@ export class Window {
     this.act((model) => (index ? openThread(model, room, index) : noEffects(showRoom(closeThread(model), room))));
   }
 
+  showList(list: ChatModel['list']): void {
+    this.act((model) => noEffects({ ...model, list }));
+  }
+
+  search(text: string): void {
+    this.act((model) => startSearch(model, text));
+  }
+
+  /** Skips a second of the model's time, so that no throttled query waits. */
+  tick(): void {
+    this.skippedMs += 1000;
+    if (!this.client.state.ended) this.act(noEffects);
+  }
+
   private act(change: (model: ChatModel) => Updated, cause?: ClientEvent): void {
-    const changed = change({ ...this.model, time: this.process.clock.wallMs() });
+    const changed = change({ ...this.model, time: this.process.clock.wallMs() + this.skippedMs });
     const { model, effects } = andThen(changed, (next) => afterChange(this.model, next, () => undefined, cause));
     this.model = model;
     for (const effect of effects) passToSession(this.client, effect, model);

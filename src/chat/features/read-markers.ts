@@ -128,17 +128,8 @@ export const readMarkers = feature({
   triggers: { roomLeft: (state, { key }, room) => setMarker(state, key, room, undefined) },
 });
 
-/** A room with one person's read state. */
-export interface OwnRoom {
-  readonly id: number;
-  readonly name: string;
-  readonly messages: number;
-  /** The index of the last message that the person has read; 0 for none. */
-  readonly read: number;
-}
-
 /** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages. */
-export function listOwnRooms(state: ChatState, key: PersonKey, max: number): readonly OwnRoom[] {
+export function listOwnRooms(state: ChatState, key: PersonKey, max: number) {
   const stateOf = (room: string) => {
     const { id = 0, messages = 0 } = state.roomsByKey.get(room) ?? {};
     return { id, name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };

@@ -5,14 +5,14 @@ import { type Level, usualLevel } from '../../chat/notifications/notification-le
 import { countUnread } from '../../chat/rooms/sidebar-row';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
-import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
+import type { AnswerEvent, ClientEvent, InboxEvent, TypingEvent } from '../session/events';
 import { nameOf } from '../text/names';
-import { isIgnored } from '../text/relevance';
-import { noEffects, sendCommand, type Updated } from './effects';
+import { concerns, isIgnored } from '../text/relevance';
+import { noEffects, queryFor, sendCommand, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room-model';
-import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom } from './rooms';
+import { changeRooms, errorNotice, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom } from './rooms';
 
 /** Max people who are tracked as typing at the same time. */
 const MAX_TYPISTS = 32;
@@ -54,6 +54,39 @@ export function formatUnread({ name, unreadSet }: RoomModel): string {
 /** A direct conversation or followed thread with unread messages, or a message that notifies the user. */
 export type InboxItem = InboxEvent['conversations' | 'messages' | 'threads'][number];
 
+/** The minimum interval between two queries for an open inbox. */
+const INBOX_INTERVAL_MS = 1000;
+
+/** Fetches the open inbox if something that it lists has changed since the last query. */
+export function refreshInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
+  const { list, time, inboxQuery } = model;
+  if (list !== 'inbox') return noEffects(inboxQuery ? { ...model, inbox: undefined, inboxQuery: undefined } : model);
+  // The terminal opens the inbox with its answer.
+  const last = inboxQuery ?? { time: 0, isOutdated: cause?.type !== 'inbox', isPending: false };
+  const isOutdated = last.isOutdated || outdatesInbox(before, model, cause);
+  if (!isOutdated || last.isPending || Math.abs(time - last.time) < INBOX_INTERVAL_MS)
+    return noEffects({ ...model, inboxQuery: { ...last, isOutdated } });
+  const effects = [queryFor({ type: 'inbox' }, { type: 'inbox' })];
+  return { model: { ...model, inboxQuery: { time, isOutdated: false, isPending: true } }, effects };
+}
+
+function outdatesInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent): boolean {
+  if (cause?.type === 'message') return concerns(cause);
+  // An edit may add a mention, or remove one that was read and so changes no count.
+  if (cause?.type === 'room-event' && cause.event === 'edit')
+    return Boolean(cause.notifies || model.inbox?.messages.some(({ index }) => index === cause.target));
+  const summaryOf = (one: ChatModel) =>
+    String(roomsOf(one).map((room) => [room.name, room.level, room.isKicked, countsOf(room).mentions]));
+  if (cause?.type === 'status' || model.followed !== before.followed || model.settings !== before.settings) return true;
+  return model.rooms !== before.rooms && summaryOf(model) !== summaryOf(before);
+}
+
+export function onInboxResponse(before: ChatModel, event: ClientEvent): ChatModel {
+  const model = { ...before, inboxQuery: before.inboxQuery && { ...before.inboxQuery, isPending: false } };
+  if (event.type === 'error') return errorNotice(model, event.message, 'error');
+  return event.type === 'inbox' ? onInbox(model, event) : model;
+}
+
 export function onInbox(model: ChatModel, { conversations, messages: found, threads }: InboxEvent): ChatModel {
   // The servers' read markers may lag behind the local read position.
   const messages = found.map((one) => {
@@ -77,18 +110,17 @@ export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
   if (!inbox) return [];
   // The replies of a thread share one row, so that a long thread does not bury the mentions.
   const listed = new Set(inbox.threads.map(({ room, root }) => `${root.index} ${room}`));
-  const messages = inbox.messages.toReversed().filter(({ deleted, notifies, threadOnly, room, root, target }) => {
-    if (deleted || notifies !== 'reply' || !threadOnly) return !deleted;
+  const messages = inbox.messages.toReversed().filter(({ notifies, threadOnly, room, root, target }) => {
+    if (notifies !== 'reply' || !threadOnly) return true;
     const thread = `${root ?? target} ${room}`;
     return !listed.has(thread) && listed.add(thread);
   });
   return [...inbox.conversations, ...inbox.threads, ...messages];
 }
 
-/** Closes the inbox, and jumps to the conversation or message that the user selected in it. */
-export function openItem(before: ChatModel, item: InboxItem): Updated {
-  const model = { ...before, inbox: undefined };
-  if ('position' in item) return goToPlace(model, linkTo(item.room, item.position));
+/** Jumps to the conversation or message that the user selected in the inbox or another list. */
+export function openItem(model: ChatModel, item: InboxItem): Updated {
+  if ('position' in item) return goToPlace(model, linkTo(item.room, item.position, model.nick));
   if ('root' in item) return noEffects({ ...model, wantedThread: { room: item.room, index: item.root.index } });
   return noEffects(showRoom(openRoom(model, item.room), item.room));
 }

@@ -41,8 +41,9 @@ type ViewEffect =
   | { readonly type: 'notify'; readonly how: Preferences['notify']; readonly title: string; readonly text: string }
   /** Copy a text to the clipboard, and show a confirmation. */
   | { readonly type: 'copy'; readonly text: string }
-  /** Show the search results. */
+  /** Show the search results, or the current room's pinned messages. */
   | { readonly type: 'found' }
+  | { readonly type: 'pins' }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it. */
   | ({ readonly type: 'upload'; readonly room: string; readonly path: string } & ReplyFields)
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
@@ -59,6 +60,7 @@ export type Purpose =
   | { readonly type: 'earlier' | 'gap'; readonly key: number }
   | { readonly type: 'message'; readonly draftId: number; readonly index: number }
   | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
+  | { readonly type: 'inbox' }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
 

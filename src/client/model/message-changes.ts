@@ -8,14 +8,14 @@ import { rootOf } from '../../chat/messages/replies';
 import type { RowOf } from '../../chat/queries';
 import type { RoomRef } from '../../chat/rooms/address';
 import type { SidebarRow } from '../../chat/rooms/sidebar-row';
-import type { ClientEvent, MessageEvent } from '../session/events';
+import type { ClientEvent, InboxEvent, ListedMessage, MessageEvent } from '../session/events';
 import { afterLater, changesText } from '../session/log-events';
-import { answerLines } from '../text/events';
+import { withoutIgnored } from '../text/relevance';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
-import { appendNotice, mapEntries, messageAt, messagesIn, replaceMessage, viewEnd } from './messages';
+import { mapEntries, messageAt, messagesIn, replaceMessage, viewEnd } from './messages';
 import type { ChatModel } from './model';
-import type { Listing, LoggedEntry, NoticeEntry, RoomModel } from './room-model';
-import { changeCurrent, changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
+import type { LoggedEntry, RoomModel } from './room-model';
+import { changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
 import { hasUnread, updateUnread } from './unread';
 
 export interface Change {
@@ -40,7 +40,11 @@ export function changesOf(model: ChatModel, event: ClientEvent): readonly Change
   const index = rootOf(event) as number;
   const change: Change = { place: event, index, apply: (message) => afterLater(message, event) };
   if (event.type === 'message' || !changesText(event)) return [change];
-  return [{ ...change, removesText: true, outdates: (one) => event.event === 'delete' && mayHaveReply(one, index) }];
+  // The matches of a search result refer to the text that was found.
+  const apply = ({ matches, ...message }: ListedMessage) => afterLater(message, event);
+  return [
+    { ...change, apply, removesText: true, outdates: (one) => event.event === 'delete' && mayHaveReply(one, index) },
+  ];
 }
 
 function retention(row: SidebarRow): Change {
@@ -64,33 +68,30 @@ function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: numb
   );
 }
 
-/** Applies a change to the timelines, the open thread, quotations, printed lists, search results and the inbox. */
+/** Applies a change to the timelines, the open thread, quotations, search results and the inbox. */
 export function changeMessages(before: ChatModel, change: Change): ChatModel {
   const { place } = change;
   const { thread, search, inbox } = before;
   const key = place && roomOf(before, place)?.key;
   const model = changeRooms(before, (room) => {
-    const listed = changeListings(room, change, before);
-    if (place && room.key !== key) return listed;
-    const next = changeTimeline(listed, change);
+    if (place && room.key !== key) return room;
+    const next = changeTimeline(room, change);
     return change.removesText && hasUnread(room) ? updateUnread(next, viewerOf(before)) : next;
   });
-  // The matches of a search result refer to the text that was found.
-  const whileMatching = only(change, (changed, found) => changed.text === found.text);
-  const whileListed = only(change, ({ deleted, index }) => !deleted || index === thread?.root);
+  const whileListed = withoutDeleted(change, thread?.root);
   return {
     ...changeOpenThread(model, (same) => (!place || same.key === key ? changeTimeline(same, whileListed) : same)),
-    search: search && withMessages(search, whileMatching),
+    search: search && withMessages(search, withoutDeleted(change)),
     inbox: inbox && {
-      ...withMessages(inbox, change),
+      ...withMessages(inbox, withoutDeleted(change)),
       threads: inbox.threads.flatMap((one) => changeList([one.root], change).map((root) => ({ ...one, root }))),
     },
   };
 }
 
-/** Also removes the changed messages that fail a test. */
-function only(change: Change, isKept: (changed: MessageEvent, before: MessageEvent) => boolean): Change {
-  return { ...change, apply: (one) => [change.apply(one)].find((changed) => changed && isKept(changed, one)) };
+/** Also removes deleted messages, except the one with the index `kept`. */
+function withoutDeleted(change: Change, kept?: number): Change {
+  return { ...change, apply: (one) => [change.apply(one)].find((changed) => !changed?.deleted || one.index === kept) };
 }
 
 function changeTimeline(before: RoomModel, { index, apply, outdates }: Change): RoomModel {
@@ -115,35 +116,13 @@ function changeList(messages: readonly MessageEvent[], change: Change): readonly
   return changed.every((one, at) => one === messages[at]) ? messages : changed.filter((one) => one !== undefined);
 }
 
-function withMessages<Holder extends Pick<Listing, 'messages'>>(holder: Holder, change: Change): Holder {
+function withMessages<Holder extends Pick<InboxEvent, 'messages'>>(holder: Holder, change: Change): Holder {
   const messages = changeList(holder.messages, change);
   return messages === holder.messages ? holder : { ...holder, messages };
 }
 
 export function isRemovedBy(changes: readonly Change[], message: MessageEvent): boolean {
   return changes.reduce(changeList, [message]).every(({ deleted }) => deleted);
-}
-
-// ---- Printed lists ------------------------------------------------------------------------------------------------
-
-/** Shows a list of messages as a notice. The notice is updated when one of them is edited or deleted. */
-export function showListing(model: ChatModel, listing: Listing): ChatModel {
-  const entry = listingEntry(listing, model, model.time);
-  return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
-}
-
-function listingEntry(listing: Listing, { settings }: ChatModel, time: number): NoticeEntry {
-  return { type: 'notice', text: answerLines(listing, settings.ignored).join('\n'), time, listing };
-}
-
-function changeListings(room: RoomModel, change: Change, model: ChatModel): RoomModel {
-  if (!room.hasListing) return room;
-  const next = mapEntries(room, (entry) => {
-    if (entry.type !== 'notice' || !entry.listing) return entry;
-    const listing = withMessages(entry.listing, change);
-    return listing === entry.listing ? entry : listingEntry(listing, model, entry.time);
-  });
-  return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
 // ---- Quoted and outdated messages ---------------------------------------------------------------------------------
@@ -159,6 +138,12 @@ const MAX_REQUESTED = 4;
 export function answeredBy(room: RoomModel, { target }: { readonly target?: number }): MessageEvent | undefined {
   const found = target ? (messageAt(room, target) ?? room.quoted.get(target)) : undefined;
   return typeof found === 'string' ? undefined : found;
+}
+
+/** The current room's pinned messages, as far as they have arrived. */
+export function pinnedMessages({ current, settings }: ChatModel): readonly MessageEvent[] {
+  const messages = current.pinned.flatMap((target) => answeredBy(current, { target }) ?? []);
+  return withoutIgnored(settings.ignored, messages).filter(({ deleted }) => !deleted);
 }
 
 /** Fetches the outdated messages in view, and the pinned ones and parents of replies in view that are not loaded. */

@@ -4,6 +4,7 @@
  */
 
 import type { Preferences } from '../../config/preferences';
+import { lowest } from '../../lib/binary-search';
 import type { MessageEvent } from '../session/events';
 import { isIgnored, type Viewer } from '../text/relevance';
 import { List } from './list';
@@ -79,14 +80,9 @@ export function gapBefore({ entries, root }: Pick<RoomModel, 'entries' | 'root'>
 
 /** The list offset of the first loaded message whose index is greater than `index`; undefined if there is none. */
 export function findAfter(entries: List<RoomEntry>, index: number): number | undefined {
-  let [low, high] = [0, entries.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    const next = entries.seek(isMessage, middle);
-    if (next < entries.length && (entries.at(next) as MessageEvent).index <= index) low = next + 1;
-    else high = middle;
-  }
-  const found = entries.seek(isMessage, low);
+  const isAfter = (at: number) => at >= entries.length || (entries.at(at) as MessageEvent).index > index;
+  const from = lowest(entries.length, (at) => isAfter(entries.seek(isMessage, at)));
+  const found = entries.seek(isMessage, from);
   return found < entries.length ? found : undefined;
 }
 

@@ -8,7 +8,7 @@ import type { OwnSettings } from '../../chat/features/settings';
 import type { Level } from '../../chat/notifications/notification-levels';
 import type { RowOf } from '../../chat/queries';
 import type { PreferenceName, Preferences } from '../../config/preferences';
-import type { DiscontinuityEvent, FoundEvent, InboxEvent, StatusEvent, UploadEvent } from '../session/events';
+import type { DiscontinuityEvent, InboxEvent, SearchResults, StatusEvent, UploadEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
 import type { NoticeEntry, RoomModel, ThreadModel } from './room-model';
 
@@ -43,6 +43,8 @@ export interface ChatModel {
   readonly focused: boolean;
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
+  /** The list that the view shows. The model keeps it up to date. */
+  readonly list?: 'inbox' | 'pins' | undefined;
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
@@ -130,8 +132,10 @@ export interface ChatModel {
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
   readonly outsiders?: { readonly room: string; readonly nicks: readonly string[] } | undefined;
-  /** The contents of the inbox; undefined unless it is open. */
+  /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
+  /** The latest query for the open inbox, and whether anything has changed since. */
+  readonly inboxQuery?: Readonly<{ time: number; isOutdated: boolean; isPending: boolean }> | undefined;
   /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
   readonly typists: readonly { readonly room: number | undefined; readonly nick: string; readonly time: number }[];
   /** The room and time of the user's latest typing notification. */
@@ -202,7 +206,7 @@ export interface Destination {
   readonly remark: string;
 }
 
-export interface Search extends Omit<FoundEvent, 'type' | 'id'> {
+export interface Search extends SearchResults {
   /** Whether a query is pending. */
   readonly isRequested: boolean;
 }

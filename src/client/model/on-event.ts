@@ -16,7 +16,7 @@ import {
 import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { onAbsent, onInbox, onTyping } from './attention';
+import { onAbsent, onInbox, onInboxResponse, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { leaveRoom, rescueThreadDraft, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho } from './echoes';
@@ -24,7 +24,7 @@ import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated }
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
 import { closeStaleRooms, onWelcome } from './joining';
-import { changeMessages, changesOf, onSingleMessage, showListing } from './message-changes';
+import { changeMessages, changesOf, onSingleMessage } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
@@ -122,6 +122,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return onThreadResponse(model, purpose, event);
     case 'jump':
       return onJumpResponse(model, purpose, event);
+    case 'inbox':
+      return noEffects(onInboxResponse(model, event));
     case 'search':
       return noEffects(onFound(model, purpose, event));
   }
@@ -131,7 +133,7 @@ function onStatus(model: ChatModel, connection: StatusEvent): Updated {
   const { troubleSince = model.time, connecting, current } = model;
   if (connection.state !== 'online') return noEffects({ ...model, connection, troubleSince });
   // The row of the room on screen comes first, so that opening it does not wait until all rooms are counted.
-  const effects = connecting ? [querySidebar(current.name), querySidebar('')] : [];
+  const effects = connecting ? [querySidebar(current.name), querySidebar()] : [];
   return { model: { ...closeStaleRooms(model), connection, troubleSince: undefined, connecting: undefined }, effects };
 }
 
@@ -223,7 +225,6 @@ function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string)
 
 /** Handles the answer to a query. Most answers are printed. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
-  if (event.messages) return showListing(model, { ...event, messages: event.messages });
   if (event.isNews) return onRows(model, event);
   if (event.what === 'absent') {
     const next = onAbsent(model, event);
@@ -233,7 +234,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   }
   const completed = onFoundRooms(model, event);
   if (completed) return completed;
-  const text = answerLines(event).join('\n');
+  const text = answerLines(event, model.settings.ignored).join('\n');
   return notice(model, event.what === 'rooms' ? text + topicSetter(model, event) : text);
 }
 

@@ -157,9 +157,10 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     nick: isOwnAction && event.event === 'nick' ? event.text : before.nick,
     position: Math.max(before.position, event.position),
   };
-  if (event.event === 'renamed') {
-    const moved = changeMessages(model, { place: event, apply: (message) => ({ ...message, room: event.text }) });
-    return noEffects(nameRoom(moved, { ...event, room: event.text }));
+  if (event.event === 'renamed' || (event.event === 'nick' && isDirect)) {
+    const name = isDirect ? event.room : event.text;
+    const moved = changeMessages(model, { place: event, apply: (message) => ({ ...message, room: name }) });
+    return noEffects(nameRoom(moved, { ...event, room: name }));
   }
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = [querySidebar(event.room)];

@@ -55,7 +55,6 @@ const INITIAL_LOG_STATE = {
   outdated: new Set<number>(),
   pinned: [],
   hasReplies: false,
-  hasListing: false,
   unfolded: [],
 } as const;
 

@@ -10,14 +10,14 @@ import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { isJoined, personOf } from './room';
 import type { RoomModel } from './room-model';
-import { changeRooms, notice, replaceRoom, requestedRoom } from './rooms';
+import { changeRooms, idOrName, notice, replaceRoom, requestedRoom } from './rooms';
 import { onSettings } from './settings';
 
 /** How many rooms have their members loaded. */
 const MAX_WATCHED_ROOMS = 8;
 
-/** Subscribes to the followed threads, and to the members of the rooms shown last and of the first, which usually has everybody. */
-export function subscribe(model: ChatModel, cause?: ClientEvent): Updated {
+/** Subscribes to the followed threads, listed pins, and the members of the rooms shown last and of the first, which usually has everybody. */
+export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   // These events come in floods, and change no subscription.
   const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.nick !== model.nick;
   if (cause?.type === 'message' || isOthersJoin) return noEffects(model);
@@ -29,11 +29,13 @@ export function subscribe(model: ChatModel, cause?: ClientEvent): Updated {
       return id > 0 && room && isJoined(room) && !isConversation(room.name);
     })
     .slice(0, MAX_WATCHED_ROOMS);
-  if (watchedRooms.join() === before?.join()) return noEffects(model);
+  const [pinsBefore, pins] = [previous, model].map((one) => one.list === 'pins' && idOrName(one, one.current.name));
+  if (watchedRooms.join() === before?.join() && pins === pinsBefore) return noEffects(model);
   const next = changeRooms(model, (room) =>
     room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
   const calls = [queryOf('threads'), queryOf('erasures'), ...watchedRooms.map((room) => queryOf('names', { room }))];
+  if (pins) calls.push(queryOf('pins', { room: pins }));
   return { model: { ...next, watchedRooms }, effects: [{ type: 'subscribe', calls }] };
 }
 
@@ -50,6 +52,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'threads':
       return { ...model, followed: event.rows };
     case 'names':
+      // A dialog may still subscribe to a room from which the user was kicked.
+      if (requestedRoom(model, event.args.room)?.isKicked) return model;
       return inRoom(event.args.room, { people: event.rows.map(personOf), wasEntered: true });
     case 'pins':
       return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });

@@ -49,6 +49,7 @@ import {
   notIn,
   notice,
   openRoom,
+  requestedRoom,
   roomAsCurrent,
   showRoom,
 } from './rooms';
@@ -312,6 +313,8 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
+  const room = query.type === 'query' && query.what === 'pins' && requestedRoom(model, query.args.room);
+  if (room) return { model: showRoom(model, room.key), effects: [{ type: 'pins' }] };
   return { model, effects: [sendQuery(query)] };
 }
 

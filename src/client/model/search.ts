@@ -1,13 +1,12 @@
 /** The state and results of the latest search. Pure. */
 
-import { linkTo } from '../commands/history-location';
+import { isConversation } from '../../chat/names';
 import { searchFor } from '../commands/queries';
-import type { ClientEvent, FoundMessage } from '../session/events';
+import type { ClientEvent, ListedMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
 import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
-import { goToPlace } from './goto';
 import type { ChatModel, Search } from './model';
-import { errorNotice } from './rooms';
+import { errorNotice, roomOf } from './rooms';
 
 /** Max results kept for one search. */
 const MAX_MESSAGES = 1000;
@@ -44,11 +43,15 @@ export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>,
   };
 }
 
-export function foundItems({ search, settings }: ChatModel): readonly FoundMessage[] {
-  return withoutIgnored(settings.ignored, search?.messages ?? []);
+/** Drops the results in a room that the user has just lost or left. */
+export function dropLostResults(before: ChatModel, model: ChatModel): ChatModel {
+  const { search } = model;
+  const isMember = (when: ChatModel, one: ListedMessage) => roomOf(when, one)?.isKicked === false;
+  const isKept = (one: ListedMessage) => isConversation(one.room) || isMember(model, one) || !isMember(before, one);
+  if (!search || search.messages.every(isKept)) return model;
+  return { ...model, search: { ...search, messages: search.messages.filter(isKept) } };
 }
 
-/** Jumps to a search result in its room. */
-export function openFound(model: ChatModel, { room, position }: FoundMessage): Updated {
-  return goToPlace(model, linkTo(room, position, model.nick));
+export function foundItems({ search, settings }: ChatModel): readonly ListedMessage[] {
+  return withoutIgnored(settings.ignored, search?.messages ?? []);
 }

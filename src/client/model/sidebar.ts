@@ -2,8 +2,7 @@
 
 import { isConversation, nicksIn } from '../../chat/names';
 import type { WhichRoom } from '../../chat/rooms/address';
-import type { SidebarRow } from '../../chat/rooms/sidebar-row';
-import { withCounts } from '../../chat/rooms/sidebar-row';
+import { type SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarRowsEvent } from '../session/events';
 import { changesText } from '../session/log-events';
 import { isIgnored, type Viewer } from '../text/relevance';
@@ -18,8 +17,8 @@ import { advanceRead, hasUnread, lastIndexOf, updateUnread } from './unread';
 /** Max open direct conversations. Anybody can open one by messaging the user, so the list could otherwise grow unbounded. */
 export const MAX_CONVERSATIONS = 100;
 
-/** Fetches a room's row, or all rows for ''. */
-export function querySidebar(room: WhichRoom): Effect {
+/** Fetches a room's row, or by default all rows. */
+export function querySidebar(room?: WhichRoom): Effect {
   return sendQuery({ type: 'sidebar', room, watch: true });
 }
 

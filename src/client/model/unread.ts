@@ -9,7 +9,7 @@ import { has, withRange } from '../../lib/range-set';
 import type { MessageEvent } from '../session/events';
 import { isIgnored, isOwn, type Viewer } from '../text/relevance';
 import { findAfter, lastLoggedEntry } from './messages';
-import type { RoomModel } from './room-model';
+import type { RoomEntry, RoomModel } from './room-model';
 
 const MAX_BOUNDS = 2 * (MAX_COUNTED + 1);
 
@@ -75,14 +75,9 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
 export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewer: Viewer): boolean {
   const entry = entries.at(at);
   if (divider === undefined || entry?.type !== 'message' || entry.index <= divider) return false;
-  if (!countsAsUnread(entry, viewer)) return false;
-  for (let before = at - 1; before >= 0; before -= 1) {
-    const earlier = entries.at(before);
-    if (earlier?.type !== 'message') continue;
-    if (earlier.index <= divider) return true;
-    if (countsAsUnread(earlier, viewer)) return false;
-  }
-  return true;
+  const isOldOrUnread = (one: RoomEntry): one is MessageEvent =>
+    one.type === 'message' && (one.index <= divider || countsAsUnread(one, viewer));
+  return countsAsUnread(entry, viewer) && (entries.findLast(isOldOrUnread, at)?.index ?? 0) <= divider;
 }
 
 /** The index of the first unread message, or else of the first after the divider that was unread. */

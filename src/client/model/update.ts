@@ -9,7 +9,7 @@ import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
-import { tellTyping } from './attention';
+import { refreshInbox, tellTyping } from './attention';
 import { andThen, joinFirstRoom, noEffects, sendCommand, type Updated } from './effects';
 import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
 import { goToPlace } from './goto';
@@ -19,6 +19,7 @@ import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessage
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { subscribe } from './rows';
+import { dropLostResults } from './search';
 import { updateThread } from './thread';
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
@@ -117,8 +118,9 @@ export function afterChange(
   visible: VisibleMessages,
   cause?: ClientEvent,
 ): Updated {
+  const readable = cause?.type === 'message' ? changed : dropLostResults(before, changed);
   // Opening a thread may show another room, so it comes first.
-  const threaded = andThen(updateThread(before, changed, visible), (model) => subscribe(model, cause));
+  const threaded = andThen(updateThread(before, readable, visible), (model) => subscribe(before, model, cause));
   const { current, connection } = threaded.model;
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
@@ -130,7 +132,8 @@ export function afterChange(
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
   const ahead = andThen(read, (model) => fetchUnreadAhead(before, model));
-  return andThen(ahead, (model) => sendReadMarkers(before, model, cause));
+  const listed = andThen(ahead, (model) => refreshInbox(before, model, cause));
+  return andThen(listed, (model) => sendReadMarkers(before, model, cause));
 }
 
 /** Sends read markers when the view loses the focus, because the user may go on reading on another device. */

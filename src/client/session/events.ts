@@ -384,6 +384,10 @@ export interface SidebarEvent extends Reply {
   readonly rows: readonly ReturnType<typeof withCounts>[];
 }
 
+/** A search result, a pinned message, or a message in the inbox. */
+export type ListedMessage = InboxEvent['messages'][number] & Partial<FoundMessage>;
+export type SearchResults = Omit<FoundEvent, 'type' | 'messages'> & { readonly messages: readonly ListedMessage[] };
+
 /** New rows of a sidebar that is watched. */
 export interface SidebarRowsEvent {
   readonly type: 'sidebar-rows';

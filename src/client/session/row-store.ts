@@ -31,6 +31,9 @@ export class RowStore {
 
   /** Replaces the subscriptions of `owner`. Rows that nobody needs any more are dropped. */
   subscribe(owner: unknown, calls: readonly QueryCall[]): void {
+    // The server does not repeat rows that another owner has subscribed to.
+    const known = new Set(this.wanted.get(owner)?.map((call) => this.get(call)));
+    for (const answer of calls.map((call) => this.get(call))) if (answer && !known.has(answer)) this.out.emit(answer);
     this.wanted.set(
       owner,
       calls.filter((call) => !refuseQuery({ type: 'query', ...call })),

@@ -338,7 +338,7 @@ export class ClientSession {
   private querySidebar(query: SidebarQuery, origin: Origin): void {
     // The rows depend on read markers, so the query waits for all sent commands.
     const after = Math.max(this.posts.lastChange, this.outstanding.everSent);
-    if (query.watch) this.sidebar.watch(query.room ?? '', after);
+    if (query.watch) this.sidebar.watch(query.room, after);
     else
       this.sidebar.fetch(query, { after, origin }, (rows) =>
         this.out.emit({ type: 'sidebar', rows: rows.map(withCounts), ...idOf(origin) }),
@@ -716,7 +716,7 @@ export class ClientSession {
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
     // Changes of the sidebar are not replayed, and a new server does not know of the subscription.
-    this.sidebar.onChanged('');
+    this.sidebar.onChanged();
     this.outages.onLive(this.servedBy, this.nowMs);
     this.connection.emitOnline();
   }

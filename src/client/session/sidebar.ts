@@ -15,8 +15,8 @@ const MAX_SINGLE_ROWS = 8;
 const [FETCHES_PER_SECOND, FETCHES_AT_ONCE] = [2, 32];
 
 export class Sidebar {
-  /** The rooms whose rows must be fetched again; '' stands for all. */
-  private stale = new Set<WhichRoom>();
+  /** The rooms whose rows must be fetched again; undefined stands for all. */
+  private stale = new Set<WhichRoom | undefined>();
   /** Undefined until the client watches the sidebar. */
   private rate: TokenBucket | undefined;
   private isFetching = false;
@@ -45,23 +45,23 @@ export class Sidebar {
     fetchFrom(0, options.after);
   }
 
-  /** Fetches a room's row, or all for '', and subscribes to changes. @param after as in `QueryOptions` */
-  watch(room: WhichRoom, after: number): void {
+  /** Fetches a room's row, or all rows, and subscribes to changes. @param after as in `QueryOptions` */
+  watch(room: WhichRoom | undefined, after: number): void {
     this.rate ??= new TokenBucket(FETCHES_PER_SECOND, FETCHES_AT_ONCE, this.session.nowMs());
     this.onChanged(room, after);
   }
 
-  onChanged(room: WhichRoom, after = 0): void {
-    if (!this.rate || this.stale.has('')) return;
-    this.stale.add(isSendableName(nameIn(room)) ? room : '');
-    if (this.stale.size > MAX_SINGLE_ROWS) this.stale = new Set(['']);
+  onChanged(room?: WhichRoom, after = 0): void {
+    if (!this.rate || this.stale.has(undefined)) return;
+    this.stale.add(room && isSendableName(nameIn(room)) ? room : undefined);
+    if (this.stale.size > MAX_SINGLE_ROWS) this.stale = new Set([undefined]);
     this.fetchStale(after);
   }
 
   /** Fetches the next outdated row, unless a fetch is in flight or the rate limit forbids it. */
   fetchStale(after = 0): void {
     const [room] = this.stale;
-    if (room === undefined || this.isFetching || this.queries.size >= MAX_QUERIES) return;
+    if (this.isIdle || this.isFetching || this.queries.size >= MAX_QUERIES) return;
     if (!this.rate?.take(1, this.session.nowMs())) return;
     this.stale.delete(room);
     this.isFetching = true;

@@ -24,6 +24,7 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
     if (effect.type === 'help') state = { ...state, overlay: { type: 'help', admins: effect.admins, top: 0 } };
     else if (effect.type === 'reveal') state = reveal(state, effect.room, effect.index);
     else if (effect.type === 'found') state = showFound(state);
+    else if (effect.type === 'pins') state = { ...state, overlay: { type: 'pins', at: 0, top: 0 } };
     else effects.push(effect);
   }
   return { model: state, effects };

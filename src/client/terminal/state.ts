@@ -37,7 +37,7 @@ export interface WindowState {
 
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
 export type WindowEffect =
-  | Exclude<Effect, { readonly type: 'help' | 'reveal' | 'found' }>
+  | Exclude<Effect, { readonly type: 'help' | 'reveal' | 'found' | 'pins' }>
   /** Quit at once, without waiting for pending posts. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */
@@ -80,7 +80,7 @@ export type Overlay =
   /** `isRequested`: whether a cluster status query is in flight. */
   | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
   /** The inbox or the search results. `at`: the index of the selected item. */
-  | { readonly type: 'inbox' | 'found'; readonly top: number; readonly at: number }
+  | { readonly type: 'inbox' | 'found' | 'pins'; readonly top: number; readonly at: number }
   | Switcher;
 
 export interface Switcher {

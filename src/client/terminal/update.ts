@@ -86,13 +86,13 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
 }
 
 /** Tells the model which timelines the user is not reading, so that they stay unread. That includes a room beside its thread. */
-function withCoverage(state: WindowState): ChatModel {
-  const { chat } = state;
-  const isThreadCovered = state.overlay !== undefined || state.bareRoom !== undefined;
+function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
+  const isThreadCovered = overlay !== undefined || bareRoom !== undefined;
   const covered = isThreadCovered || chat.wantedThread !== undefined || chat.thread?.key === chat.current.key;
-  return covered === chat.covered && isThreadCovered === chat.isThreadCovered
+  const list = overlay?.type === 'inbox' || overlay?.type === 'pins' ? overlay.type : undefined;
+  return list === chat.list && covered === chat.covered && isThreadCovered === chat.isThreadCovered
     ? chat
-    : { ...chat, covered, isThreadCovered };
+    : { ...chat, covered, isThreadCovered, list };
 }
 
 /** Handles an event while a thread is open. Notices go to the thread, because its room may be hidden. */
@@ -111,7 +111,9 @@ function handleWithThread(before: WindowState, event: WindowEvent): WindowUpdate
 export function needsTick({ chat, overlay }: WindowState): boolean {
   // The read markers of a thread are rate-limited, so the last one may be waiting.
   if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
-  return hasConnectionProblem(chat) || overlay?.type === 'cluster' || formatTyping(chat) !== '';
+  return (
+    hasConnectionProblem(chat) || overlay?.type === 'cluster' || chat.list === 'inbox' || formatTyping(chat) !== ''
+  );
 }
 
 function handle(state: WindowState, event: WindowEvent): WindowUpdated {
@@ -157,9 +159,8 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
       .map((row) => (row.guest ? { ...row, nick: `${row.nick} (guest)` } : row));
     return rows.length > 0 ? withNotice(state, answerLines({ ...event, rows }).join('\n')) : noEffects(state);
   }
-  // A list of messages, such as the pins, is printed in the room, which a thread may hide.
-  const { model, effects } = onEvent(event.type === 'answer' && event.messages ? closeThread(chat) : chat, event);
-  if (event.type === 'inbox') return noEffects(openInbox({ ...state, chat: model }));
+  const { model, effects } = onEvent(chat, event);
+  if (event.type === 'inbox' && !('purpose' in event)) return noEffects(openInbox({ ...state, chat: model }));
   const hint = keyHint(model, event);
   return withChat(forgetDeleted(endClusterQuery(state, event), model, event), {
     model: hint ? notice(model, hint) : model,

@@ -17,9 +17,11 @@ import type {
   HistoryEvent,
   InboxEvent,
   InvitedEvent,
+  ListedMessage,
   MessageEvent,
   OutageEvent,
   RoomEvent,
+  SearchResults,
   ThreadEvent,
 } from '../session/events';
 import { hasCodeBlock } from './code';
@@ -177,10 +179,7 @@ export function missingText({ room, after, before, missing }: DiscontinuityEvent
 }
 
 /** The heading of search results: their count, and what was not searched. @param shown the count without ignored authors */
-export function formatFound(
-  { room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>,
-  shown: number,
-): string {
+export function formatFound({ room, text, messages, before, indexed }: SearchResults, shown: number): string {
   const mayBeMore = before > 0;
   const count = shown === 0 ? 'No results' : mayBeMore ? `${shown}+ results` : counted(shown, 'result');
   const hidden = messages.length - shown;
@@ -193,7 +192,8 @@ export function formatFound(
 }
 
 /** A sanitized one-line excerpt of a search result around its first match, in parts. Those at odd indexes are the matches. */
-export function foundParts({ text, matches, file }: FoundMessage, unitsBefore = EXCERPT_BEFORE): readonly string[] {
+export function foundParts(message: ListedMessage, unitsBefore = EXCERPT_BEFORE): readonly string[] {
+  const { text, matches = [], file } = message;
   const first = Math.max(0, (matches[0]?.[0] ?? 0) - unitsBefore);
   const start = first === 0 ? 0 : first + text.slice(first, first + unitsBefore).indexOf(' ') + 1;
   const end = start + EXCERPT_UNITS;

@@ -15,5 +15,5 @@ export type SidebarRequest = Of<typeof SidebarRequest>;
 /** Rows in the order in which the memberships began. `next` is 0 on the last page. */
 export const SidebarAnswer = typed('sidebar', { id: count, rows: listOf(SidebarRow), next: count });
 
-/** Tells a subscribed client that a room's row is out of date; '' stands for all rooms. */
-export const SidebarChanged = typed('sidebar-changed', { room: nameOrId });
+/** Tells a subscribed client that a room's row is out of date, or without `room` that all are. */
+export const SidebarChanged = typed('sidebar-changed', { room: optional(count) });

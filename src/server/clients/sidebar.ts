@@ -173,15 +173,16 @@ function factsOf(chat: ChatState, person: PersonKey, room: Room) {
 
 /** Tells subscribed clients which of their rows a round has changed in a way that they cannot work out from its events. */
 export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, { attention }: Applied): void {
-  const changed = new Map<PersonKey, string>();
-  for (const { person, room = '' } of attention)
-    changed.set(person, (changed.get(person) ?? room) === room ? room : '');
+  const changed = new Map<PersonKey, string | undefined>();
+  for (const { person, room } of attention)
+    changed.set(person, !changed.has(person) || changed.get(person) === room ? room : undefined);
   // An erased person may have written in any room, also in one that gets no event about the erasure.
-  if (chat.table(ErasedPeople).changes.length > 0) for (const { person } of clients.all()) changed.set(person, '');
+  if (chat.table(ErasedPeople).changes.length > 0)
+    for (const { person } of clients.all()) changed.set(person, undefined);
   for (const [person, key] of changed) {
     const watching = clients.liveOf(person).filter(({ watchesSidebar }) => watchesSidebar);
-    if (watching.length === 0 || (key !== '' && !mayRead(chat, person, key))) continue;
-    const room = chat.roomsByKey.get(key)?.id ?? '';
+    if (watching.length === 0 || (key && !mayRead(chat, person, key))) continue;
+    const room = key ? chat.roomsByKey.get(key)?.id : undefined;
     sendToAll(watching, { type: 'sidebar-changed', room });
   }
 }

@@ -6,9 +6,10 @@ import { healthFacts, votes } from '../../client/text/cluster';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
+import { useAnswer } from '../view/use-answer';
 import { facts, formatRefusalMessage } from './format';
 import { DialogHeader, Entry, Group, Placeholder, Tile } from './layout';
-import { useAnswer, useDialogContext } from './queries';
+import { useDialogContext } from './queries';
 
 const AUDIT_MESSAGES = 50;
 

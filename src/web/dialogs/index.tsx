@@ -17,7 +17,7 @@ import { People } from './people';
 import { Person } from './person';
 import { Branding } from './pictures';
 import { Notifications, Profile } from './profile';
-import { DialogContext, rowsOf, useSubscription } from './queries';
+import { DialogContext, useSubscription } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
@@ -50,7 +50,7 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
   const answer = useSubscription(chat, { what: 'whois', args: { nick: chat.model.nick } });
   // Keep the previous result if the query finds nobody, which can happen while the user's nick is changing.
-  me.current = rowsOf<'whois'>(answer).rows?.[0] ?? me.current;
+  if (answer?.what === 'whois') me.current = answer.rows[0] ?? me.current;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);
   // If the focused button is removed with its row, keep the focus inside the dialog.
   useLayoutEffect(() => {

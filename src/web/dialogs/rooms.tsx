@@ -12,7 +12,7 @@ import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
 import { Entry, Group, List, normalizeName, Summary } from './layout';
 import { goTo } from './people';
-import { rowsOf, useDialogContext, useRows } from './queries';
+import { useDialogContext, useRows } from './queries';
 import { TOPIC_INPUT } from './room';
 
 function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
@@ -75,7 +75,8 @@ export function NewRoom() {
   const { chat } = useDialogContext();
   const { requests } = chat;
   const create = async (room: string, text: string, isPrivate: boolean) => {
-    const { rows } = rowsOf<'rooms'>(await requests.sendQuery({ type: 'query', what: 'rooms', args: { room } }));
+    const answer = await requests.sendQuery({ type: 'query', what: 'rooms', args: { room } });
+    const rows = answer.type === 'answer' && answer.what === 'rooms' ? answer.rows : undefined;
     const made = join(chat, { type: 'join', room, create: true });
     // Send the commands together, so that nobody can join before the room is private. But if a room with this name may exist,
     // wait for the creation to succeed first, so that the existing room is not changed.

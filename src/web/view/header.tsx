@@ -11,7 +11,6 @@ import { Icon, IconButton } from './icon';
 import { withLinks } from './markdown';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
-import { showPins } from './pins';
 import { RoomName } from './room-name';
 import { Count } from './sidebar';
 
@@ -50,7 +49,7 @@ export function Header({ chat }: { chat: Chat }) {
           <small>{people.length}</small>
         </button>
       )}
-      {name !== NO_ROOM && <IconButton icon="pin" label="Pinned messages" onClick={() => showPins(chat)} />}
+      {name !== NO_ROOM && <IconButton icon="pin" label="Pinned messages" onClick={() => showPanel(chat, 'pins')} />}
       {name !== NO_ROOM && <Bell chat={chat} />}
       {isRoom && screenSize() !== 'narrow' && (
         <IconButton icon="settings" label="Room settings" onClick={() => chat.show('room')} />

@@ -1,9 +1,7 @@
 /** The inbox panel: unread direct conversations and threads, and messages that notify the user. */
 
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
 import { rootOf } from '../../chat/messages/replies';
-import { sendQuery } from '../../client/commands/actions';
 import { countsOf } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
 import { roomsOf } from '../../client/model/rooms';
@@ -15,24 +13,11 @@ import { Icon } from './icon';
 import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';
 
-/** The minimum interval between two inbox queries. */
-const QUERY_INTERVAL_MS = 1000;
-
 export function Inbox({ chat }: { chat: Chat }) {
   const { model } = chat;
   const rooms = roomsOf(model);
-  const lastQuery = useRef({ counts: '', time: 0 });
-  // Query the inbox again whenever the number of unread mentions or replies has changed.
-  useLayoutEffect(() => {
-    const counts = `${rooms.map(countsOf).map(({ mentions, replies }) => [mentions, replies])}`;
-    if (counts === lastQuery.current.counts || Math.abs(model.time - lastQuery.current.time) < QUERY_INTERVAL_MS)
-      return;
-    lastQuery.current = { counts, time: model.time };
-    chat.run(sendQuery({ type: 'inbox' }));
-  });
-
   const { conversations = [], threads = [], messages: all = [] } = model.inbox ?? {};
-  const messages = all.filter(({ deleted }) => !deleted).toReversed();
+  const messages = all.toReversed();
   const unread = messages.filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
   const cardOf = (message: MessageEvent) => <MessageCard key={message.position} chat={chat} message={message} />;
   const open = (room: string) => {

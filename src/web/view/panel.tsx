@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from 'preact';
 import { formatUnreadReplies } from '../../chat/messages/replies';
+import { openItem } from '../../client/model/attention';
 import { shownNick } from '../../client/model/messages';
 import { findRoom } from '../../client/model/rooms';
-import { openFound } from '../../client/model/search';
-import type { FoundMessage } from '../../client/session/events';
+import type { ListedMessage } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
@@ -73,23 +73,20 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
   );
 }
 
-type ListedMessage = Omit<FoundMessage, 'matches'> & { readonly unread?: true; readonly threadOnly?: boolean };
-
 /**
  * A message in a list, such as the search results. A click shows it in its room or thread.
  * @param props.newReplies set if the card stands for the message's thread
  */
 export function MessageCard(props: { chat: Chat; message: ListedMessage; newReplies?: number }) {
   const { chat, message, newReplies } = props;
-  const found = { matches: [], ...message };
   const { model, navigation } = chat;
   const [nick, room] = [shownNick(message), findRoom(model, message.room)];
-  const parts = plainOf(foundParts(found).join(MATCH).replace(FENCE, '')).split(MATCH);
+  const parts = plainOf(foundParts(message).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
     if (room && (newReplies || message.threadOnly)) return showThread(chat, message, room.name);
     if (navigation.coversRoom) focusRoom();
     navigation.beforeJump(model.current.name);
-    chat.act((now) => openFound(now, found));
+    chat.act((now) => openItem(now, message));
   };
   return (
     <li>

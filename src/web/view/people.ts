@@ -6,7 +6,7 @@ import { personOf } from '../../client/model/room';
 import type { Person } from '../../client/model/room-model';
 import { roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
-import { rowsOf, useAnswer } from '../dialogs/queries';
+import { useAnswer } from './use-answer';
 
 const byNick = new WeakMap<readonly Person[], ReadonlyMap<string, Person>>();
 
@@ -28,8 +28,8 @@ export function findPerson(model: ChatModel, nick: string): Person | undefined {
 export function usePeople(chat: Chat, typed: string): readonly Person[] {
   const { model } = chat;
   const query = { type: 'query', what: 'directory', args: { text: typed.trim().replace(/^@/, '') } } as const;
-  const { rows = [] } = rowsOf<'directory'>(useAnswer(chat, query));
-  const found = rows
+  const answer = useAnswer(chat, query);
+  const found = (answer?.type === 'answer' && answer.what === 'directory' ? answer.rows : [])
     .filter(({ state, bot }) => state === 'active' && !bot)
     .map((row) => personOf({ ...row, moderator: false }));
   const all = new Map([...roomsOf(model).flatMap(({ people }) => [...indexOf(people)]), ...indexOf(found)]);

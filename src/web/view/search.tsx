@@ -10,13 +10,13 @@ import { Filter } from './filter';
 import { Empty, MessageCard, Panel } from './panel';
 
 export function Search({ chat }: { chat: Chat }) {
-  const { search, preferences, current, nick } = chat.model;
+  const { search, preferences, settings, current, nick } = chat.model;
   const [typed, setTyped] = useState('');
   useLayoutEffect(() => search && setTyped(search.text), [search?.text]);
   // Memoized, because there may be a thousand results.
   const cards = useMemo(
     () => foundItems(chat.model).map((message) => <MessageCard key={message.position} chat={chat} message={message} />),
-    [search, preferences, current.key, current.highlighted],
+    [search, preferences, settings, current.key, current.highlighted],
   );
 
   const find = (text: string) => {

@@ -14,7 +14,6 @@ import { fuzzyFilter } from '../../client/text/fuzzy';
 import { searchNames } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { dialogChoices } from '../dialogs/catalog';
-import { rowsOf, useAnswer } from '../dialogs/queries';
 import { focusSoon } from './focus';
 import { Icon } from './icon';
 import type { Choice } from './menu';
@@ -23,6 +22,7 @@ import { showPanel } from './panel';
 import { presenceOf, usePeople } from './people';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms, settingsOf } from './sidebar';
+import { useAnswer } from './use-answer';
 
 const MAX_SHOWN = 9;
 
@@ -98,7 +98,7 @@ function useRooms(chat: Chat, typed: string): { rooms: readonly string[]; isLoad
   useLayoutEffect(() => chat.execute(searchRooms('')), []);
   const text = typed.trim().replace(/^#/, '');
   const answer = useAnswer(chat, text ? queryOf('room-directory', { text }) : undefined);
-  const { rows = [] } = rowsOf<'room-directory'>(answer);
+  const rows = answer?.type === 'answer' && answer.what === 'room-directory' ? answer.rows : [];
   const isAnswered =
     !text || answer?.type === 'error' || (answer?.what === 'room-directory' && answer.args.text === text);
   const isLoading = !isAnswered && chat.model.connection.state === 'online';

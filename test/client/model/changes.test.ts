@@ -2,6 +2,7 @@
 
 import { List } from '../../../src/client/model/list';
 import { messageAt } from '../../../src/client/model/messages';
+import { foundItems } from '../../../src/client/model/search';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { message, roomEvent, sidebar } from '../events';
 import { TestClient } from './driver';
@@ -28,18 +29,12 @@ function dump({ chat }: TestClient): string {
   return JSON.stringify(chat, (_, value) => (value instanceof Map || value instanceof List ? [...value] : value));
 }
 
-/** Has the secret as a quotation, in the room, in a printed list, in the search results, twice in the inbox, and in a thread. */
+/** Has the secret as a quotation, in the room, in the search results, twice in the inbox, and in a thread. */
 function withSecretEverywhere(): TestClient {
   return TestClient.online()
     .hear(message({ index: 5000, target: 2 }))
     .answer('message', page(SECRET))
-    .hear(page(SECRET), {
-      type: 'answer',
-      what: 'pins',
-      args: { room: 'lobby' },
-      rows: [{ index: 2 }],
-      messages: [SECRET],
-    })
+    .hear(page(SECRET))
     .enter('/search s')
     .answer('search', { type: 'found', room: '', text: 's', before: 0, messages: [{ ...SECRET, matches: [] }] })
     .hear({
@@ -65,12 +60,24 @@ test.each<[string, ClientEvent[]]>([
   ['retention', [sidebar({ floor: 2, read: 5000 })]],
 ])("after %s, a message's old text is nowhere in the model", (_, events) => {
   const client = withSecretEverywhere();
-  expect(dump(client).match(/secret/g)?.length).toBeGreaterThanOrEqual(7);
+  expect(dump(client).match(/secret/g)?.length).toBeGreaterThanOrEqual(6);
   expect(dump(client.hear(...events))).not.toContain('secret');
 });
 
 test('retention spares the first message after the deleted ones', () => {
   expect(dump(TestClient.online().hear(SECRET, sidebar({ floor: 1, read: 2 })))).toContain('secret');
+});
+
+test('a kick removes the search results of its room, and keeps those of a public room that was never joined', () => {
+  const messages = [SECRET, message({ room: 'other' })].map((one) => ({ ...one, matches: [] }));
+  const client = TestClient.online().enter('/search s');
+  client.answer('search', { type: 'found', room: '', text: 's', before: 0, messages });
+  expect(foundItems(client.hear(about('kick', 0, { nick: 'alice' })).chat)).toMatchObject([{ room: 'other' }]);
+});
+
+test('an edited search result shows the new text, without the old matches', () => {
+  const [found] = foundItems(withSecretEverywhere().hear(about('edit', 2, { text: 'harmless' })).chat);
+  expect([found?.text, found?.matches]).toEqual(['harmless', undefined]);
 });
 
 test('erasing a person keeps the messages that they wrote after their account was recovered', () => {

@@ -225,7 +225,7 @@ describe('a client that resumes a saved session', () => {
     client.hear(online);
     expect(requested()).toMatchObject([
       { type: 'sidebar', room: 'Lobby' },
-      { type: 'sidebar', room: '' },
+      { type: 'sidebar', room: undefined },
       { type: 'history', room: 'Lobby', before: 7 },
     ]);
     client.hear(online).show(2).show(1).show(2).show(1);

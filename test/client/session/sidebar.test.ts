@@ -5,7 +5,7 @@ import { sidebar } from '../events';
 import { eventsIn, requestsIn, Script } from './script';
 
 const rowsOf = (...rows: Parameters<typeof sidebar>) => (sidebar(...rows) as SidebarRowsEvent).rows;
-const watching = () => new Script().online().sendQuery({ type: 'sidebar', room: '', watch: true });
+const watching = () => new Script().online().sendQuery({ type: 'sidebar', watch: true });
 const answer = (script: Script, rows = rowsOf(), next = 0) =>
   script.says({ type: 'sidebar', id: requestsIn(script.look(), 'sidebar')[0]?.id ?? 0, rows, next });
 
@@ -17,8 +17,8 @@ test('all sidebar pages are merged into one event: rooms first, then conversatio
 
 test('many changes during a sidebar fetch cause only one more fetch', () => {
   const script = watching();
-  for (let at = 0; at < 300; at += 1) script.says({ type: 'sidebar-changed', room: `r${at}` });
-  expect(requestsIn(answer(script).look(), 'sidebar')).toMatchObject([{ room: '' }]);
+  for (let at = 0; at < 300; at += 1) script.says({ type: 'sidebar-changed', room: at + 1 });
+  expect(requestsIn(answer(script).look(), 'sidebar').map(({ room }) => room)).toEqual([undefined]);
 });
 
 test('"Mark unread" is not undone by a marker that was still waiting to be sent', () => {

@@ -27,8 +27,10 @@ test('the pin key toggles the selected message; without a selection, /pin takes 
 
 test('/pins lists the pinned messages, and deleting one removes its text and its pin badge', () => {
   const story = Story.online().hear(second, third, about('pin', 2)).enter('/pins');
-  expect(story.effects()).toMatchObject([{ query: { what: 'pins', args: { room: 'lobby' } } }]);
-  story.hear({ type: 'answer', what: 'pins', args: { room: 'lobby' }, rows: [{ index: 2 }], messages: [second] });
-  expect(screen(story)).toMatch(/#lobby has 1 pinned message *\n.*#2 .*<bob> the plan/);
-  expect(screen(story.hear(about('delete', 2)))).not.toMatch(/the plan|┊ pinned/);
+  expect(story.subscribed).toContainEqual({ type: 'query', what: 'pins', args: { room: second.roomId } });
+  story.hear({ type: 'answer', what: 'pins', args: { room: 'lobby' }, rows: [{ index: 2 }], isNews: true });
+  expect(screen(story)).toMatch(/#lobby bob: the plan *\n *1 pinned message/);
+  expect(screen(story.hear(about('delete', 2)))).not.toContain('the plan');
+  expect(screen(story.press('escape'))).not.toMatch(/the plan|┊ pinned/);
+  expect(story.subscribed.map(({ what }) => what)).not.toContain('pins');
 });

@@ -1,12 +1,13 @@
-/** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, search results and switcher. Pure. */
+/** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, pins, search results and switcher. Pure. */
 
 import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../../chat/messages/replies';
 import { roomLabel } from '../../../chat/names';
-import { formatDuration } from '../../../lib/format';
+import { counted, formatDuration } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
-import { continueSearch, foundItems, openFound } from '../../model/search';
+import { pinnedMessages } from '../../model/message-changes';
+import { continueSearch, foundItems } from '../../model/search';
 import { closeThread } from '../../model/thread';
 import type { ClientEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
@@ -33,9 +34,12 @@ const KEY_HINTS = {
   help: 'Esc or F1 closes',
   cluster: 'Esc or F2 closes',
   inbox: 'Up and Down select, Enter opens, Esc closes',
+  pins: 'Up and Down select, Enter opens, Esc closes',
   switcher: 'Up and Down select, Enter opens, Esc closes',
   found: 'Enter jumps to the message, /search returns here',
 };
+const TITLES = { inbox: 'Inbox', pins: 'Pinned messages', found: 'Search', switcher: 'Go to' };
+const ITEMS = { inbox: inboxItems, pins: pinnedMessages, found: foundItems };
 
 const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   online: '',
@@ -103,13 +107,10 @@ export function openListed(before: WindowState, overlay: Overlay, at: number): W
     return choice && withChat(state, choice.act(state.chat));
   }
   const chat = closeThread(state.chat);
-  if (overlay.type === 'found') {
-    const found = foundItems(chat)[at];
-    return found && withChat({ ...state, foundAt: at }, openFound(chat, found));
-  }
-  const item = inboxItems(chat)[at];
+  const item = 'at' in overlay ? ITEMS[overlay.type](chat)[at] : undefined;
   const opened = item && 'position' in item ? [...state.opened, item.position] : state.opened;
-  return item && withChat({ ...state, opened }, openItem(chat, item));
+  const noted = overlay.type === 'found' ? { foundAt: at } : { opened };
+  return item && withChat({ ...state, ...noted }, openItem(chat, item));
 }
 
 /** Shows the inbox with its first new item selected, so that F4 and Enter visit one after the other. */
@@ -131,8 +132,7 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
   const layout = layoutOf(state);
   if ('at' in overlay) {
     const { chat } = state;
-    const itemsOf = overlay.type === 'inbox' ? inboxItems : foundItems;
-    const last = (overlay.type === 'switcher' ? switcherChoices(chat, overlay) : itemsOf(chat)).length - 1;
+    const last = (overlay.type === 'switcher' ? switcherChoices(chat, overlay) : ITEMS[overlay.type](chat)).length - 1;
     const at = Math.max(0, Math.min(overlay.at + by, last));
     const top = Math.min(at, Math.max(overlay.top, at - layout.height + 3));
     const moved = { ...state, overlay: { ...overlay, at, top } };
@@ -169,9 +169,7 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 
 function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
   if (overlay.type === 'help') return overlay.admins ? 'Help for admins' : 'Help';
-  if (overlay.type === 'inbox') return 'Inbox';
-  if (overlay.type === 'found') return 'Search';
-  if (overlay.type === 'switcher') return 'Go to';
+  if (overlay.type !== 'cluster') return TITLES[overlay.type];
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
   return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
 }
@@ -179,7 +177,7 @@ function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): st
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.admins, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
-  if (overlay.type === 'found') return foundRows(state, overlay.at, width);
+  if (overlay.type === 'found' || overlay.type === 'pins') return messageRows(state, overlay.type, overlay.at, width);
   if (overlay.type === 'switcher') return switcherRows(state, overlay, width);
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
 }
@@ -210,10 +208,10 @@ function formatItem(item: InboxItem, { chat }: WindowState): string {
   return formatUnreadMessages(item);
 }
 
-/** Renders one row for each search result, with its matches highlighted, and the number of results below them. */
-function foundRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
+/** Renders one row for each search result or pin, with its matches highlighted, and their number below them. */
+function messageRows({ chat }: WindowState, list: 'found' | 'pins', chosen: number, width: number): readonly string[] {
   const { search, time } = chat;
-  const items = foundItems(chat);
+  const items = ITEMS[list](chat);
   const rows = items.map((message, at) => {
     const when = clockOrDateOf(message.time, time);
     const head = printableLine(
@@ -229,6 +227,7 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
     });
     return parts.join('');
   });
+  if (list === 'pins') return [...rows, truncate(`  ${counted(items.length, 'pinned message')}`, width)];
   const text = !search || search.isRequested ? 'searching' : formatFound(search, items.length);
   return [...rows, ...wrap(`  ${printableLine(text)}`, width, MARGIN)];
 }
