@@ -73,6 +73,7 @@ function rulesIn(node) {
   const name = ts.isCallExpression(node) && node.expression.text;
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];
+  if (name === 'roomChange') return [node.arguments[2]];
   // The web app keeps no tables, and reads no `--json` input.
   if (['table', 'singleRow', 'jsonForm'].includes(name)) return [node];
   if (ts.isCallExpression(node) && node.expression.name?.text === 'publish')
