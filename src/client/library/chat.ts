@@ -6,8 +6,8 @@ import type { Attachment } from '../../chat/messages/attachments';
 import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
 import type { ArgsParameter, QueryKind, RowOf } from '../../chat/queries';
 import type { ByName, RoomRef } from '../../chat/rooms/address';
+import type { withCounts } from '../../chat/rooms/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
-import type { SidebarEvent } from '../session/events';
 import type { SynodError } from './error';
 
 type AsJson<One> = One extends { readonly type: infer Type; readonly fields: infer Fields }
@@ -205,7 +205,7 @@ export interface Chat extends AsyncIterable<ChatEvent> {
   search(text: string, options?: { readonly before?: number; readonly limit?: number }): Promise<Found>;
 
   /** Your rooms in the order of joining, then your direct conversations, the latest first, each with its unread counts. */
-  sidebar(): Promise<SidebarEvent['rows']>;
+  sidebar(): Promise<readonly ReturnType<typeof withCounts>[]>;
 
   /**
    * Queries the current state of the chat: `query('names', { room: 'ops' })`, `query('rooms')`, `query('locks')`, …
