@@ -69,3 +69,6 @@ export const isRecoveryCode = (key: string): boolean => key.endsWith(recoveryCod
 
 /** Any name on the wire, such as a room name or nick. The state machine enforces the lower limit `nameChars`. */
 export const Name = textTo(MAX_NAME_UNITS);
+
+/** A person's number, or a nick that somebody has typed (ADR 31). */
+export type PersonRef = string | number;

@@ -49,8 +49,9 @@ export function problemIn({ what, args }: QueryCall): string | undefined {
   const fields = QUERIES.get(what)?.args;
   if (!fields) return 'what has to be the name of a query';
   try {
-    // JSON takes only names, so whether the query takes a room's ID is left to the check of its row.
-    fromExactJson(fields, isCount(Object(args).room) ? { ...args, room: '' } : args);
+    // JSON takes only names, so whether the query takes an ID is left to the check of its row.
+    const ids = ['room', 'nick', 'owner'].flatMap((key) => (isCount(Object(args)[key]) ? [[key, '']] : []));
+    fromExactJson(fields, ids.length > 0 ? { ...args, ...Object.fromEntries(ids) } : args);
     fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);
   } catch (error) {
     if (error instanceof SchemaError) return error.message;

@@ -3,9 +3,15 @@
  * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
  */
 import { counted, formatBytes } from '../lib/format';
+import type { PersonRef } from './ids';
 
 /** A text with advice to type a command. The web app leaves the hint out. */
 const hinted = (message: string, hint: string) => [message, hint];
+
+/** A number is never replaced by its nick, because the sender may have guessed it. */
+const named = (who: PersonRef) => (typeof who === 'string' ? who : `number ${who}`);
+const nobodyIs = (who: PersonRef, advice = '') =>
+  typeof who === 'string' ? `nobody has the username ${who}${advice}` : 'that person is not in this chat';
 
 /** What somebody tried to do without the role for it. */
 export type Action = keyof typeof ACTIONS;
@@ -277,23 +283,25 @@ export const REFUSAL_TEXTS = {
       `${room} has ${messages} messages so far; there is no message ${index}`,
   },
   'no-such-nick': {
-    'no-such-nick': (nick: string) => `nobody has the username ${nick}`,
+    'no-such-nick': (who: PersonRef) => nobodyIs(who),
     'recipient-gone': (nick: string) => `${nick} is no longer in this chat`,
     'recipient-sends-alerts': (nick: string) => `${nick} only sends alerts to admins, and cannot receive messages`,
     'recipient-is-webhook': (nick: string) => `${nick} is a webhook, and cannot receive messages`,
     'unknown-to-guest': (nick: string) => `none of your rooms has ${nick}; guests can write only to the people there`,
   },
   'no-such-person': {
-    'no-such-bot': (nick: string) => hinted(`there is no bot or webhook ${nick}`, '/bot and /webhook list them'),
-    'no-such-person': (nick: string) => `nobody has the username ${nick}; check the spelling`,
+    'no-such-bot': (who: PersonRef) =>
+      hinted(`there is no bot or webhook ${named(who)}`, '/bot and /webhook list them'),
+    'no-such-person': (who: PersonRef) => nobodyIs(who, '; check the spelling'),
     'not-a-person': (nick: string, role: Role) =>
       hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
     'not-muted': (nick: string) => `${nick} is not muted`,
-    'not-your-bot': (nick: string, role?: Role) =>
-      hinted(`you have no ${role ?? 'bot or webhook'} ${nick}`, '/bot and /webhook list yours'),
-    'not-your-invitee': (nick: string) => `you have not invited ${nick}`,
+    'not-your-bot': (who: PersonRef, role?: Role) =>
+      hinted(`you have no ${role ?? 'bot or webhook'} ${named(who)}`, '/bot and /webhook list yours'),
+    'not-your-invitee': (who: PersonRef) => `you have not invited ${named(who)}`,
     'only-anonymous': (nick: string) => `${nick} is only an anonymous user; invite them instead`,
-    'other-not-in-room': (nick: string, room: string) => hinted(`${nick} is not in ${room}`, '/names lists who is'),
+    'other-not-in-room': (who: PersonRef, room: string) =>
+      hinted(`${named(who)} is not in ${room}`, '/names lists who is'),
     'person-gone': (nick: string) => `${nick} is no longer in this chat`,
     'inviter-has-link': (nick: string, inviter: string) =>
       `${nick} has not joined yet, and ${inviter} has their invitation link; wait until they have joined`,

@@ -26,7 +26,7 @@ interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'lev
 export interface OfflineCopy {
   readonly nick: string;
   readonly rooms: readonly SeenRoom[];
-  /** The profiles of the people in the sidebar. Authors need none here, because each saved message contains its `displayName`. */
+  /** The profiles of the people in the sidebar. Authors need none here, because each saved message contains its `fullName`. */
   readonly people?: readonly Profile[];
 }
 
@@ -65,7 +65,10 @@ function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored)
 /** Adds the offline copy to a model that has not received anything from the servers yet. */
 export function withOfflineCopy(model: ChatModel, { nick, rooms, people = [] }: OfflineCopy): ChatModel {
   const byNick = new Map(people.map((one) => [fold(one.nick), one]));
-  const profiles = { of: (one: string) => byNick.get(fold(one)), search: () => byNick };
+  const profiles = {
+    of: (who: unknown) => (typeof who === 'string' ? byNick.get(fold(who)) : undefined),
+    search: () => byNick,
+  };
   // Do not auto-join the default room if the offline copy has it: if the room was deleted since, the join would recreate it.
   const isDefault = (name: string) => fold(name) === fold(model.defaultRoom ?? '');
   const names = rooms.map(({ name }) => name).filter((name) => !isConversation(name));

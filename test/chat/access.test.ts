@@ -21,8 +21,9 @@ import { Files } from '../../src/chat/features/uploads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { idOfSecret } from '../../src/chat/messages/attachments';
 import { eventsOf } from '../../src/chat/messages/events';
-import { type QueryKind, queryOf } from '../../src/chat/queries';
+import { answerQuery, problemIn, QUERIES as QUERY_KINDS, type QueryKind, queryOf } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms/rooms';
+import type { Fields } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
 import { addPasskey } from '../passkey';
@@ -518,6 +519,72 @@ describe('for commands,', () => {
       });
     },
   );
+});
+
+describe("with a person's number in place of a nick,", () => {
+  const world = worldOf('closed', KINDS);
+  world.does(id(numberOf('admin')), { type: 'invite-person', nick: 'hidden', code: code('hidden') });
+  const numberFor = (nick: string) => world.state.personNamed(nick)?.number ?? 0;
+  const fieldIn = (fields: Fields = {}) =>
+    ['who', 'nick', 'owner'].find((name) => JSON.stringify(fields[name] ?? {}).includes('orId'));
+  const commands = FEATURES.flatMap((one): readonly { type: string; fields?: Fields }[] => one.commands).flatMap(
+    ({ type, fields }) => {
+      const field = fieldIn(fields);
+      return field ? { type, field } : [];
+    },
+  );
+
+  function outcomeOf(who: Kind, command: object) {
+    const state = restored(world.state);
+    const session = id(numberOf(who));
+    const group = groupOf(session, (state.sessions.get(session)?.lastSeq ?? 0) + 1, 0, [command as Command]);
+    const { outcomes, runs } = state.apply(world.round, { time: 0, monotonicTime: 0, entries: [group] });
+    return [outcomes[0]?.refusal, runs] as const;
+  }
+
+  test.each(commands.filter(({ type }) => !/^add-(bot|webhook)$/.test(type)))(
+    '$type has the same effect',
+    ({ type, field }) => {
+      const command = Object(commandsFor('public', 'admin', 0)[type]);
+      const nick = command[field] || 'dora';
+      const [byNumber, byNick] = [numberFor(nick), nick].map((who) => outcomeOf('admin', { ...command, [field]: who }));
+      expect(byNumber).toEqual(byNick);
+    },
+  );
+
+  test('a client may send each query that takes a number', () => {
+    for (const [what, { args }] of QUERY_KINDS) {
+      const field = fieldIn(args);
+      expect(field && problemIn(queryOf(what, { [field]: 7 }))).toBeUndefined();
+    }
+  });
+
+  test('a moderator withdraws the invitation of somebody who has not joined the chat', () => {
+    expect(
+      outcomeOf('owner', { type: 'kick', room: 'private', who: numberFor('invited'), text: '' })[0],
+    ).toBeUndefined();
+  });
+
+  test.each([
+    ['guest', 'erin', 'private'],
+    ['outsider', 'hidden', 'public'],
+    ['owner', 'hidden', 'private'],
+    ['anonymous', 'removed', 'public'],
+    ['bot', 'hidden', 'private'],
+  ] as const)('the %s cannot tell the account "%s" from an unused number', (who, nick, room) => {
+    const person = world.state.personNamed(who)?.key ?? '';
+    const answersTo = (number: number) =>
+      [
+        ...commands.map(({ type, field }) => outcomeOf(who, { ...commandsFor(room, who, 0)[type], [field]: number })),
+        ...Array.from(QUERY_KINDS, ([what, { args }]) => {
+          const field = fieldIn(args);
+          return (
+            field && answerQuery(queryOf(what, { [field]: number }), { state: world.state, person, device: person })
+          );
+        }),
+      ].map((answer) => JSON.stringify(answer ?? '').replace(`"args":[${number}`, '"args":[N'));
+    expect(answersTo(numberFor(nick))).toEqual(answersTo(Number.MAX_SAFE_INTEGER));
+  });
 });
 
 // ---- Queries, against a server ----------------------------------------------------------------------------------

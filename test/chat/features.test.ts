@@ -76,7 +76,9 @@ test('a client skips unknown kinds of events, and ignores unknown details', () =
 test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', (described) => {
   fc.assert(
     fc.property(valuesOf(described), (invented) => {
-      const command = 'room' in invented ? { ...invented, room: String(invented.room) } : invented;
+      // JSON takes only names.
+      const names = Object.entries(described.fields).filter(([, { holds }]) => Object(holds).orId);
+      const command = { ...invented, ...Object.fromEntries(names.map(([key]) => [key, `${Object(invented)[key]}`])) };
       expect(parseJsonInput(JSON.stringify(command), '').action).toEqual({ type: 'command', command });
     }),
     RUNS,

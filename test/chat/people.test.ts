@@ -239,7 +239,7 @@ describe('admins', () => {
   test('remove somebody from a room, who can join again', () => {
     const world = governed();
     const applied = world.does(ALICE, { type: 'kick', room: '#Lobby', who: 'BOB', text: 'cool down' });
-    expect(told(applied).slice(0, 1)).toEqual(['kick lobby bob: alice: cool down']);
+    expect(told(applied).slice(0, 1)).toEqual(['kick lobby bob: 2: alice: cool down']);
     expect(applied.audiences[0]).toEqual([ALICE, BOB].map(keyFor));
     expect(verdicts(world.say(BOB, 'lobby', 'hey'))).toEqual(['not-in-room']);
     expect(verdicts(world.join(BOB, 'lobby'))).toEqual(['ok']);
@@ -250,7 +250,9 @@ describe('admins', () => {
 
   test('mute a person, who is told and can post nowhere', () => {
     const world = governed();
-    expect(told(world.does(ALICE, mute('bob', true, 'enough'))).slice(0, 1)).toEqual(['mute lobby bob: alice: enough']);
+    expect(told(world.does(ALICE, mute('bob', true, 'enough'))).slice(0, 1)).toEqual([
+      'mute lobby bob: 2: alice: enough',
+    ]);
     const topic: Command = { type: 'topic', room: 'lobby', text: 'x' };
     const direct: Command = { type: 'say', room: '@alice', text: 'x', kind: 'message' };
     const others: readonly Command[] = [
@@ -263,7 +265,7 @@ describe('admins', () => {
     }
     expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: 'x' }))).toEqual(['leave lobby bob']);
     expect(verdicts(world.join(BOB, 'lobby'))).toEqual(['ok']);
-    expect(told(world.does(ALICE, mute('bob', false))).slice(0, 1)).toEqual(['unmute lobby bob: alice']);
+    expect(told(world.does(ALICE, mute('bob', false))).slice(0, 1)).toEqual(['unmute lobby bob: 2: alice']);
     expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['ok']);
   });
 

@@ -42,10 +42,10 @@ test('whoever creates a room is its moderator, and others may not change or mode
 
 test('a moderator can grant and revoke the moderator role', () => {
   const world = three();
-  expect(told(world.does(ALICE, op('BOB')))).toEqual(['moderator lobby bob: alice']);
+  expect(told(world.does(ALICE, op('BOB')))).toEqual(['moderator lobby bob: 2: alice']);
   expect(told(world.does(ALICE, op('bob')))).toEqual([]);
   expect(verdicts(world.does(BOB, topic))).toEqual(['ok']);
-  expect(told(world.does(BOB, op('alice', false)))).toEqual(['no-moderator lobby alice: bob']);
+  expect(told(world.does(BOB, op('alice', false)))).toEqual(['no-moderator lobby alice: 1: bob']);
   expect(verdicts(world.does(ALICE, topic))).toEqual(['missing-role']);
   expect(verdicts(world.does(BOB, op('nobody')))).toEqual(['no-such-person']);
 });
@@ -54,16 +54,16 @@ test('a moderator can mute and kick people only in their own room', () => {
   const world = three();
   world.does(ALICE, { type: 'join', room: 'attic' });
   world.join(BOB, 'attic');
-  expect(told(world.does(ALICE, quiet('bob')))).toEqual(['mute lobby bob: alice']);
+  expect(told(world.does(ALICE, quiet('bob')))).toEqual(['mute lobby bob: 2: alice']);
   const { refusal } = world.say(BOB, 'lobby', 'x').outcomes[0] ?? {};
   expect(refusal).toEqual({ code: 'muted', message: 'a moderator of #lobby has muted you there' });
   expect(verdicts(world.say(BOB, 'attic', 'x'))).toEqual(['ok']);
   expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: 'x' }))).toEqual(['leave lobby bob']);
   world.join(BOB, 'lobby');
   expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['muted']);
-  expect(told(world.does(ALICE, quiet('bob', false)))).toEqual(['unmute lobby bob: alice']);
+  expect(told(world.does(ALICE, quiet('bob', false)))).toEqual(['unmute lobby bob: 2: alice']);
   expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['ok']);
-  expect(told(world.does(ALICE, kick('carol', 'enough')))).toEqual(['kick lobby carol: alice: enough']);
+  expect(told(world.does(ALICE, kick('carol', 'enough')))).toEqual(['kick lobby carol: 4: alice: enough']);
   expect(verdicts(world.does(CAROL, say('lobby', 'x'), { type: 'join', room: 'lobby' }))).toEqual([
     'not-in-room',
     'ok',
@@ -148,8 +148,8 @@ describe('a private room', () => {
     world.does(ALICE, inviteToRoom('bob'));
     expect(invitedOf(world)).toEqual(['@carol', 'bob']);
     expect(told(world.does(ALICE, kick('bob'), kick('carol')))).toEqual([
-      expect.stringMatching(/^uninvited lobby bob: alice/),
-      expect.stringMatching(/^uninvited lobby carol: alice/),
+      expect.stringMatching(/^uninvited lobby bob: 2: alice/),
+      expect.stringMatching(/^uninvited lobby carol: 4: alice/),
     ]);
     expect(invitedOf(world)).toEqual([]);
     for (const who of [BOB, CAROL]) expect(verdicts(world.does(who, joinLobby))).toEqual(['invite-only']);

@@ -7,7 +7,7 @@ import type { RowOf } from '../../src/chat/queries';
 import type { SidebarRow, UnreadSet } from '../../src/chat/rooms/sidebar-row';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../src/client/session/events';
 import { withRange } from '../../src/lib/range-set';
-import { idOfRoom, personRow } from './rows';
+import { idOfRoom, numberOf, personRow } from './rows';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
@@ -27,6 +27,7 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
     index,
     round: index,
     nick: 'bob',
+    author: numberOf(fields.nick ?? 'bob'),
     text: 'hello',
     time: TIME,
     session: OTHER,
@@ -46,7 +47,8 @@ export function members(people: readonly (string | RowOf<'names'>)[], room = 'lo
   return { type: 'answer', what: 'names', args: { room }, rows, isNews: true };
 }
 
-export const ignoring = (...nicks: string[]) => settingsNews({ ignored: nicks.map((nick) => ({ nick, person: 2 })) });
+export const ignoring = (...nicks: string[]) =>
+  settingsNews({ ignored: nicks.map((nick) => ({ nick, person: numberOf(nick) })) });
 
 export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
   const index = fields.index ?? 1;
@@ -56,6 +58,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
     room: 'lobby',
     roomId: idOfRoom(fields.room ?? 'lobby'),
     nick: 'bob',
+    author: numberOf(fields.nick ?? 'bob'),
     event: 'join',
     text: '',
     time: TIME,

@@ -8,7 +8,7 @@ import { digestOf } from '../../src/chat/subscriptions';
 export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): RowOf<'names'> {
   return {
     name,
-    person: 0,
+    person: numberOf(name),
     online: true,
     away: '',
     anonymous: false,
@@ -22,7 +22,7 @@ export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowO
   const { moderator: admin, ...row } = personRow(name);
   const profile = {
     nick: name,
-    person: 0,
+    person: numberOf(name),
     name: '',
     displayName: '',
     title: '',
@@ -45,4 +45,9 @@ export function syncOf(result: QueryCall & QueryResult) {
 /** The ID that scripted servers give the room with this name. A test that renames a room passes the ID of its first name. */
 export function idOfRoom(name: string): number {
   return name === '' ? 0 : Number.parseInt(new Digest().text(fold(name)).hex().slice(-8), 16);
+}
+
+/** The number that scripted servers give the person with this nick. A test that changes a nick passes the number of the first one. */
+export function numberOf(nick: string): number {
+  return ['alice', 'bob', 'carol'].indexOf(fold(nick)) + 1 || idOfRoom(nick);
 }

@@ -144,8 +144,17 @@ testPage(
     await inviteButton.waitFor();
     await press(bob, 'Close');
     await isClosed(bob);
+    // The open card stays with Bob while Ann has his username.
+    await openSettings(bob, 'Profile');
+    await submit(bob, 'Username', 'rob');
+    await says(olga, 'rob');
+    await ann.command('/nick bob');
     await flip(olga, /^Muted here/);
-    await sees(bob, /muted/);
+    await sees(bob, /rob was muted/);
+    await ann.command('/nick ann');
+    await submit(bob, 'Username', 'bob');
+    await sees(bob, /rob is now called bob/);
+    await close(bob);
     await inspect(olga, 'person');
     await confirm(olga, 'Release', /will lose all locks/);
     await press(olga, 'Kick');

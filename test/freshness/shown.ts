@@ -9,7 +9,7 @@ import { foundItems } from '../../src/client/model/search';
 import { roomsBySection } from '../../src/client/model/settings';
 import type { MessageEvent } from '../../src/client/session/events';
 import { shownText } from '../../src/client/text/events';
-import { guestMark, type Named, namedLabel, nameOf } from '../../src/client/text/names';
+import { guestMark, type Named, namedLabel, nameOf, whoOf } from '../../src/client/text/names';
 import { badgesFor } from '../../src/client/text/relevance';
 
 /** Clients load different amounts of history, so only a screenful is compared. */
@@ -64,7 +64,7 @@ export function shownOfRoom(model: ChatModel) {
   const byMessage = (show: (message: MessageEvent) => unknown) =>
     Object.fromEntries(messages.map(([label, one]) => [label, show(one)]));
   return {
-    members: { ...current.people.map((one) => ({ ...one, name: drawn(one) })) },
+    members: { ...current.people.map((one) => ({ ...one, drawn: drawn(whoOf(one)) })) },
     messages: byMessage((one) => [shownText(one), one.edited === true]),
     authors: byMessage(drawn),
     'reactions and pins': byMessage((one) => badgesFor(one, settings.ignored, person).filter((b) => !b.opensThread)),

@@ -117,7 +117,7 @@ export class GreedyMember {
           one.type === 'invite-guest' ||
           one.type === 'add-bot' ||
           one.type === 'add-webhook'
-            ? [one.nick]
+            ? [`${one.nick}`]
             : [],
         ),
       );

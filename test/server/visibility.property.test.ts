@@ -349,7 +349,7 @@ class Scene {
     const calls = [
       ...(['own-settings', 'levels', 'threads', 'rooms'] as const).map((what) => queryOf(what)),
       ...this.model.rooms.map(({ name: room }) => queryOf('names', { room })),
-      ...this.numbers.map((person) => queryOf('profile', { person })),
+      ...this.numbers.map((nick) => queryOf('profile', { nick })),
     ];
     this.server.request(number, { type: 'sync', id: 1, subscriptions: calls.map((call) => ({ call, digest: 0 })) });
   }

@@ -4,7 +4,7 @@
  * pass `maySee` if the client named them, and `mayList` if it did not. Gateways read in the session of each user.
  */
 
-import { ALERT_SENDER, type PersonKey } from '../ids';
+import { ALERT_SENDER, type PersonKey, type PersonRef } from '../ids';
 import type { ChatEvent } from '../messages/events';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { isBot, type Membership, type Person } from '../people/people';
@@ -65,9 +65,10 @@ export function areTogether(state: ChatState, viewer: PersonKey, person: PersonK
   return viewer === person || state.partnersOf(viewer).has(person);
 }
 
-/** The person with this nick, if `viewer` may see them. */
-export function visiblePerson(state: ChatState, viewer: PersonKey, nick: string): Person | undefined {
-  const person = state.personNamed(nick);
+/** The person with this nick or number, if `viewer` may see them. */
+export function visiblePerson(state: ChatState, viewer: PersonKey, who: PersonRef): Person | undefined {
+  if (typeof who === 'number') return visibleNumbered(state, viewer, who);
+  const person = state.personNamed(who);
   return person && maySee(state, viewer, person.key) ? person : undefined;
 }
 

@@ -1,8 +1,7 @@
 /** Online and away status. Changes are not room events: servers send them as presence updates (server/clients/presence-updates.ts). */
 
 import { firstOf } from '../../lib/first-of';
-import { excerpt } from '../../lib/format';
-import { count, listOf, optional, record, text } from '../../lib/schema';
+import { count, listOf, nameOrId, optional, record, text } from '../../lib/schema';
 import { refuseMuted } from '../access/preconditions';
 import { mayList, mayRead, maySee, visiblePerson } from '../access/visibility';
 import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
@@ -11,6 +10,7 @@ import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
 import { fold, maskOf, matches } from '../names';
 import { type Person, PersonState } from '../people/people';
+import { explain, refuse } from '../refusals';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, namedLike, PROFILE_ROW, profileRow } from './profiles';
 
@@ -42,7 +42,7 @@ const people = query('people', {
 
 const whois = query('whois', {
   summary: "somebody's profile, number of online sessions, and those of their rooms that you may read",
-  args: { nick: text },
+  args: { nick: nameOrId },
   row: {
     ...PERSON_ROW,
     key: PersonKey,
@@ -53,7 +53,7 @@ const whois = query('whois', {
   },
   answer: ({ state, person: viewer }, { nick }) => {
     const person = visiblePerson(state, viewer, nick);
-    if (!person) return `nobody has the username ${excerpt(nick)}`;
+    if (!person) return explain(refuse('no-such-nick', nick)).message;
     if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
     const { key } = person;
     const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));

@@ -3,7 +3,7 @@
  * reads only the rooms that it was added to. A webhook only posts into its one room, and reads nothing.
  */
 
-import { count, flag, listOf, oneOf, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { count, flag, listOf, nameOrId, oneOf, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
 import {
   mayManageBot,
   notInRoom,
@@ -17,7 +17,7 @@ import {
 import { hasAccess, mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { command, type DateOf, feature, listed, type QueryContext, query, type Result } from '../feature';
-import { HOST_ADMIN, syntheticKey } from '../ids';
+import { HOST_ADMIN, type PersonRef, syntheticKey } from '../ids';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../people/bot-owners';
 import { findPerson, refuseNick } from '../people/nicks';
@@ -41,10 +41,10 @@ const BOT_NAMES_FACTOR = 4;
  * token of an existing one. An owner may reuse the name of a bot or webhook that was removed.
  */
 function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
-  const fields = { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
-  return command(type, fields, (request, { nick, room: name, renew, code }): Result => {
+  const fields = { nick: nameOrId, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
+  return command(type, fields, (request, { nick: who, room: name, renew, code }): Result => {
     const { application, state, person: owner, author } = request;
-    const known = state.personNamed(nick);
+    const [known, nick] = [findPerson(state, who), typeof who === 'string' ? who : ''];
     const existing = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
     const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
@@ -52,7 +52,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
     if (owner.role === 'anonymous' || isBot(owner)) return refuse('only-members-own-bots');
     const refusal =
       refuseMuted(state, owner.key) ??
-      (renew && existing?.state !== 'active' ? refuse('not-your-bot', nick, role) : undefined) ??
+      (renew && existing?.state !== 'active' ? refuse('not-your-bot', who, role) : undefined) ??
       (renew ? undefined : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? refuseLettingIn(state, owner, room, name) : undefined) ??
       // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
@@ -84,7 +84,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
 }
 
 /** A revoked token stays revoked. The bot of a suspended owner needs a new one too, because that owner could read with it. */
-const takeOver = adminCommand('take-over-bot', { nick: text }, ({ state, person }, { nick }): AdminResult => {
+const takeOver = adminCommand('take-over-bot', { nick: nameOrId }, ({ state, person }, { nick }): AdminResult => {
   const found = findBot(state, nick);
   if (!('key' in found)) return found;
   const bot = state.editPerson(found.key);
@@ -95,7 +95,7 @@ const takeOver = adminCommand('take-over-bot', { nick: text }, ({ state, person 
 
 const setBudget = adminCommand(
   'set-bot-budget',
-  { nick: text, own: withDefault(flag, true) },
+  { nick: nameOrId, own: withDefault(flag, true) },
   ({ state }, { nick, own }): AdminResult => {
     const bot = findBot(state, nick);
     if (!('key' in bot)) return bot;
@@ -116,15 +116,15 @@ function refuseOneMore(state: ChatState, { key }: Person, isNewName: boolean): R
   return refuseNewPerson(state, false);
 }
 
-function findBot(state: ChatState, nick: string): Person | Refusal {
+function findBot(state: ChatState, nick: PersonRef): Person | Refusal {
   const found = findPerson(state, nick);
   if (found && isBot(found) && found.state !== 'removed') return found;
   return refuse('no-such-bot', nick);
 }
 
-const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
+const removeBot = command('remove-bot', { nick: nameOrId }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
-  const found = state.personNamed(nick);
+  const found = findPerson(state, nick);
   if (!found || found.state === 'removed' || !mayManageBot(state, person, found)) return refuse('not-your-bot', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 }).publish('remove a bot or webhook from its rooms, and revoke its token; its messages stay');
@@ -135,18 +135,20 @@ function refuseLettingIn(state: ChatState, { key }: Person, room: Room | undefin
   return (isPrivate ? requireModerator(state, room, key, 'add-bots') : undefined) ?? refuseBotMembership(state, key);
 }
 
-/**
- * `rooms`: the bot's first rooms that the sender may read; `moreRooms`: how many others it is in. `hasToken` is false after its
- * owner was removed or recovered. An imported bot has no `owner`. `lastUse`: when it last connected or disconnected; 0 if never.
- */
 function refuseNew({ state, person }: Request, existing: Person | undefined, nick: string): Result {
   if (existing?.state === 'removed') return refuseOneMore(state, person, false);
   return refuseNick(state, nick, '') ?? refuseOneMore(state, person, true);
 }
 
+/**
+ * `rooms`: the bot's first rooms that the sender may read; `moreRooms`: how many others it is in. `hasToken` is false after its
+ * owner was removed or recovered. An imported bot has no `owner`. `lastUse`: when it last connected or disconnected; 0 if never.
+ */
 const BOT_ROW = {
   name: text,
+  person: count,
   owner: text,
+  isOwn: flag,
   rooms: listOf(text),
   moreRooms: count,
   hasToken: flag,
@@ -158,12 +160,14 @@ type BotRow = ValuesOf<typeof BOT_ROW>;
 
 function botRow(
   { state, person }: QueryContext,
-  { key, nick: name, inviter, rooms, devices: [token] }: Person,
+  { key, nick: name, number, inviter, rooms, devices: [token] }: Person,
 ): BotRow {
   const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
   return {
     name,
+    person: number,
     owner: inviter && state.nickOf(inviter),
+    isOwn: inviter === person,
     rooms: named.map((room) => state.nameOf(room)),
     moreRooms: rooms.size - named.length,
     hasToken: token !== undefined,
@@ -204,7 +208,7 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
 
 const owned = query('owned-bots', {
   summary: 'your bots and webhooks, the oldest first; admins may name another owner',
-  args: { owner: optional(text) },
+  args: { owner: optional(nameOrId) },
   row: { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
   answer: (context, { owner: name = '' }) => {
     const { state, person } = context;

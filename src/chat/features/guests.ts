@@ -4,7 +4,7 @@
  */
 
 import { toDate } from '../../lib/format';
-import { count, listOf, optional, text, withDefault } from '../../lib/schema';
+import { count, listOf, nameOrId, optional, text, withDefault } from '../../lib/schema';
 import { signInRules } from '../access/identity-state';
 import { notInRoom, requireAdmin, roomOf } from '../access/preconditions';
 import type { Application } from '../application';
@@ -55,7 +55,7 @@ const inviteGuest = command(
   },
 );
 
-const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { who, until }): AdminResult => {
+const makeGuest = adminCommand('make-guest', { who: nameOrId, until }, (request, { who, until }): AdminResult => {
   const { application, state } = request;
   const found = findPerson(state, who);
   if (!found) return refuse('no-such-person', who);
@@ -104,12 +104,12 @@ export function removeEndedGuests(application: Application): void {
 
 const list = query('guests', {
   summary: 'all guests, or one of them, with their end dates and rooms; for admins',
-  args: { nick: optional(text) },
+  args: { nick: optional(nameOrId) },
   row: { name: text, until: count, rooms: listOf(text) },
   advice: 'give a username',
   answer: ({ state, person }, { nick }) => {
     if (!state.isAdmin(person)) return 'only admins may list the guests';
-    return (nick ? [state.personNamed(nick)] : [...state.people.values()])
+    return (nick ? [findPerson(state, nick)] : [...state.people.values()])
       .filter((one): one is Person => one?.role === 'guest' && one.state !== 'removed')
       .map(({ key, nick, rooms }) => ({
         name: nick,

@@ -1,6 +1,6 @@
 /** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
 import { firstOf } from '../../lib/first-of';
-import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
+import { count, flag, nameOrId, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access/access';
 import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../access/identity-policy';
 import {
@@ -271,7 +271,7 @@ function tell(application: Application, person: PersonKey, text: string): void {
 // ---- For admins ---------------------------------------------------------------------------------------------------
 
 /** The audit room omits the address, so that it can be erased. */
-const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state }, { who, email }): AdminResult => {
+const setEmail = adminCommand('set-email', { who: nameOrId, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return refuse('no-such-person', who);
   if (email !== '' && !EMAIL_ADDRESS.test(email)) return refuse('bad-email');
@@ -283,7 +283,7 @@ const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state 
 }).publish('set the address by which single sign-on claims an unused account, or clear it; for admins');
 
 /** A suspended person's devices are revoked, so that unlinking does not let them back in. */
-const unlink = adminCommand('unlink-identity', { who: text }, (request, { who }): AdminResult => {
+const unlink = adminCommand('unlink-identity', { who: nameOrId }, (request, { who }): AdminResult => {
   const { application, state, author } = request;
   const person = findPerson(state, who);
   if (!person) return refuse('no-such-person', who);
@@ -301,7 +301,7 @@ const SignOnStatus = oneOf(['not linked', 'linked', 'must sign in again', 'suspe
 /** `issuer`: the one that the servers accept, or ''. `until`: the end of the grace period, or 0. */
 const signOn = query('sign-on', {
   summary: 'your single sign-on status; admins may name somebody else, or `*` for all who need attention',
-  args: { nick: optional(text) },
+  args: { nick: optional(nameOrId) },
   row: { name: text, issuer: text, status: SignOnStatus, until: count, email: text },
   answer: ({ state, person: sender }, { nick = '' }) => {
     if (nick !== '' && !state.isAdmin(sender)) return 'only admins may see account details';

@@ -5,7 +5,7 @@
  */
 
 import { counted } from '../../lib/format';
-import { count, countTo, text } from '../../lib/schema';
+import { count, countTo, nameOrId, text } from '../../lib/schema';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../access/preconditions';
 import type { Request } from '../application';
@@ -13,7 +13,7 @@ import { command, feature, listed, query, type Result } from '../feature';
 import { syntheticKey } from '../ids';
 import { MAX_INVITATIONS } from '../limits';
 import { nickName } from '../names';
-import { findPresent, refuseNick } from '../people/nicks';
+import { findPerson, findPresent, refuseNick } from '../people/nicks';
 import { isBot, newPerson, type Person } from '../people/people';
 import { cancelLink } from '../people/temporary-accounts';
 import { invitationsLeft, mayInvite, needsNoAllowance, openInvitations, spentInvitations } from '../quotas/allowances';
@@ -59,8 +59,8 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   application.audit(author, `invited ${person.nick}${detail}`);
 }
 
-const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
-  const invited = state.personNamed(nick);
+const uninvite = command('uninvite', { nick: nameOrId }, ({ application, state, person, author }, { nick }): Result => {
+  const invited = findPerson(state, nick);
   const isAdmin = state.isAdmin(person.key);
   const isOwn = invited?.inviter === person.key || invited?.codeBy === person.key;
   if (!invited || isBot(invited) || !(isOwn || isAdmin)) return refuse('not-your-invitee', nick);
@@ -72,7 +72,7 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
 
 const setInvitations = adminCommand(
   'set-invitations',
-  { who: text, count: countTo(MAX_INVITATIONS) },
+  { who: nameOrId, count: countTo(MAX_INVITATIONS) },
   ({ state }, { who, count }): AdminResult => {
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
@@ -84,7 +84,7 @@ const setInvitations = adminCommand(
 
 const openLinks = query('invitations', {
   summary: "your open invitation links for other people, newest first; admins get everybody's",
-  row: { name: text, by: text, until: count },
+  row: { name: text, person: count, by: text, until: count },
   advice: '/people list shows who is invited',
   answer: ({ state, person }) => {
     const all = state.isAdmin(person)
@@ -95,8 +95,9 @@ const openLinks = query('invitations', {
     );
     return open
       .sort((a, b) => b.codeUntil - a.codeUntil || b.number - a.number)
-      .map(({ nick, codeBy, codeUntil }) => ({
+      .map(({ nick, number, codeBy, codeUntil }) => ({
         name: nick,
+        person: number,
         by: codeBy && state.nickOf(codeBy),
         until: state.time + codeUntil - state.monotonicTime,
       }));

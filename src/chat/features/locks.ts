@@ -164,12 +164,12 @@ const renew = command(
  */
 const unlock = command(
   'unlock',
-  { ...CLAIM_FIELDS, nick: withDefault(text, '') },
+  { ...CLAIM_FIELDS, nick: withDefault(nameOrId, '') },
   (request, { name: requested, claim: id, nick }): Result => {
     const { application, state, person } = request;
     const found = lockNamed(state, requested);
     if (nick !== '') {
-      const matching = findPerson(state, nick);
+      const matching = findPerson(state, nick, person.key);
       if (!matching) return refuse('no-such-person', nick);
       if (requested === ALL) return endAll(request, matching);
       const first = found.claims.find((one) => one.person === matching.key && (id === '' || one.id === id));
@@ -347,6 +347,7 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
 const CLAIM_ROW = {
   name: text,
   nick: text,
+  person: count,
   holds: flag,
   fence: count,
   since: count,
@@ -372,6 +373,7 @@ const list = query('locks', {
       .map(({ name, claim }) => ({
         name,
         nick: state.nickOf(claim.person),
+        person: state.people.get(claim.person)?.number ?? 0,
         holds: claim.fence > 0,
         fence: claim.fence,
         since: claim.since,

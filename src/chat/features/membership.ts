@@ -29,6 +29,7 @@ import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
 import { removeStrayBots } from '../people/bot-owners';
+import { FULL_NAME } from '../people/display-names';
 import { isBot, type Person } from '../people/people';
 import { forget } from '../people/temporary-accounts';
 import { refuse } from '../refusals';
@@ -249,7 +250,7 @@ export const membership = feature({
       details: {
         anonymous: optional(flag),
         bot: optional(flag),
-        displayName: optional(text),
+        ...FULL_NAME,
         asGuest: optional(flag),
         by: optional(text),
       },

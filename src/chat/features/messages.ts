@@ -11,6 +11,7 @@ import { REPLY_DETAILS, REPLY_FIELDS } from '../messages/replies';
 import { refuseText, textsTo } from '../messages/text';
 import { isConversation, nicksIn } from '../names';
 import { MENTION_DETAILS } from '../notifications/notified';
+import { FULL_NAME } from '../people/display-names';
 import { isBot, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
 import { nameIn, type WhichRoom } from '../rooms/address';
@@ -28,7 +29,7 @@ const tags = optional(textTo(MAX_TAGS_BYTES));
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
 const DETAILS = {
   tags,
-  displayName: optional(text),
+  ...FULL_NAME,
   edited: optional(flag),
   bot: optional(flag),
   ...REPLY_DETAILS,

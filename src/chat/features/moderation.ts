@@ -3,6 +3,7 @@ import { type Fields, flag, nameOrId, text, type ValuesOf, withDefault } from '.
 import { invitedTo, notInRoom, requireAdmin, requireModerator, roomOf } from '../access/preconditions';
 import type { Request } from '../application';
 import { command, feature, messageKind, type Result, roomChange } from '../feature';
+import type { PersonRef } from '../ids';
 import { refuseNote, withReason } from '../messages/text';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../people/bot-owners';
 import { findPerson, findPresent } from '../people/nicks';
@@ -10,14 +11,14 @@ import { type Refusal, refuse } from '../refusals';
 import { nameIn } from '../rooms/address';
 import type { EditableRoom } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { actorEvent } from './room-options';
+import { actorEvent, findIn } from './room-options';
 
 /** The result of an admin command: the text for the audit room, or the refusal. */
 export type AdminResult = string | Refusal;
 
 export const reason = withDefault(text, '');
 
-/** Declares an admin-only command that is recorded in the audit room. By convention `who` is a person's key or nick, `text` the reason. */
+/** Declares an admin-only command that is recorded in the audit room. By convention `who` is a person's number, nick or key, `text` the reason. */
 export function adminCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
@@ -34,7 +35,7 @@ export function adminCommand<const Type extends string, const Described extends 
 
 const kickAnywhere = adminCommand(
   'kick',
-  { room: nameOrId, who: text, text: reason },
+  { room: nameOrId, who: nameOrId, text: reason },
   (request, { room: name, who, text }): AdminResult => {
     const room = roomOf(request.state, request.person, name) ?? anyRoom(request.state, nameIn(name));
     if (room) return removeFrom(request, room, who, text);
@@ -44,7 +45,7 @@ const kickAnywhere = adminCommand(
 
 const kickAsModerator = roomChange('kick', kickAnywhere.fields, (request, { who, text }, room): Result => {
   const { state, person } = request;
-  const found = requireModerator(state, room, person.key, 'kick') ?? findPresent(state, who);
+  const found = requireModerator(state, room, person.key, 'kick') ?? findIn(request, room, who);
   const done = 'key' in found ? (refuseNote(text, state.limits) ?? removeFrom(request, room, who, text)) : found;
   return typeof done === 'string' ? undefined : done;
 });
@@ -57,17 +58,17 @@ const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
 function removeFrom(
   { application, state, author }: Request,
   room: EditableRoom,
-  who: string,
+  who: PersonRef,
   text: string,
 ): AdminResult {
-  const key = findPerson(state, who)?.key;
-  const isIn = key !== undefined && room.members.includes(key);
-  if (key === undefined || !(isIn || invitedTo(state, room).includes(key)))
-    return refuse('other-not-in-room', who, room.name);
+  const key = findPerson(state, who)?.key ?? '';
+  const isIn = room.members.includes(key);
+  if (!isIn && !invitedTo(state, room).includes(key)) return refuse('other-not-in-room', who, room.name);
   const person = state.editPerson(key);
   room.invited = room.invited.filter((one) => one !== key);
   if (room.options.includes('invite-only')) room.moderators = room.moderators.filter((one) => one !== key);
-  application.addAbout(room, person, { kind: isIn ? 'kick' : 'uninvited', by: author.nick, text }, author.number);
+  const kind = isIn ? 'kick' : 'uninvited';
+  application.addAbout(room, person, { kind, person: person.number, by: author.nick, text }, author.number);
   if (isIn) application.remove(person, room);
   removeBotsOf(application, person, room);
   return `${isIn ? 'kicked' : 'uninvited'} ${person.nick} from #${room.name}`;
@@ -75,16 +76,16 @@ function removeFrom(
 
 const mute = adminCommand(
   'mute',
-  { who: text, on: withDefault(flag, true), text: reason },
+  { who: nameOrId, on: withDefault(flag, true), text: reason },
   (request, { who, on, text }): AdminResult => {
     const { application, state, author } = request;
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
-    const { key, nick, role, muted } = found;
+    const { key, nick, number: person, role, muted } = found;
     if (on && role === 'admin') return refuse('is-admin', nick);
     if (!on && !muted) return refuse('not-muted', nick);
     state.editPerson(key).muted = on ? { by: author.nick, reason: text } : undefined;
-    application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);
+    application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', person, by: author.nick, text }, author.number);
     const why = () => `${author.nick} muted ${nick}, who owns it`;
     if (on) announceStopped(application, author, workingBotsOf(state, key), why);
     return `${on ? 'muted' : 'unmuted'} ${nick}`;

@@ -1,6 +1,6 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
 
-import { flag, listOf, oneOf, text } from '../../lib/schema';
+import { count, flag, listOf, oneOf, text } from '../../lib/schema';
 import { noSuchRoom, readableRoom } from '../access/preconditions';
 import { visiblePerson } from '../access/visibility';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
@@ -50,7 +50,7 @@ const levels = query('levels', {
 const absent = query('absent', {
   summary: 'which of these people are outside a room, away or offline',
   args: { room: text, nicks: listOf(Name, MAX_MENTIONS) },
-  row: { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
+  row: { name: text, person: count, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
   answer: (context, { room: name, nicks }) => {
     const { state } = context;
     const room = readableRoom(context, name);
@@ -61,7 +61,8 @@ const absent = query('absent', {
       const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
       const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
       const hidden = isConversation(room.key) || room.options.includes('invite-only');
-      return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
+      const { number, away } = person;
+      return why ? [{ name: person.nick, person: number, room: name, why, away, private: hidden } as const] : [];
     });
   },
   format: (rows) =>

@@ -6,6 +6,7 @@ import {
   count,
   flag,
   listOf,
+  nameOrId,
   type Of,
   oneOf,
   optional,
@@ -68,7 +69,7 @@ export const ErasedPeople = singleRow('erasures', record({ latest: listOf(record
 
 const setRole = adminCommand(
   'role',
-  { who: text, role: oneOf(['admin', 'member']) },
+  { who: nameOrId, role: oneOf(['admin', 'member']) },
   (request, { who, role }): AdminResult => {
     const { application, state } = request;
     const found = findPerson(state, who);
@@ -96,7 +97,7 @@ export function changeRole(application: Application, author: Author, found: Pers
 }
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
-const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): AdminResult => {
+const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request, { nick, code }): AdminResult => {
   const { application, state, person, author } = request;
   const found = findPerson(state, nick);
   if (!found) return refuse('no-such-person', nick);
@@ -109,7 +110,7 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
 /** The account of an anonymous user, or of an invitee who never joined, is deleted. */
 const removePerson = adminCommand(
   'remove-person',
-  { who: text, text: reason },
+  { who: nameOrId, text: reason },
   (request, { who, text }): AdminResult => {
     const { state } = request;
     const found = findPresent(state, who);
@@ -160,7 +161,7 @@ export function announceOwnerGone(application: Application, by: Author, { key, n
 
 const erasePerson = adminCommand(
   'erase-person',
-  { who: text, confirmed: withDefault(flag, false) },
+  { who: nameOrId, confirmed: withDefault(flag, false) },
   (request, { who, confirmed }): AdminResult => {
     const { application, state } = request;
     const found = findPerson(state, who);
@@ -387,7 +388,7 @@ const accounts = query('accounts', {
 
 const account = query('account', {
   summary: "somebody's account, with their devices and the people whom they invited; for admins",
-  args: { nick: text },
+  args: { nick: nameOrId },
   row: {
     ...ACCOUNT_ROW,
     formerNicks: listOf(text),

@@ -3,7 +3,7 @@
  * bytes stay on disk, and are erased like those of any file.
  */
 
-import { type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
+import { nameOrId, type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
 import { refuseMuted, requireAdmin } from '../access/preconditions';
 import { command, feature, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
@@ -71,7 +71,7 @@ const setPicture = command(
 
 const removePhoto = command(
   'remove-photo',
-  { who: withDefault(text, '') },
+  { who: withDefault(nameOrId, '') },
   ({ application, state, person, author }, { who }): Result => {
     const found = who === '' ? person : findPerson(state, who);
     if (found?.key === person.key) return replacePicture(state, undefined, person.key);

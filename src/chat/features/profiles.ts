@@ -8,6 +8,7 @@ import {
   count,
   flag,
   listOf,
+  nameOrId,
   type Of,
   optional,
   record,
@@ -17,12 +18,20 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../access/preconditions';
-import { visibleNumbered, visiblePerson } from '../access/visibility';
-import { command, feature, type QueryContext, query, type Result } from '../feature';
+import { visiblePerson } from '../access/visibility';
+import { command, feature, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';
 import { MAX_PROFILE_NICKS } from '../limits';
 import { fold } from '../names';
-import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../people/display-names';
+import {
+  AT_SIGN,
+  cleanProfileText,
+  displayNameOf,
+  type FullName,
+  MAX_PROFILE_UNITS,
+  simplify,
+  skeletonsOfName,
+} from '../people/display-names';
 import { findPresent } from '../people/nicks';
 import type { Person } from '../people/people';
 import { mayInvite } from '../quotas/allowances';
@@ -96,19 +105,19 @@ export function updateProfile(
 }
 
 /**
- * The name to show for a person; '' if they have none. It ends with the nick, as in `Bob Okafor (@bob)`, if it could be taken for
- * somebody else's name or nick. For non-members it always does, or they could find out who is in the chat by trying names.
+ * A person's display name, if they have one. It is ambiguous if it could be taken for somebody else's name or nick. For
+ * non-members it always is, or they could find out who is in the chat by trying names.
  */
-export function displayNameOf(state: ChatState, { key, nick, role }: Person): string {
+export function fullNameOf(state: ChatState, { key, role }: Person): FullName | undefined {
   const { forms, bySkeleton } = state.table(Profiles).customIndex;
   const { skeletons, asNicks = [] } = forms.get(key) ?? {};
-  if (!skeletons) return '';
+  if (!skeletons) return undefined;
   const isDistinct =
     (role === 'member' || role === 'admin') &&
     skeletons.length > 0 &&
     skeletons.every((one) => bySkeleton.get(one)?.size === 1) &&
     !asNicks.some((one) => state.nicks.hasOtherLike(one, key));
-  return state.table(Profiles).of(key).name + (isDistinct ? '' : ` (@${nick})`);
+  return { fullName: state.table(Profiles).of(key).name, ambiguous: !isDistinct || undefined };
 }
 
 /** The people whose name contains each word of a text, ignoring case and accents. */
@@ -123,7 +132,7 @@ export function namedLike(state: ChatState, text: string): ReadonlySet<PersonKey
 /** '' clears a field. A member may also change the profile of an invitee whose unused link they created. */
 const setProfile = command(
   'set-profile',
-  { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(text, '') },
+  { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(nameOrId, '') },
   ({ application, state, person, author }, { name, title, timeZone, who }): Result => {
     const found = who === '' ? person : findPresent(state, who);
     const isOwn =
@@ -167,12 +176,11 @@ export type Profile = ValuesOf<typeof PROFILE_ROW>;
 export function profileRow(state: ChatState, person: Person): Profile {
   const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
   const [{ name, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
-  const displayName = displayNameOf(state, person);
   return {
     nick,
     person: number,
     name,
-    displayName,
+    displayName: displayNameOf(nick, fullNameOf(state, person)),
     title,
     timeZone,
     photo,
@@ -206,23 +214,17 @@ const list = query('profiles', {
   format: formatProfiles,
 });
 
-const WHO = { person: optional(count), nick: optional(Name) };
-
-function personIn({ state, person: viewer }: QueryContext, { person, nick = '' }: ValuesOf<typeof WHO>) {
-  return person ? visibleNumbered(state, viewer, person) : visiblePerson(state, viewer, nick);
-}
-
 const single = query('profile', {
-  summary: 'the profile of the person with a number or a username, if there is one',
-  args: WHO,
+  summary: "somebody's profile, or no row if there is no such person",
+  args: { nick: nameOrId },
   row: PROFILE_ROW,
-  scope: (context, who) => {
-    const found = personIn(context, who);
+  scope: ({ state, person }, { nick }) => {
+    const found = visiblePerson(state, person, nick);
     // Nobody pays for a shared answer, so only two calls have one: by number, and by case-folded nick.
-    const nick = found && who.person === undefined ? fold(found.nick) : undefined;
-    return who.nick === nick ? found?.number : undefined;
+    return found && [found.number, fold(found.nick)].includes(nick) ? found.number : undefined;
   },
-  answer: (context, who) => [personIn(context, who) ?? []].flat().map((person) => profileRow(context.state, person)),
+  answer: ({ state, person }, { nick }) =>
+    [visiblePerson(state, person, nick) ?? []].flat().map((one) => profileRow(state, one)),
   format: formatProfiles,
 });
 

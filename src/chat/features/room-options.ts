@@ -5,7 +5,7 @@
  * before that.
  */
 
-import { count, flag, listOf, text, withDefault } from '../../lib/schema';
+import { count, flag, listOf, nameOrId, text, withDefault } from '../../lib/schema';
 import {
   invitedTo,
   mayManageBot,
@@ -22,15 +22,15 @@ import {
 import { maySee } from '../access/visibility';
 import { type Request, roomOfKey } from '../application';
 import { event, feature, listed, messageKind, query, type Result, roomChange } from '../feature';
-import type { PersonKey } from '../ids';
+import type { PersonKey, PersonRef } from '../ids';
 import { withReason } from '../messages/text';
 import { isConversation, roomLabel } from '../names';
 import { isStray, removeStrayBots, watchForMuting } from '../people/bot-owners';
-import { findPresent } from '../people/nicks';
+import { findPerson, findPresent } from '../people/nicks';
 import { isBot, type Person } from '../people/people';
 import { dropForgotten } from '../people/temporary-accounts';
 import { leaksToInviter } from '../quotas/allowances';
-import { refuse } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import { retentionText } from '../rooms/retention';
 import {
   conversationKey,
@@ -68,16 +68,15 @@ const TABLES = {
 /** Declares a command that adds a person to a room's moderators or muted people, or with `on: false` removes them. */
 function changeList<Type extends keyof typeof TABLES>(type: Type) {
   const { list, what, kinds } = TABLES[type];
-  return roomChange(type, { who: text, on }, (request, change, room): Result => {
+  return roomChange(type, { who: nameOrId, on }, (request, change, room): Result => {
     const { application, state, author } = request;
-    const found = requireModerator(state, room, request.person.key, what) ?? findPresent(state, change.who);
+    const found = requireModerator(state, room, request.person.key, what) ?? findIn(request, room, change.who);
     if (!('key' in found)) return found;
     const { key } = found;
     const refusal =
       type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
-    if (type === 'set-moderator' && change.on && state.isGuest(key))
-      return refuse('guest-as-moderator', state.nickOf(key));
+    if (type === 'set-moderator' && change.on && state.isGuest(key)) return refuse('guest-as-moderator', found.nick);
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
     if (change.on === room[list].includes(key)) return undefined;
@@ -85,7 +84,7 @@ function changeList<Type extends keyof typeof TABLES>(type: Type) {
     const announceMuted = watchRoom(request, room, [key, ...[...state.botsOf(key)].sort()]);
     room[list] = change.on ? [...others, key] : others;
     const kind = kinds[change.on ? 0 : 1];
-    application.addAbout(room, state.editPerson(key), { kind, by: author.nick }, author.number);
+    application.addAbout(room, found, { kind, person: found.number, by: author.nick }, author.number);
     announceMuted();
   });
 }
@@ -142,21 +141,21 @@ function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOpti
   return refuse('too-many-auto-joins', MAX_AUTO_JOINED);
 }
 
-const inviteToRoom = roomChange('invite-to-room', { nick: text }, letIn).publish(
+const inviteToRoom = roomChange('invite-to-room', { nick: nameOrId }, letIn).publish(
   'invite somebody into a room by a direct message; a bot or guest is added at once',
 );
 
-const addToRoom = roomChange('add-to-room', { nick: text }, (...sent): Result => letIn(...sent, true)).publish(
+const addToRoom = roomChange('add-to-room', { nick: nameOrId }, (...sent): Result => letIn(...sent, true)).publish(
   'add somebody to a room without asking them; where that is not allowed, they are invited',
 );
 
-function letIn(request: Request, { nick }: { readonly nick: string }, room: EditableRoom, isAdding = false): Result {
+function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRoom, isAdding = false): Result {
   const { application, state, person } = request;
   const isClosed = room.options.includes('invite-only');
   const refusal =
     refuseMuted(state, person.key) ?? (isClosed ? requireModerator(state, room, person.key, 'invite') : undefined);
   if (refusal) return refusal;
-  const invited = findPresent(state, nick);
+  const invited = findPresent(state, nick, person.key);
   if (!('key' in invited)) return invited;
   const { key } = invited;
   if (room.members.includes(key)) return refuse('already-in-room', state.nickOf(key), room.name);
@@ -233,6 +232,7 @@ const settings = query('settings', {
     retentionMs: count,
     messages: count,
     muted: listOf(text),
+    mutedIds: listOf(count),
     mayModerate: flag,
     maySetModerator: flag,
     mayDelete: flag,
@@ -241,14 +241,14 @@ const settings = query('settings', {
     const [{ state, person }, room] = [context, readableRoom(context, args.room)];
     if (!room || isConversation(room.key)) return noSuchRoom(args.room);
     const { name, options, retentionMs } = room;
+    const muted = room.quiet.filter((key) => maySee(state, person, key)).flatMap((key) => state.people.get(key) ?? []);
     const may = (check: typeof requireModerator) =>
       state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, 'other');
     return [
       {
         ...{ name, options, retentionMs, messages: room.messages - room.floor.index },
-        muted: room.quiet
-          .filter((key) => maySee(state, person, key))
-          .flatMap((key) => state.people.get(key)?.nick ?? []),
+        muted: muted.map(({ nick }) => nick),
+        mutedIds: muted.map(({ number }) => number),
         mayModerate: may(requireModerator),
         maySetModerator: may(requireStrictModerator),
         mayDelete: may(requireLifecycleRight),
@@ -277,9 +277,10 @@ const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: strin
   'auto-join': ['lets new people start in this room', 'no longer lets new people start in this room'],
 };
 
-/** Declares an event in which a moderator or admin (`by`) acts on a person (`nick`). The event's text is an optional reason. */
+/** Declares an event in which a moderator or admin (`by`) acts on a `person`, who is called `nick`. The event's text is an optional reason. */
 export function actorEvent<const Kind extends string>(kind: Kind, format: (nick: string, by: string) => string) {
-  return event(kind, { details: { by: text }, format: ({ nick, by, text }) => withReason(format(nick, by), text) });
+  const details = { person: count, by: text };
+  return event(kind, { details, format: ({ nick, by, text }) => withReason(format(nick, by), text) });
 }
 
 export const roomOptions = feature({
@@ -300,3 +301,9 @@ export const roomOptions = feature({
   ],
   queries: [invited, settings],
 });
+
+/** Finds a person for a room's moderator, who knows the people on its lists even if they have not joined the chat yet. */
+export function findIn({ state, person }: Request, room: Room, who: PersonRef): Person | Refusal {
+  const isListed = [...invitedTo(state, room), ...room.quiet].includes(findPerson(state, who)?.key ?? '');
+  return findPresent(state, who, isListed ? undefined : person.key);
+}

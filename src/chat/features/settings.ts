@@ -8,6 +8,7 @@ import {
   countTo,
   flag,
   listOf,
+  nameOrId,
   type Of,
   optional,
   record,
@@ -132,11 +133,11 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
 /** What a guest's list shows for an ignored person whom the guest no longer sees. No real nick begins with `_`. */
 const hiddenNick = (number: number) => `_${number}`;
 
-const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Result => {
+const ignore = command('ignore', { nick: nameOrId, on }, (request, { nick, on }): Result => {
   const { state, person } = request;
   const { ignored } = state.table(Settings).of(person.key);
-  const hidden = ignored.find((number) => nick === hiddenNick(number));
-  const other = hidden ? state.personNumbered(hidden) : visiblePerson(state, person.key, nick);
+  const listed = ignored.find((number) => nick === number || nick === hiddenNick(number));
+  const other = listed ? state.personNumbered(listed) : visiblePerson(state, person.key, nick);
   if (!other) return refuse('no-such-nick', nick);
   if (other.key === person.key) return refuse('ignoring-self');
   // Anonymous users whose accounts were deleted must not fill the list.

@@ -1,5 +1,6 @@
 /** Display names (ADR 57). Unlike nicks, they may use any characters and need not be unique. */
 
+import { flag, optional, text, type ValuesOf } from '../../lib/schema';
 import { clipped } from '../messages/text';
 import { NAME_CHARACTERS, skeletonsOf } from '../names';
 
@@ -15,6 +16,15 @@ const HIDDEN =
 
 /** Matches the forms of `@`. A name cannot contain one, so that it cannot imitate the username that may be shown after it. */
 export const AT_SIGN = /[@\ufe6b\uff20]/;
+
+/** What a server adds to a message or a join about its author. An `ambiguous` name must be shown with the nick. */
+export const FULL_NAME = { fullName: optional(text), ambiguous: optional(flag) };
+export type FullName = ValuesOf<typeof FULL_NAME>;
+
+/** The one text that programs get, such as `Bob Okafor (@bob)`. */
+export function displayNameOf(nick: string, { fullName = '', ambiguous }: FullName = {}): string {
+  return ambiguous ? `${fullName} (@${nick})` : fullName;
+}
 
 /** Puts a name or title on one line, without hidden characters, and shortens it if necessary. */
 export function cleanProfileText(text: string): string {

@@ -1,15 +1,25 @@
 /** Nicks. Each person keeps theirs even after being removed. Nobody else can take it, or one that looks like it. */
 
 import { isKeyText } from '../../lib/signer';
-import { HOST_ADMIN, type PersonKey } from '../ids';
+import { visibleNumbered } from '../access/visibility';
+import { HOST_ADMIN, type PersonKey, type PersonRef } from '../ids';
 import { badNick, fold, nickName } from '../names';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import type { Person } from './people';
 
-/** Finds a person by their nick, or by the key of one of their devices; undefined: nobody. */
-export function findPerson(state: ChatState, who: string): Person | undefined {
-  const key = isKeyText(who) ? state.personOf(who) : state.nicks.holderOf(who);
+/**
+ * Finds a person by their number, their nick, or the key of one of their devices.
+ * @param sender limits what a guessed number finds. Omit it only for admins, or if a stranger is refused exactly like nobody
+ */
+export function findPerson(state: ChatState, who: PersonRef, sender?: PersonKey): Person | undefined {
+  if (typeof who === 'number' && sender && !visibleNumbered(state, sender, who)) return undefined;
+  const key =
+    typeof who === 'number'
+      ? state.personNumbered(who)?.key
+      : isKeyText(who)
+        ? state.personOf(who)
+        : state.nicks.holderOf(who);
   return key === HOST_ADMIN ? undefined : state.people.get(key ?? '');
 }
 
@@ -25,8 +35,8 @@ export function refuseNick(state: ChatState, requested: string, key: PersonKey):
 }
 
 /** Finds a person who was not removed. */
-export function findPresent(state: ChatState, who: string): Person | Refusal {
-  const person = findPerson(state, who);
+export function findPresent(state: ChatState, who: PersonRef, sender?: PersonKey): Person | Refusal {
+  const person = findPerson(state, who, sender);
   if (!person) return refuse('no-such-person', who);
   return person.state === 'removed' ? refuse('person-gone', person.nick) : person;
 }

@@ -21,7 +21,7 @@ import {
   threadLines,
 } from '../text/events';
 import type { RecentMessages } from '../text/recent-messages';
-import { isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
+import { type Ignored, isIgnored, withoutIgnored } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
@@ -86,7 +86,7 @@ export function plainFormat(now: number): LineFormat {
 
 function linesOf(
   event: ClientEvent,
-  { nick, ignored }: Pick<Viewer, 'nick' | 'ignored'>,
+  { nick, ignored }: { nick: string; ignored: Ignored },
   dated: (time: number, line: string) => readonly string[],
   recent?: RecentMessages,
 ): readonly string[] {

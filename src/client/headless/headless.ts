@@ -250,7 +250,7 @@ class Headless {
   private noteState(event: ClientEvent): void {
     if (event.type === 'room-event' && event.former) this.currentRoom.onRenamed(event.former, event.room);
     if (event.type === 'room-event' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
-    if (event.type === 'room-event' && event.event === 'join' && event.nick === this.client.state.nick)
+    if (event.type === 'room-event' && event.event === 'join' && event.author === this.client.state.person)
       this.hasJoined = true;
     if (event.type !== 'status' || event.state === 'connecting') return;
     this.hasFoundBalancer = true;
@@ -375,7 +375,7 @@ class Headless {
     const { notify, machine } = this.options;
     if (!notify || event.type !== 'message' || event.earlier) return;
     const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
-    const isNotifying = event.nick !== this.nick && notifies(event, level);
+    const isNotifying = event.author !== this.client.state.person && notifies(event, level);
     const nowMs = machine.clock.monotonicMs();
     if (!isNotifying || nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
     if (isPaused(this.settings, machine.clock.wallMs())) return;

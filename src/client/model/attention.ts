@@ -6,7 +6,7 @@ import { countUnread } from '../../chat/rooms/sidebar-row';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, ClientEvent, InboxEvent, TypingEvent } from '../session/events';
-import { nameOf } from '../text/names';
+import { type Author, nameOf } from '../text/names';
 import { concerns, isIgnored } from '../text/relevance';
 import { noEffects, queryFor, sendCommand, type Updated } from './effects';
 import { goToPlace } from './goto';
@@ -129,13 +129,13 @@ export function openItem(model: ChatModel, item: InboxItem): Updated {
 
 export function onAbsent(model: ChatModel, { rows }: AnswerEvent<'absent'>): ChatModel {
   const outside = rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
-  return { ...model, outsiders: outside[0] && { room: outside[0].room, nicks: outside.map(({ name }) => name) } };
+  return { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
 }
 
 /** Adds the people whom the user's last message named to its room. */
 export function addOutsiders(model: ChatModel): Updated {
-  const { room = '', nicks = [] } = model.outsiders ?? {};
-  const effects = nicks.map((nick) => sendCommand({ type: 'add-to-room', room, nick }));
+  const { room = '', people = [] } = model.outsiders ?? {};
+  const effects = people.map(({ person }) => sendCommand({ type: 'add-to-room', room, nick: person }));
   return { model: { ...model, outsiders: undefined }, effects };
 }
 
@@ -143,19 +143,19 @@ export function addOutsiders(model: ChatModel): Updated {
 
 export function onTyping(
   model: ChatModel,
-  { room: name, nick, on }: Pick<TypingEvent, 'room' | 'nick' | 'on'>,
+  { room: name, nick, author, on }: Author & Pick<TypingEvent, 'room' | 'on'>,
 ): ChatModel {
-  const room = findRoom(model, name)?.key;
-  const others = model.typists.filter((one) => one.nick !== nick || one.room !== room);
-  const isShown = on && !isIgnored(model.settings.ignored, { nick });
-  return { ...model, typists: isShown ? [...others, { room, nick, time: model.time }].slice(-MAX_TYPISTS) : others };
+  const [room, who] = [findRoom(model, name)?.key, { nick, author }];
+  const others = model.typists.filter((one) => one.who.author !== author || one.room !== room);
+  const isShown = on && !isIgnored(model.settings.ignored, who);
+  return { ...model, typists: isShown ? [...others, { room, who, time: model.time }].slice(-MAX_TYPISTS) : others };
 }
 
 /** The text of the typing indicator for the current room; '' if nobody is typing. */
 export function formatTyping({ typists, current, time, profiles }: ChatModel): string {
   // An absolute difference, because this machine's clock may have been set back.
   const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
-  const nicks = here.map(({ nick }) => nameOf(profiles, { nick })).sort();
+  const nicks = here.map(({ who }) => nameOf(profiles, who)).sort();
   if (nicks.length > MAX_NAMED) return 'several people are typing';
   return nicks.length === 0 ? '' : `${nicks.join(' and ')} ${nicks.length === 1 ? 'is' : 'are'} typing`;
 }

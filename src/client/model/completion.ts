@@ -129,10 +129,10 @@ export function accept(model: ChatModel, { before, after, candidates, at }: Menu
 }
 
 /** The nicks of the other people in the current room. Those who posted most recently come first. */
-function rankedNicks({ current: { entries, people }, nick: ownNick }: ChatModel): readonly string[] {
-  const members = new Set(people.map(({ nick }) => nick));
-  const authors = messagesIn(entries.last(RECENT_MESSAGES)).map(({ nick }) => nick);
-  return [...new Set([...authors.reverse(), ...members])].filter((nick) => members.has(nick) && nick !== ownNick);
+function rankedNicks({ current: { entries, people }, person }: ChatModel): readonly string[] {
+  const nicks = new Map(people.filter((one) => one.person !== person).map((one) => [one.person, one.name]));
+  const authors = messagesIn(entries.last(RECENT_MESSAGES)).flatMap(({ author = 0 }) => nicks.get(author) ?? []);
+  return [...new Set([...authors.reverse(), ...nicks.values()])];
 }
 
 /** The names of the open rooms, including direct conversations as `@nick`. */

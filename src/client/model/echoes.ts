@@ -6,16 +6,17 @@
 import type { AckEvent, CancelledEvent, MessageEvent, SentEvent } from '../session/events';
 import { marksOf } from '../session/log-events';
 import type { PostCommand } from '../session/posts';
+import type { Author } from '../text/names';
 import { appendNotice, entryAt, mapEntries, scrollToEnd } from './messages';
 import type { Echo, EchoState, FailedEntry, RoomEntry, RoomModel } from './room-model';
 
 /** Max failed posts that a room keeps for `/retry`. */
 const MAX_FAILED = 200;
 
-export function addEcho(room: RoomModel, id: string, nick: string, command: PostCommand, state: EchoState): RoomModel {
+export function addEcho(room: RoomModel, id: string, who: Author, command: PostCommand, state: EchoState): RoomModel {
   const { text, kind, target, inRoom } = command;
   const reply = { ...(target && { target }), ...(inRoom && { inRoom }) };
-  const echo = { id, nick, text, ...marksOf(kind), ...reply, state, position: 0 };
+  const echo = { id, ...who, text, ...marksOf(kind), ...reply, state, position: 0 };
   return { ...room, echoes: [...room.echoes, echo] };
 }
 

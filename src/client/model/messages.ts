@@ -8,12 +8,7 @@ import { lowest } from '../../lib/binary-search';
 import type { MessageEvent } from '../session/events';
 import { isIgnored, type Viewer } from '../text/relevance';
 import { List } from './list';
-import type { DisplayedMessage, LoggedEntry, RoomEntry, RoomModel } from './room-model';
-
-/** The nick to display. An old message shows its author's current nick, because somebody else may have the old one now. */
-export function shownNick({ nick, nickNow }: Pick<DisplayedMessage, 'nick' | 'nickNow'>): string {
-  return nickNow ?? nick;
-}
+import type { LoggedEntry, RoomEntry, RoomModel } from './room-model';
 
 /** Max entries kept in a room's timeline. Evicted messages can be fetched again. */
 export const MAX_ENTRIES = 2000;

@@ -6,10 +6,11 @@
 import type { BrandingRow } from '../../chat/features/pictures';
 import type { OwnSettings } from '../../chat/features/settings';
 import type { Level } from '../../chat/notifications/notification-levels';
-import type { RowOf } from '../../chat/queries';
+import type { RowOf, RowsOf } from '../../chat/queries';
 import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { DiscontinuityEvent, InboxEvent, SearchResults, StatusEvent, UploadEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
+import type { Author } from '../text/names';
 import type { NoticeEntry, RoomModel, ThreadModel } from './room-model';
 
 export interface ChatModel {
@@ -131,13 +132,13 @@ export interface ChatModel {
   /** Notification levels that differ from the default, by case-folded room name. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
-  readonly outsiders?: { readonly room: string; readonly nicks: readonly string[] } | undefined;
+  readonly outsiders?: { readonly room: string; readonly people: RowsOf<'absent'> } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
   /** The latest query for the open inbox, and whether anything has changed since. */
   readonly inboxQuery?: Readonly<{ time: number; isOutdated: boolean; isPending: boolean }> | undefined;
   /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
-  readonly typists: readonly { readonly room: number | undefined; readonly nick: string; readonly time: number }[];
+  readonly typists: readonly { readonly room: number | undefined; readonly who: Author; readonly time: number }[];
   /** The room and time of the user's latest typing notification. */
   readonly typed?: { readonly room: string; readonly time: number } | undefined;
 }

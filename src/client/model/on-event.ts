@@ -16,6 +16,7 @@ import {
 import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
+import { whoOf } from '../text/names';
 import { onAbsent, onInbox, onInboxResponse, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { leaveRoom, rescueThreadDraft, setDraft } from './drafts';
@@ -143,7 +144,7 @@ function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
     const state = sent ? 'sent' : 'queued';
     const { room, roomName = '' } = command;
     const place = typeof room === 'string' ? { room } : { room: roomName, roomId: room };
-    return openRoomOf(changed, place, (opened) => addEcho(opened, id, model.nick, command, state));
+    return openRoomOf(changed, place, (opened) => addEcho(opened, id, whoOf(model), command, state));
   }, model);
   const what = counted(posts.length, 'unsent message');
   return notice(next, `sending ${what} from last time`);
@@ -229,7 +230,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.what === 'absent') {
     const next = onAbsent(model, event);
     // A UI with its own place for notices names the outsiders in a banner.
-    const rows = event.rows.filter(({ name }) => !(model.notices && next.outsiders?.nicks.includes(name)));
+    const rows = event.rows.filter((row) => !(model.notices && next.outsiders?.people.includes(row)));
     return rows.length > 0 ? notice(next, answerLines({ ...event, rows }).join('\n')) : next;
   }
   const completed = onFoundRooms(model, event);

@@ -1,14 +1,14 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
 import { rootOf } from '../../chat/messages/replies';
-import { isConversation, nicksIn, roomLabel } from '../../chat/names';
+import { isConversation, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater } from '../session/log-events';
 import { nameOf } from '../text/names';
-import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
+import { ignoresAllIn, isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import { countsOf, onTyping } from './attention';
 import { leaveRoom } from './drafts';
@@ -55,7 +55,7 @@ export function onMessage(before: ChatModel, event: MessageEvent): Updated {
   // Somebody who is ignored cannot start a conversation.
   if (isDirect && isIgnored(model.settings.ignored, event)) return noEffects(model);
   // Nor does the sidebar list a conversation with ignored people in which another device has written.
-  const isUnwanted = isDirect && nicksIn(event.room).every((nick) => isIgnored(model.settings.ignored, { nick }));
+  const isUnwanted = isDirect && ignoresAllIn(model.settings.ignored, event.room);
   if (isUnwanted && event.session !== model.session) return noEffects(model);
   const open = isDirect ? closeIdleConversation(model) : model;
   return addMessage(open, roomToOpen(open, event.room, event.roomId), event);
@@ -146,7 +146,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const named = event.former ? nameRoom(nameRoom(before, { ...event, room: event.former }), event) : before;
     return noEffects(showJoined(named, event) ?? named);
   }
-  const isOwnAction = event.nick === before.nick;
+  const isOwnAction = event.author === before.person;
   if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);

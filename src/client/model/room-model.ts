@@ -1,8 +1,10 @@
 /** The state of one room or direct conversation: its timeline, members, read position and draft. */
 
+import type { MemberRow } from '../../chat/features/membership';
 import type { Level } from '../../chat/notifications/notification-levels';
 import type { SidebarRow, UnreadSet } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, OutageEvent, RoomEvent } from '../session/events';
+import type { Author } from '../text/names';
 import type { List } from './list';
 
 export interface RoomModel {
@@ -34,7 +36,7 @@ export interface RoomModel {
   /** The indexes of the long messages that the user has expanded. */
   readonly unfolded: readonly number[];
   /** The people in the room, in the order of joining. Empty unless rows.ts has subscribed to them. */
-  readonly people: readonly Person[];
+  readonly people: readonly MemberRow[];
   /** Whether the members have been loaded since the last kick. A further join, as after a restore, is then not announced. */
   readonly wasEntered: boolean;
   /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
@@ -92,18 +94,6 @@ export interface Scrolled {
   readonly notices: readonly string[];
 }
 
-export interface Person {
-  readonly nick: string;
-  /** Whether this person has marked themselves as away. */
-  readonly away: boolean;
-  /** Whether this person is currently disconnected. */
-  readonly offline: boolean;
-  /** Whether this person is a moderator of the room. */
-  readonly moderator: boolean;
-  /** Whether this is a bot or a webhook. */
-  readonly bot: boolean;
-}
-
 export interface ThreadModel extends RoomModel {
   readonly root: number;
   /** Whether there are replies after the loaded ones. `earlier` says the same about those between the root and the loaded ones. */
@@ -137,21 +127,8 @@ export interface OutageEntry {
 }
 
 /** The fields needed to display a message, shared by real messages, local echoes and failed posts. */
-export type DisplayedMessage = Pick<
-  MessageEvent,
-  | 'nick'
-  | 'nickNow'
-  | 'displayName'
-  | 'bot'
-  | 'text'
-  | 'action'
-  | 'notice'
-  | 'target'
-  | 'edited'
-  | 'deleted'
-  | 'file'
-  | 'mentions'
->;
+export type DisplayedMessage = Author &
+  Pick<MessageEvent, 'bot' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted' | 'file' | 'mentions'>;
 
 /** A post of the user that was refused, or whose outcome is unknown. */
 export interface FailedEntry extends DisplayedMessage {

@@ -1,12 +1,11 @@
 /** How events update one room or direct conversation. Pure. */
 
-import type { MemberRow } from '../../chat/features/membership';
 import { isConversation, nicksIn } from '../../chat/names';
 import { usualLevel } from '../../chat/notifications/notification-levels';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/log-events';
 import { eventText, shownText } from '../text/events';
-import type { Viewer } from '../text/relevance';
+import { subjectOf, type Viewer } from '../text/relevance';
 import { withoutEchoOf } from './echoes';
 import { List } from './list';
 import {
@@ -21,7 +20,7 @@ import {
   mapEntries,
   messagesBefore,
 } from './messages';
-import type { Person, RoomEntry, RoomModel } from './room-model';
+import type { RoomEntry, RoomModel } from './room-model';
 import { afterNewMessage, hasUnread, updateUnread } from './unread';
 
 /** The information about the user that a room needs to count unread messages and mentions. */
@@ -90,7 +89,7 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
 
 /** Applies an event other than a message, such as a join, a leave or a new topic. */
 export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
-  const isOwn = event.nick === viewer.nick;
+  const isOwn = subjectOf(event) === viewer.person;
   const isReplaced = (entry: RoomEntry) =>
     entry.type === 'room-event' && entry.event === 'topic' && entry.text !== '' && entry.position < event.position;
   const kept = event.event === 'topic' ? mapEntries(room, (one) => (isReplaced(one) ? undefined : one)) : room;
@@ -136,15 +135,11 @@ export function afterHistory(
   return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
 
-export function personOf({ name, online, away, moderator, bot }: MemberRow): Person {
-  return { nick: name, away: online && away !== '', offline: !online, moderator, bot };
-}
-
 /** The nicks that should get distinct colours, in the order in which colours are assigned. @param ownNick the user's nick */
 export function nicksOf({ name, people }: RoomModel, ownNick: string): readonly string[] {
   return isConversation(name)
     ? [ownNick, ...nicksIn(name)].sort()
-    : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
+    : people.slice(0, MAX_COLOURS).map((one) => one.name);
 }
 
 /** Whether older messages can be fetched. Always `none` once the room's first message is loaded. */
@@ -172,14 +167,6 @@ export function asPast(entry: RoomEntry): RoomEntry {
   const { time } = entry;
   if (entry.type === 'room-event') return { type: 'notice', text: eventText(entry), time };
   if (entry.type !== 'message') return entry;
-  const { nick, displayName, bot } = entry;
-  return {
-    type: 'past',
-    nick,
-    ...(displayName && { displayName }),
-    ...(bot && { bot }),
-    text: shownText(entry),
-    ...marksOf(kindOf(entry)),
-    time,
-  };
+  const { nick, fullName, ambiguous, bot = false } = entry;
+  return { type: 'past', nick, fullName, ambiguous, bot, text: shownText(entry), ...marksOf(kindOf(entry)), time };
 }

@@ -8,7 +8,7 @@ import { answerLines } from '../text/events';
 import { onLevels } from './attention';
 import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { isJoined, personOf } from './room';
+import { isJoined } from './room';
 import type { RoomModel } from './room-model';
 import { changeRooms, idOrName, notice, replaceRoom, requestedRoom } from './rooms';
 import { onSettings } from './settings';
@@ -19,7 +19,7 @@ const MAX_WATCHED_ROOMS = 8;
 /** Subscribes to the followed threads, listed pins, and the members of the rooms shown last and of the first, which usually has everybody. */
 export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   // These events come in floods, and change no subscription.
-  const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.nick !== model.nick;
+  const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.author !== model.person;
   if (cause?.type === 'message' || isOthersJoin) return noEffects(model);
   const { current, rooms, watchedRooms: before } = model;
   const [first = current] = rooms.values();
@@ -54,7 +54,7 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'names':
       // A dialog may still subscribe to a room from which the user was kicked.
       if (requestedRoom(model, event.args.room)?.isKicked) return model;
-      return inRoom(event.args.room, { people: event.rows.map(personOf), wasEntered: true });
+      return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':
       return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });
     case 'branding': {

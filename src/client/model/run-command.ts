@@ -20,6 +20,7 @@ import { eventText } from '../text/events';
 import { folded } from '../text/folding';
 import { linksIn } from '../text/links';
 import { copiedOf } from '../text/markdown';
+import { whoOf } from '../text/names';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, withoutFailed } from './echoes';
@@ -151,7 +152,11 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
       return andThen(runCommand(model, action.command), (next) =>
         // A change of a profile causes no event, so show the result.
         action.command.type === 'set-profile'
-          ? queryServer(next, { type: 'query', what: 'profiles', args: { nicks: [action.command.who || next.nick] } })
+          ? queryServer(next, {
+              type: 'query',
+              what: 'profile',
+              args: { nick: action.command.who || next.person || next.nick },
+            })
           : noEffects(next),
       );
     case 'commands':
@@ -253,7 +258,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
     effects.unshift(joinFirstRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
-  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, message, 'queued')));
+  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, whoOf(model), message, 'queued')));
   if (fold(name) === fold(model.current.name)) return { model: echoed, effects };
   // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
   const partner = name.slice(1);

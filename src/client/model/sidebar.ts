@@ -1,11 +1,11 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
 
-import { isConversation, nicksIn } from '../../chat/names';
+import { isConversation } from '../../chat/names';
 import type { WhichRoom } from '../../chat/rooms/address';
 import { type SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarRowsEvent } from '../session/events';
 import { changesText } from '../session/log-events';
-import { isIgnored, type Viewer } from '../text/relevance';
+import { ignoresAllIn, type Viewer } from '../text/relevance';
 import { type Effect, sendQuery } from './effects';
 import { firstLoggedEntry, isLoggedEntry, mapEntries, messagesBefore } from './messages';
 import type { ChatModel } from './model';
@@ -58,7 +58,7 @@ function withConversations(before: ChatModel, rows: readonly SidebarRow[]): Chat
   let free = MAX_CONVERSATIONS - roomsOf(model).filter(({ name }) => isConversation(name)).length;
   for (const row of rows.map(withCounts).toSorted((a, b) => Math.sign(b.unread) - Math.sign(a.unread))) {
     const room = roomOf(model, row);
-    const isUnwanted = row.closed || nicksIn(row.room).every((nick) => isIgnored(model.settings.ignored, { nick }));
+    const isUnwanted = row.closed || ignoresAllIn(model.settings.ignored, row.room);
     const isListed = row.unread > 0 || !isUnwanted;
     if (!room && ((isListed && free > 0) || isFavourite(model, { name: row.room }))) {
       model = openRoomOf(model, row);

@@ -123,7 +123,7 @@ export class Client {
   }
 
   /** Creates an invitation for a new device, and emits `invited` once it is committed. @param room the room to name in the link */
-  invite(invitation: Invitation, origin = NO_ORIGIN, room?: string): void {
+  invite({ person, ...invitation }: Invitation, origin = NO_ORIGIN, room?: string): void {
     const { machine, baseLink } = this.options;
     const { type: what } = invitation;
     this.invitationCount += 1;
@@ -131,11 +131,11 @@ export class Client {
     const code = newCode(what, machine);
     this.invitations.set(id, () => {
       // The user's nick is read only now, because until the session is open it is just the one that the client asks for.
-      const nick = 'nick' in invitation ? invitation.nick : this.state.nick;
+      const nick = invitation.nick ?? this.state.nick;
       const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
       return { type: 'invited', what, nick, code, ...form, id };
     });
-    this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
+    this.post({ ...invitation, ...(person && { nick: person }), code: hashOfCode(code) } as Command, id, origin.line);
   }
 
   /** Cancels an upload, or a post that has not been sent yet. */

@@ -8,6 +8,7 @@ import type { Attachment } from '../../chat/messages/attachments';
 import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
 import type { Range } from '../../chat/messages/search-words';
 import type { MentionDetails } from '../../chat/notifications/notified';
+import type { FullName } from '../../chat/people/display-names';
 import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
 import type { RoomRef } from '../../chat/rooms/address';
 import type { SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
@@ -46,7 +47,7 @@ export function idOf({ id, purpose }: Origin = NO_ORIGIN): Partial<Pick<Origin, 
 }
 
 /** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */
-export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails {
+export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, FullName {
   readonly type: 'message';
   /** The message's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
@@ -56,7 +57,7 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails {
   readonly nick: string;
   /** For a message from the history: the author's current nick, if it has changed. */
   readonly nickNow?: string;
-  /** The author's current display name, if they have one. It ends with ` (@nick)` if it looks like somebody else's. */
+  /** For programs: the author's `fullName`, followed by ` (@nick)` if it is `ambiguous`. */
   readonly displayName?: string | undefined;
   /** The author's numeric ID, stable across nick changes. Missing if the message was imported without an account. */
   readonly author?: number | undefined;

@@ -48,10 +48,10 @@ export class Identity {
   /** Whether a server has accepted this session, which means that the session is recorded in the log. */
   isOpened: boolean;
   private signer: DeviceKey;
-  /** The user's nick at the position read so far. It identifies the user's own events. */
+  /** The user's nick at the position read so far. IRC clients recognize their own events by it. */
   nick: string;
   /** The user's latest known nick, which may be ahead of the position read so far. */
-  private latestNick: string;
+  latestNick: string;
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
   private wasWelcomed = false;
@@ -134,13 +134,6 @@ export class Identity {
     if (this.signer !== this.options.signer && nick !== this.nick) this.options.onOtherNick?.(this.nick, nick);
     this.nick = nick;
     if (position >= this.welcomePosition) this.latestNick = nick;
-  }
-
-  /** Called when the client has caught up. @returns the previous nick, if it changed without an event that reported it */
-  onLive(): string | undefined {
-    const before = this.nick;
-    this.nick = this.latestNick;
-    return before === this.latestNick ? undefined : before;
   }
 
   /** Starts a new session for the same user. @param sameLog false if the cluster was restored or recreated */

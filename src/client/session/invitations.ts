@@ -3,7 +3,8 @@ import type { CommandOf } from '../../chat/commands';
 import { baseUrlOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
 
-type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
+/** If `person` is given, that number decides who is meant, and `nick` only labels the link. */
+type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> & { nick?: string; person?: number } : never;
 /** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
 export type Invitation = WithoutCode<
   CommandOf<

@@ -4,6 +4,7 @@ import type { MessageKind } from '../../chat/features/messages';
 import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind } from '../../chat/messages/event-kinds';
 import { rootOf } from '../../chat/messages/replies';
 import { isConversation } from '../../chat/names';
+import { displayNameOf, type FullName } from '../../chat/people/display-names';
 import type { WireEvent } from '../../protocol/wire/events';
 import type { MessageEvent, RoomEvent } from './events';
 
@@ -27,9 +28,10 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
     seq,
   };
   if (kind === 'message' && event.details === undefined && !target && !conversation && !nickNow) return message;
-  const details = decodeDetails(kind, event.details);
+  const details: FullName | undefined = decodeDetails(kind, event.details);
   const more = {
     ...details,
+    ...(details?.fullName && { displayName: displayNameOf(nickNow ?? nick, details) }),
     ...(target && { target }),
     ...(conversation && { conversation }),
     ...(nickNow && { nickNow }),

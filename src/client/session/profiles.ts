@@ -1,34 +1,33 @@
 /** Subscribes to the profiles of the people whom a view draws (ADR 57). So a client loads what it shows, however large the chat. */
 
 import type { Profile } from '../../chat/features/profiles';
+import type { PersonRef } from '../../chat/ids';
 import { fold } from '../../chat/names';
 import type { QueryCall } from '../../chat/queries';
+import { setBounded } from '../../lib/bounded-map';
 import type { Queries } from './queries';
 import type { RowStore } from './row-store';
 
 /** Each change gives a new object, so comparing two shows whether to draw again. */
 export interface ProfileLookup {
-  /** A person's profile; undefined while it loads, and null if they are gone or hidden. @param person their number, if known */
-  of(nick: string, person?: number): Profile | null | undefined;
+  /** A person's profile; undefined while it loads, and null if they are gone or hidden. */
+  of(who: PersonRef): Profile | null | undefined;
   /** The loaded profiles by case-folded nick. @param text also fetches those whose name or nick contains this text */
   search(text?: string): ReadonlyMap<string, Profile>;
 }
 
-/** Beyond this many people, those who were drawn longest ago are dropped. */
+/** How many profiles are kept up to date. If more people are drawn, each is subscribed to until their profile has arrived. */
 export const MAX_PEOPLE = 480;
 
-/** A person's number, or else their case-folded nick. */
-type Who = number | string;
-const callFor = (who: Who): QueryCall => ({
-  what: 'profile',
-  args: typeof who === 'number' ? { person: who } : { nick: who },
-});
+const callFor = (nick: PersonRef): QueryCall => ({ what: 'profile', args: { nick } });
 
 type Source = Pick<RowStore, 'subscribe'> & Pick<Queries, 'queryQuietly'> & { state: { rows: Pick<RowStore, 'get'> } };
 
 export class DrawnPeople {
-  private subscribed: readonly Who[] = [];
-  private readonly drawn = new Set<Who>();
+  private subscribed: readonly PersonRef[] = [];
+  private readonly drawn = new Set<PersonRef>();
+  /** The last profile that each subscription gave, also after it has ended. */
+  private readonly known = new Map<PersonRef, Profile | null>();
   private hasChanged = false;
   private searched = '';
   private found: readonly Profile[] = [];
@@ -47,15 +46,18 @@ export class DrawnPeople {
 
   private redraw(): void {
     this.hasChanged = false;
-    const rowsOf = (who: Who) => this.client.state.rows.get(callFor(who))?.rows as readonly Profile[] | undefined;
-    const loaded = [...this.found, ...this.subscribed.flatMap((who) => rowsOf(who) ?? [])];
+    for (const who of this.subscribed) {
+      const answer = this.client.state.rows.get(callFor(who));
+      if (answer) setBounded(this.known, who, (answer.rows[0] ?? null) as Profile | null);
+    }
+    const loaded = [...this.found, ...this.subscribed.flatMap((who) => this.known.get(who) ?? [])];
     const byNick = new Map(loaded.map((one) => [fold(one.nick), one]));
     this.draw({
-      of: (nick, person) => {
+      of: (given) => {
+        const who = typeof given === 'string' ? fold(given) : given;
         if (this.drawn.size === 0) this.timers.soon(() => this.subscribe());
-        this.drawn.add(person ?? fold(nick));
-        const rows = rowsOf(person ?? fold(nick));
-        return rows ? (rows[0] ?? null) : person ? undefined : byNick.get(fold(nick));
+        this.drawn.add(who);
+        return this.known.has(who) || typeof who === 'number' ? this.known.get(who) : byNick.get(who);
       },
       search: (text) => {
         if (text && text !== this.searched) this.timers.soon(() => text === this.searched && this.find(text));
@@ -66,11 +68,13 @@ export class DrawnPeople {
   }
 
   private subscribe(): void {
-    const all = new Set([...this.drawn, ...this.subscribed]);
-    const hasNew = all.size > this.subscribed.length;
+    const before = new Set(this.subscribed);
+    // Present subscriptions give way only to missing profiles, or drawn people would displace each other forever.
+    const rank = (who: PersonRef) => (!this.known.has(who) ? 0 : before.has(who) ? 1 : 2);
+    const drawn = [...this.drawn].sort((a, b) => rank(a) - rank(b));
     this.drawn.clear();
-    this.subscribed = [...all].slice(0, MAX_PEOPLE);
-    if (hasNew) this.client.subscribe(this, this.subscribed.map(callFor));
+    this.subscribed = [...new Set([...drawn, ...before])].slice(0, MAX_PEOPLE);
+    if (this.subscribed.some((who) => !before.has(who))) this.client.subscribe(this, this.subscribed.map(callFor));
   }
 
   private find(text: string): void {

@@ -94,7 +94,7 @@ export class Rooms {
     private readonly options: RoomsOptions,
     private readonly queries: Queries,
     private readonly out: EffectQueue,
-    private readonly identity: { readonly session: string; readonly nick: string },
+    private readonly identity: { readonly session: string; readonly nick: string; readonly person: number },
   ) {}
 
   /** The rooms that the person is in. */
@@ -269,8 +269,8 @@ export class Rooms {
   }
 
   private showSyntheticJoin({ room, roomId, position, index }: SyntheticJoin): void {
-    const { session, nick } = this.identity;
-    const entered = { event: 'join', text: '', time: this.time, session, again: true } as const;
+    const { session, nick, person: author } = this.identity;
+    const entered = { event: 'join', author, text: '', time: this.time, session, again: true } as const;
     const [former] = [...this.presentNames].find(([, name]) => name === room) ?? [];
     if (former) this.presentNames.delete(former);
     this.out.emit({ type: 'room-event', position, room, roomId, nick, index, ...entered, ...(former && { former }) });

@@ -89,9 +89,6 @@ function textsIn(command: Command): readonly string[] {
 }
 
 function namesIn(command: Command): readonly string[] {
-  const names: string[] = [];
-  if ('room' in command) names.push(nameIn(command.room));
-  if ('nick' in command) names.push(command.nick);
-  if ('who' in command) names.push(command.who);
-  return names;
+  const { room, nick, who }: Readonly<Record<string, unknown>> = command;
+  return [room, nick, who].filter((name) => typeof name === 'string');
 }

@@ -31,6 +31,7 @@ import { Erasures } from './erasures';
 import { idOf, isOtherLog, NO_ORIGIN, type Origin, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
+import { eventOf } from './log-events';
 import { MAY_MENTION, Mentions } from './mention-queries';
 import { Outages } from './outages';
 import { acksIn, Posts } from './posts';
@@ -709,8 +710,7 @@ export class ClientSession {
   /** Called when the client has caught up with the log. */
   private onLive(): void {
     this.servedBy = this.connection.server;
-    const before = this.identity.onLive();
-    if (before !== undefined) this.emitNick(before, this.reader.position);
+    if (this.nick !== this.identity.latestNick) this.onNewNick(this.identity.latestNick, this.reader.position);
     this.rooms.enter();
     this.outages.onPostsLost(this.posts.giveUpHidden((seq) => this.queries.onRemoved(seq)));
     this.outages.onSentAgain(this.posts.resolve());
@@ -729,7 +729,9 @@ export class ClientSession {
     // A user who is in no room gets no `nick` event. Detect the change from the nick on this session's own later events.
     const missedNickChange = event.session === identity.session && event.nick !== identity.nick && !isRenamed;
     if (missedNickChange) this.onNewNick(event.nick, event.position);
-    const isOwn = event.nick === identity.nick || isRenamed;
+    // The author of a kick is the moderator.
+    const kick = event.kind === 'kick' && eventOf(event);
+    const isOwn = (kick && 'person' in kick ? kick.person : event.author) === identity.person;
     if (isOwn && event.kind === 'nick') identity.onNick(event.text, event.position);
     const found = this.posts.onEvent(event, this.nowMs);
     if (found > 0) this.queries.onRemoved(found);
@@ -744,7 +746,7 @@ export class ClientSession {
   /** Handles presence updates: people who came online, went offline or marked themselves away. */
   private onPresence(presence: MessageOf<'presence'>): void {
     const { position, people } = presence;
-    const keyOf = ({ before, profile }: Presence) => profile?.person ?? before;
+    const keyOf = ({ person, nick, profile }: Presence) => (profile ? `profile ${person}` : person || nick);
     // A person can be listed twice only if one update spans several messages, so build the deduplication set only in that case.
     if (this.presence?.first.edition !== presence.edition) this.presence = { first: presence };
     else this.presence.reported ??= new Set(this.presence.first.people.map(keyOf));
@@ -760,32 +762,15 @@ export class ClientSession {
       // A user who is in no room gets no `nick` event, and learns of their nick change from this presence update.
       if (person === this.person && before === this.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
-      const renamed = before !== nick && { before };
-      const author = person || undefined;
-      this.out.emit({
-        type: 'room-event',
-        position,
-        nick,
-        author,
-        event,
-        text,
-        ...this.noRoom,
-        ...renamed,
-        ...outside,
-      });
+      const details = { ...this.noRoom, ...(before !== nick && { before }), ...outside };
+      this.out.emit({ type: 'room-event', position, nick, author: person || undefined, event, text, ...details });
     }
   }
 
-  private onNewNick(nick: string, position: number): void {
-    const before = this.identity.nick;
-    this.identity.onNick(nick, position);
-    this.emitNick(before, position);
-  }
-
   /** Emits a synthetic `nick` event for a change of the user's nick that no room event reported. */
-  private emitNick(before: string, position: number): void {
-    const { nick, person } = this.identity;
-    const author = person || undefined;
+  private onNewNick(nick: string, position: number): void {
+    const { nick: before, person: author } = this.identity;
+    this.identity.onNick(nick, position);
     this.out.emit({ type: 'room-event', position, nick: before, author, event: 'nick', text: nick, ...this.noRoom });
   }
 

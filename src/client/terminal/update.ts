@@ -179,7 +179,7 @@ function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
 function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   if (event.type === 'answer' && event.what === 'absent' && chat.outsiders)
-    return `Alt-V adds ${chat.outsiders.nicks.join(', ')}`;
+    return `Alt-V adds ${chat.outsiders.people.map(({ name }) => name).join(', ')}`;
   if (event.type === 'invited' && (event.link ?? event.token))
     return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
   return undefined;

@@ -27,7 +27,7 @@ import type {
 import { hasCodeBlock } from './code';
 import { clockOf, dateOf, dateTimeOf } from './dates';
 import { folded } from './folding';
-import { badgesFor, type Ignored, isIgnored, withoutIgnored } from './relevance';
+import { badgesFor, type Ignored, ignoresAllIn, isIgnored, withoutIgnored } from './relevance';
 import { sanitizeLine, sanitizeWithTabs } from './sanitize';
 
 /** The longest quotation, in UTF-16 units. */
@@ -258,7 +258,7 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
 
 /** Formats the inbox: unread direct conversations and threads, then the messages that notified the user. */
 export function inboxLines({ conversations, messages, threads }: InboxEvent, ignored: Ignored): readonly string[] {
-  const waiting = conversations.filter(({ room }) => !isIgnored(ignored, { nick: room.slice(1) }));
+  const waiting = conversations.filter(({ room }) => !ignoresAllIn(ignored, room));
   const rows = [
     ...waiting.map((one) => `${sanitizeLine(one.room)}: ${formatUnreadMessages(one)}`),
     ...threads.map(

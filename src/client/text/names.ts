@@ -9,26 +9,34 @@ import type { Span } from './markdown';
 
 type Profiles = ProfileLookup | undefined;
 
-/** Whoever has a nick now, or the author of a message. */
-export type Named = Pick<MessageEvent, 'nick' | 'nickNow' | 'author' | 'displayName'> & { readonly time?: number };
+/** A person's number, with the names to show until their profile arrives. The author of an imported message may have no number. */
+export type Author = Pick<MessageEvent, 'nick' | 'nickNow' | 'author' | 'fullName' | 'ambiguous'>;
+/** A text is a nick from a conversation's name or from the user's input, and stands for whoever has it now. */
+export type Named = Author | string;
 
-/** A message is matched by its author's number, because somebody else may have its nick. An imported one may have no author. */
-export function profileOf(
-  profiles: Profiles,
-  { nick, nickNow = nick, author, time }: Named,
-): Profile | null | undefined {
-  return time !== undefined && !author ? undefined : profiles?.of(nickNow, author);
+/** The person in a row of a query result, or the user of a model. */
+export function whoOf(row: { readonly person: number } & ({ nick: string } | { name: string })): Author {
+  return { nick: 'nick' in row ? row.nick : row.name, author: row.person };
+}
+
+/** The nick to display. An old message shows its author's current nick, because somebody else may have the old one now. */
+export function shownNick(who: Named): string {
+  return typeof who === 'string' ? who : (who.nickNow ?? who.nick);
+}
+
+export function profileOf(profiles: Profiles, who: Named): Profile | null | undefined {
+  const person = typeof who === 'string' ? who : who.author;
+  return person ? profiles?.of(person) : undefined;
 }
 
 /** A person's display name, or else their nick. The second part is the nick, if it must be shown because the name is ambiguous. */
 export function nameParts(profiles: Profiles, who: Named): readonly [name: string, nick: string | undefined] {
   const profile = profileOf(profiles, who);
   if (profile) return [profile.name || profile.nick, profile.displayName === profile.name ? undefined : profile.nick];
+  if (typeof who === 'string') return [who, undefined];
   // Somebody who is gone or hidden must not pass for the present holder of their nick.
-  if (profile === null) return [who.author && profiles?.of(who.nick) ? `_${who.nick}` : who.nick, undefined];
-  // Until the profile arrives, use the name that came with the message, in the form that programs get.
-  const [name, nick] = who.displayName?.split(' (@') ?? [];
-  return [name || (who.nickNow ?? who.nick), nick?.slice(0, -1)];
+  if (profile === null) return [profiles?.of(who.nick) ? `_${who.nick}` : who.nick, undefined];
+  return [who.fullName ?? shownNick(who), who.ambiguous ? shownNick(who) : undefined];
 }
 
 /** A person's name as plain text. An ambiguous name follows the nick, so that truncation cannot cut the nick off. */
@@ -38,7 +46,7 @@ export function nameOf(profiles: Profiles, who: Named): string {
 }
 
 export function namesOf(profiles: Profiles, nicks: readonly string[]): readonly string[] {
-  return nicks.map((nick) => nameOf(profiles, { nick }));
+  return nicks.map((nick) => nameOf(profiles, nick));
 }
 
 export function guestMark(profiles: Profiles, who: Named): string {

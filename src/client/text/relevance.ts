@@ -3,7 +3,7 @@
 import type { Badge } from '../../chat/feature';
 import type { OwnSettings } from '../../chat/features/settings';
 import { badgesOf, type MessageMarks } from '../../chat/messages/event-kinds';
-import { fold, isConversation } from '../../chat/names';
+import { fold, isConversation, nicksIn } from '../../chat/names';
 import type { Level } from '../../chat/notifications/notification-levels';
 import type { MessageEvent } from '../session/events';
 
@@ -13,15 +13,19 @@ export const NOTIFY_PAUSE_MS = 2000;
 /** The user who reads the messages. */
 export interface Viewer {
   readonly session: string;
-  readonly nick: string;
-  /** The user's numeric ID, if it is known. */
-  readonly person?: number;
+  /** The user's number; 0 until it is known. */
+  readonly person: number;
   readonly ignored: Ignored;
 }
 
-/** Whether the viewer posted the message. The nick decides only without an ID, because it may have changed hands. */
-export function isOwn({ session, nick, person }: Omit<Viewer, 'ignored'>, message: MessageEvent): boolean {
-  return message.session === session || (person && message.author ? message.author === person : message.nick === nick);
+/** Whether the viewer posted the message. */
+export function isOwn({ session, person }: Omit<Viewer, 'ignored'>, message: MessageEvent): boolean {
+  return message.session === session || message.author === person;
+}
+
+/** The number of the person whom an event's `nick` names. In a kick, for example, that is not its author. */
+export function subjectOf(event: Sender & { readonly person?: number }): number | undefined {
+  return event.person ?? event.author;
 }
 
 /** Whether the message is from somebody else whom the viewer does not ignore. */
@@ -49,11 +53,15 @@ export function notifies(message: MessageEvent, level: Level): boolean {
 /** The people whose messages are hidden. */
 export type Ignored = OwnSettings['ignored'];
 
-type Sender = Pick<MessageEvent, 'nick' | 'author'>;
+type Sender = Pick<MessageEvent, 'author'>;
 
-/** Compares people by number, which outlasts a change of nick. The nick counts only where no number is known. */
-export function isIgnored(ignored: Ignored, { nick, author }: Sender): boolean {
-  return ignored.some((one) => (author ? one.person === author : fold(one.nick) === fold(nick)));
+export function isIgnored(ignored: Ignored, { author }: Sender): boolean {
+  return ignored.some(({ person }) => person === author);
+}
+
+/** Whether the user ignores all the people after whom a conversation is named. */
+export function ignoresAllIn(ignored: Ignored, room: string): boolean {
+  return nicksIn(room).every((nick) => ignored.some((one) => fold(one.nick) === fold(nick)));
 }
 
 export function withoutIgnored<Message extends Sender>(

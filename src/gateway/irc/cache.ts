@@ -4,9 +4,9 @@
  */
 
 import { sha256 } from '#crypto';
-import type { PersonRow } from '../../chat/features/membership';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
+import type { Author } from '../../client/text/names';
 import { setBounded } from '../../lib/bounded-map';
 
 /** The details that an IRC client has given about its user. */
@@ -33,23 +33,11 @@ const MAX_READERS = 2000;
 /** For how many rooms per user MARKREAD timestamps are cached. */
 const MAX_READ_TIMES = 32;
 
-/** A person as a message or event identifies them. Nicks can change owners, so `author` is the stable identity. */
-export interface Who {
-  readonly nick: string;
-  /** The person's numeric ID. Absent for an imported message whose author has no account here. */
-  readonly author?: number | undefined;
-}
-
-/** The person in a row of a query result. */
-export function whoOf({ name, person }: Pick<PersonRow, 'name' | 'person'>): Who {
-  return { nick: name, author: person };
-}
-
 /**
  * A made-up IRC host name, so that real addresses are never shown. Each person has their own, because bots identify people by
  * host. It has only one dot, because bots ban the whole domain of a longer name.
  */
-export function hostOf({ nick, author }: Who): string {
+export function hostOf({ nick, author }: Author): string {
   return author ? `${author.toString(36)}.synod` : `old-${shortKey(nick).slice(0, 12)}.synod`;
 }
 
@@ -68,23 +56,23 @@ export class GatewayCache {
   /** The log position of the last reaction or edit delivered to a person, by user ID and room. */
   private readonly lastChanges = new Map<string, number>();
 
-  profileOf({ nick, author = 0 }: Who): Profile {
+  profileOf({ nick, author = 0 }: Author): Profile {
     const known = this.profiles.get(author);
     if (known) return known;
     const account = this.isAnonymous.get(author) === false ? nick : '';
     return { user: userName(nick), realName: nick, account, isInvisible: false, isBot: false };
   }
 
-  setAnonymous({ author }: Who, isAnonymous: boolean): void {
+  setAnonymous({ author }: Author, isAnonymous: boolean): void {
     if (author && this.isAnonymous.get(author) !== isAnonymous) setBounded(this.isAnonymous, author, isAnonymous);
   }
 
   /** The IRC source prefix of a person: `nick!user@host`. */
-  sourceOf(who: Who): string {
+  sourceOf(who: Author): string {
     return `${who.nick}!${this.profileOf(who).user}@${hostOf(who)}`;
   }
 
-  setProfile(who: Who, change: Partial<Profile>): void {
+  setProfile(who: Author, change: Partial<Profile>): void {
     if (who.author) setBounded(this.profiles, who.author, { ...this.profileOf(who), ...change });
   }
 
@@ -109,11 +97,11 @@ export class GatewayCache {
   }
 
   /** The log position of the last reaction or edit in a room that this gateway delivered to a person; 0 if unknown. */
-  lastChange({ author }: Who, room: string): number {
+  lastChange({ author }: Author, room: string): number {
     return this.lastChanges.get(`${author} ${room}`) ?? 0;
   }
 
-  setLastChange(who: Who, room: string, position: number): void {
+  setLastChange(who: Author, room: string, position: number): void {
     setBounded(this.lastChanges, `${who.author} ${room}`, Math.max(position, this.lastChange(who, room)));
   }
 

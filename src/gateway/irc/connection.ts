@@ -5,13 +5,14 @@
 
 import { fold } from '../../chat/names';
 import type { ChatSession } from '../../client/session/chat-session';
+import type { Author } from '../../client/text/names';
 import { RecentMessages } from '../../client/text/recent-messages';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { removeFrom } from '../../lib/multimap';
 import { type Handler, RESTARTING } from '../connections';
 import type { Output } from '../output';
-import type { GatewayCache, Who } from './cache';
+import type { GatewayCache } from './cache';
 import { CommandQueue } from './command-queue';
 import type { OpenBatch } from './commands/messages';
 import { showRoom } from './commands/rooms';
@@ -129,7 +130,7 @@ export class Connection implements Handler, Recipient {
     return this.isRegistered ? (this.chat?.nick ?? '') : this.registration.nick;
   }
 
-  get me(): Who {
+  get me(): Author {
     return { nick: this.nick, author: this.chat?.person || this.person };
   }
 
@@ -209,7 +210,7 @@ export class Connection implements Handler, Recipient {
     reply.begin();
     reply.send({
       tags: { time: timeText(time) },
-      ...lineOfJoin({ ...this.me, displayName: this.presence.ownName }, room, this),
+      ...lineOfJoin({ ...this.me, fullName: this.presence.ownName }, room, this),
     });
     onJoined?.();
   }

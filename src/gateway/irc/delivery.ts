@@ -5,7 +5,7 @@ import { MAX_WELCOME_CONVERSATIONS } from '../../chat/limits';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
-import { isIgnored } from '../../client/text/relevance';
+import { isIgnored, subjectOf } from '../../client/text/relevance';
 import { deferred } from '../../lib/deferred';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
@@ -149,7 +149,7 @@ export class Delivery {
       this.onSent(shared.event);
       return true;
     }
-    if (event.event !== 'join' || event.nick === connection.nick) return false;
+    if (event.event !== 'join') return false;
     gateway.cache.onRoomEvent(event);
     const { lines } = gateway.sharedLines.of(event, connection, linesOfEvent);
     // During a mass reconnect, let joins stay buffered, so that many are sent in one write.
@@ -225,7 +225,7 @@ export class Delivery {
     const { connection } = this;
     const { presence } = connection;
     const { event: kind, nick, room, text } = event;
-    const isAboutMe = nick === connection.nick || (kind === 'nick' && text === connection.nick);
+    const isAboutMe = subjectOf(event) === connection.person;
     connection.cache.onRoomEvent(event);
     if (room === '' && kind !== 'nick') return presence.onChange(event);
     // The channel of a group conversation is named after its other members, so a nick change renames it.

@@ -3,8 +3,8 @@
 import type { Profile } from '../../chat/features/profiles';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
+import type { Author } from '../../client/text/names';
 import { setBounded } from '../../lib/bounded-map';
-import type { Who } from './cache';
 import type { Connection } from './connection';
 import { RPL } from './numerics';
 
@@ -44,7 +44,7 @@ export class Presence {
     if (isOwn || !outside || this.follows(nick)) this.reportName({ nick, author: person }, name);
   }
 
-  reportName(who: Who, name: string, reply = this.connection.unlabeled): void {
+  reportName(who: Author, name: string, reply = this.connection.unlabeled): void {
     setBounded(this.names, who.author ?? 0, name, MAX_NAMES);
     reply.send({ source: this.connection.cache.sourceOf(who), command: 'SETNAME', params: [name || who.nick] });
   }
@@ -68,12 +68,12 @@ export class Presence {
     if (before !== undefined) return this.onNickChange(before, who);
     if (event === 'offline') this.reportOffline(nick);
     else if (this.monitored.has(fold(nick)) && !this.online.has(fold(nick))) return this.reportOnline(who);
-    if (nick === this.connection.nick || author === undefined || (outside && !this.follows(nick))) return;
+    if (author === this.connection.person || author === undefined || (outside && !this.follows(nick))) return;
     // Offline users stay in their rooms. IRC cannot express that, so they are shown as away.
     this.reportAway(who, { online: '', offline: 'offline', away: text }[event as 'online' | 'offline' | 'away']);
   }
 
-  onJoin(who: Who): void {
+  onJoin(who: Author): void {
     const { cache, byPerson } = this.connection.gateway;
     const away = cache.awayOf(who.author ?? 0);
     this.lastAway = '';
@@ -82,14 +82,14 @@ export class Presence {
   }
 
   /** Sends MONITOR updates for a nick change: the old nick is offline, and the new one is online. */
-  onNickChange(before: string, who: Who): void {
+  onNickChange(before: string, who: Author): void {
     const after = fold(who.nick);
     if (fold(before) === after) return;
     this.reportOffline(before);
     if (this.monitored.has(after) && !this.online.has(after)) this.reportOnline(who);
   }
 
-  reportOnline(who: Who, reply = this.connection.unlabeled): void {
+  reportOnline(who: Author, reply = this.connection.unlabeled): void {
     this.online.add(fold(who.nick));
     reply.numeric(RPL.MONONLINE, this.connection.cache.sourceOf(who));
   }
@@ -99,7 +99,7 @@ export class Presence {
   }
 
   /** @param text the away message; '' if the user is back */
-  private reportAway(who: Who, text: string): void {
+  private reportAway(who: Author, text: string): void {
     const { connection } = this;
     const away = `${who.nick} ${text}`;
     if (!connection.capabilities.has('away-notify') || (text !== '' && away === this.lastAway)) return;

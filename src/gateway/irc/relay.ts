@@ -5,9 +5,10 @@ import { fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';
+import type { Author } from '../../client/text/names';
 import type { RecentMessages } from '../../client/text/recent-messages';
 import { toDate } from '../../lib/format';
-import type { GatewayCache, Who } from './cache';
+import type { GatewayCache } from './cache';
 import { MAX_LINES } from './capabilities';
 import { idOfEvent, idOfMessage } from './ids';
 import { batchOf, bytesLeft, formatTags, type OutgoingMessage, parseTags } from './message';
@@ -16,7 +17,7 @@ import { splitLine } from './text';
 
 /** The IRC client for which lines are formatted. */
 export interface Recipient {
-  readonly me: Who;
+  readonly me: Author;
   readonly capabilities: ReadonlySet<string>;
   readonly cache: GatewayCache;
   /** The latest messages sent to this client. */
@@ -156,13 +157,9 @@ function linesIn(text: string, splits = ''): readonly Part[] {
 }
 
 /** The JOIN message for a person, with account and real name if the client has extended-join. */
-export function lineOfJoin(
-  who: Who & Pick<MessageEvent, 'displayName'>,
-  room: string,
-  { cache, capabilities }: Recipient,
-): OutgoingMessage {
+export function lineOfJoin(who: Author, room: string, { cache, capabilities }: Recipient): OutgoingMessage {
   const { account, realName } = cache.profileOf(who);
-  const more = capabilities.has('extended-join') ? [account || '*', who.displayName?.split(' (@')[0] || realName] : [];
+  const more = capabilities.has('extended-join') ? [account || '*', who.fullName || realName] : [];
   return { source: cache.sourceOf(who), command: 'JOIN', params: [targetOf(room), ...more] };
 }
 

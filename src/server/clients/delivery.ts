@@ -4,14 +4,13 @@
  */
 
 import { hasAccess, maySee, visibleAuthor } from '../../chat/access/visibility';
-import { displayNameOf } from '../../chat/features/profiles';
+import { fullNameOf } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/messages/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/messages/events';
 import { isConversation } from '../../chat/names';
 import { hasNotified, storedDetails } from '../../chat/notifications/notified';
 import { detailsFor, reasonFor } from '../../chat/notifications/notify';
-import type { Person } from '../../chat/people/people';
 import { wordsOf } from '../../chat/refusals';
 import type { ChatState } from '../../chat/state/state';
 import { pushTo } from '../../lib/multimap';
@@ -108,22 +107,12 @@ export function viewOf(
 ): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
   const stored = hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details;
-  const details = writer ? withDisplayName(run, stored, writer, chat) : stored;
+  // The history does not store display names (ADR 57).
+  const name = writer && (isPostedMessage(run) || run.kind === 'join') && fullNameOf(chat, writer);
+  const details = name ? JSON.stringify({ ...storedDetails({ details: stored }), ...name }) : stored;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target } = run;
   const roomId = chat.roomsByKey.get(run.room)?.id;
   return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, roomId };
-}
-
-/** Adds the author's current display name to the details of a message or a join. The history does not store it (ADR 57). */
-function withDisplayName(
-  run: EventRun,
-  details: string | undefined,
-  author: Person,
-  chat: ChatState,
-): string | undefined {
-  const isNamed = isPostedMessage(run) || (run.kind === 'join' && run.nick === author.nick);
-  const displayName = isNamed && displayNameOf(chat, author);
-  return displayName ? JSON.stringify({ ...storedDetails({ details }), displayName }) : details;
 }
 
 /** Like `viewOf`, but with the current names of the room and the author. For events read from the history. */

@@ -67,7 +67,7 @@ function BotList({ kind, room }: KindProps) {
 }
 
 /** For an admin who is about to remove somebody or recover their account: the webhooks and bots that would stop working. */
-export function AffectedBots({ owner }: { owner: string }) {
+export function AffectedBots({ owner }: { owner: number }) {
   const rows = useRows('owned-bots', { owner }).rows?.filter(({ hasToken }) => hasToken) ?? [];
   if (rows.length === 0) return null;
   return (
@@ -77,7 +77,7 @@ export function AffectedBots({ owner }: { owner: string }) {
         it first.
       </p>
       {rows.map((row) => (
-        <BotEntry key={row.name} kind={row.role} room={undefined} row={row} />
+        <BotEntry key={row.person} kind={row.role} room={undefined} row={row} />
       ))}
     </div>
   );
@@ -85,10 +85,10 @@ export function AffectedBots({ owner }: { owner: string }) {
 
 function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { requests, model } = useDialogContext().chat;
-  const { name: nick, owner, rooms, moreRooms, hasToken } = row;
+  const { name: nick, person, owner, isOwn, rooms, moreRooms, hasToken } = row;
   const { secret } = KINDS[kind];
   const mayEnter =
-    kind === 'bot' ? !model.current.people.some((one) => one.nick === nick) : rooms.length + moreRooms === 0;
+    kind === 'bot' ? !model.current.people.some((one) => one.person === person) : rooms.length + moreRooms === 0;
   const isAdmin = useDialogContext().me?.admin;
   return (
     <Entry
@@ -97,22 +97,22 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
       detail={facts(
         hasToken ? formatLastUse(row, model.time) : `Needs a new ${secret}`,
         `in ${formatRooms(row)}`,
-        owner !== model.nick && `owned by ${owner || 'nobody'}`,
+        !isOwn && `owned by ${owner || 'nobody'}`,
       )}
     >
-      {isAdmin && hasToken && owner !== model.nick && (
+      {isAdmin && hasToken && !isOwn && (
         <Button
           label="Take over"
           of={nick}
           confirmText={`You become the owner of ${nick}, and its ${secret} stays the same. Anyone who knows it can still use it.`}
-          action={() => requests.post({ type: 'take-over-bot', nick })}
+          action={() => requests.post({ type: 'take-over-bot', nick: person })}
         />
       )}
       {room !== undefined && mayEnter && (
         <Button
           label="Add to this room"
           of={nick}
-          action={() => requests.post({ type: 'invite-to-room', room, nick })}
+          action={() => requests.post({ type: 'invite-to-room', room, nick: person })}
         />
       )}
       <Button
@@ -120,16 +120,16 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         of={nick}
         confirmText={
           hasToken &&
-          `The ${secret} of ${nick} will stop working, and you will get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
+          `The ${secret} of ${nick} will stop working, and you will get a new one.${isOwn ? '' : ' You become its owner.'}`
         }
-        action={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
+        action={() => requests.invite({ type: `add-${kind}`, nick, person, room: '', renew: true })}
       />
       <Button
         label="Remove"
         of={nick}
         look="danger"
         confirmText={`The ${secret} of ${nick} will stop working, and it will be removed from its rooms. Its messages are kept.`}
-        action={() => requests.post({ type: 'remove-bot', nick })}
+        action={() => requests.post({ type: 'remove-bot', nick: person })}
       />
     </Entry>
   );

@@ -26,17 +26,17 @@ export const DIALOGS = {
 } as const;
 
 export type DialogName = keyof typeof DIALOGS;
-/** Identifies a dialog: one of `DIALOGS`, or the profile card of the person with this nick. */
-export type Dialog = DialogName | { readonly nick: string };
+/** Identifies a dialog: one of `DIALOGS`, or the profile card of the person with this number. */
+export type Dialog = DialogName | { readonly person: number };
 
 /** Whether the user is a guest. */
 export function isGuest({ model }: Chat): boolean {
-  return model.profiles?.of(model.nick)?.guest === true;
+  return model.profiles?.of(model.person)?.guest === true;
 }
 
 /** Whether to offer a dialog. The servers would refuse some people everything in it. */
 export function isOffered(chat: Chat, dialog: Dialog): boolean {
-  if (dialog === 'invite') return chat.model.profiles?.of(chat.model.nick)?.mayInvite === true;
+  if (dialog === 'invite') return chat.model.profiles?.of(chat.model.person)?.mayInvite === true;
   const forMembers: readonly Dialog[] = ['rooms', 'new-room', 'add-people', 'bots', 'locks'];
   return !(forMembers.includes(dialog) && isGuest(chat));
 }

@@ -74,10 +74,10 @@ export function Audit() {
     <>
       <Group hint="Only admins see this.">
         {!first && <p class="nothing">No admin actions yet.</p>}
-        {page.messages.toReversed().map(({ position, nick, text, time }) => (
+        {page.messages.toReversed().map(({ position, nick, author, text, time }) => (
           <Entry
             key={position}
-            picture={<Avatar nick={nick} />}
+            picture={<Avatar of={{ nick, author }} />}
             title={`${nick} ${text}`}
             detail={`${dateOf(time)} ${clockOf(time)}`}
           />

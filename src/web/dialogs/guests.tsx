@@ -1,5 +1,6 @@
 /** The controls for a guest's role and end date. */
 
+import type { RowOf } from '../../chat/queries';
 import { dateOf, endOfDay } from '../../client/text/dates';
 import { Field, SaveForm, Switch } from './controls';
 import { useDialogContext, useRows } from './queries';
@@ -13,7 +14,8 @@ export function LastDayField({ until }: { until?: number }) {
 }
 
 /** For admins: turns a member into a guest or back, and sets a guest's end date. */
-export function GuestAccess({ who, isGuest }: { who: string; isGuest: boolean }) {
+export function GuestAccess({ name, person: who, role }: RowOf<'account'>) {
+  const isGuest = role === 'guest';
   const { requests } = useDialogContext().chat;
   const [guest] = useRows('guests', isGuest ? { nick: who } : undefined).rows ?? [];
   const makeGuest = (until = 0) => requests.post({ type: 'make-guest', who, until });
@@ -23,8 +25,8 @@ export function GuestAccess({ who, isGuest }: { who: string; isGuest: boolean })
         title="Guest"
         detail={guest ? `Sees only these rooms: ${guest.rooms.join(', ') || 'none'}` : 'Sees only their own rooms'}
         value={isGuest}
-        confirmOn={`${who} keeps their rooms and direct messages, and will see no others.`}
-        confirmOff={`${who} will see everybody, and can read all public rooms.`}
+        confirmOn={`${name} keeps their rooms and direct messages, and will see no others.`}
+        confirmOff={`${name} will see everybody, and can read all public rooms.`}
         set={(on) => (on ? makeGuest() : requests.post({ type: 'role', who, role: 'member' }))}
       />
       {isGuest && guest && (

@@ -1,7 +1,6 @@
 /** The entry point of the settings and management dialogs. This module is loaded when the first dialog opens. */
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { RowOf } from '../../chat/queries';
 import type { InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
 import { Bots } from './bots';
@@ -47,10 +46,9 @@ const VIEWS = {
 
 export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   const [secret, setSecret] = useState<InvitedEvent>();
-  const [root, me] = [useRef<HTMLDivElement>(null), useRef<RowOf<'whois'>>(undefined)];
-  const answer = useSubscription(chat, { what: 'whois', args: { nick: chat.model.nick } });
-  // Keep the previous result if the query finds nobody, which can happen while the user's nick is changing.
-  if (answer?.what === 'whois') me.current = answer.rows[0] ?? me.current;
+  const root = useRef<HTMLDivElement>(null);
+  const answer = useSubscription(chat, { what: 'whois', args: { nick: chat.model.person } });
+  const me = answer?.what === 'whois' ? answer.rows[0] : undefined;
   useLayoutEffect(() => root.current?.parentElement?.scrollTo(0, 0), [secret]);
   // If the focused button is removed with its row, keep the focus inside the dialog.
   useLayoutEffect(() => {
@@ -64,11 +62,11 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   // Remount the dialog if the current room changes, so that a half-filled form or open prompt cannot act on the wrong room.
   const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
-    <DialogContext.Provider value={{ chat, me: me.current, onActionDone: setSecret }}>
+    <DialogContext.Provider value={{ chat, me, onActionDone: setSecret }}>
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}
-        {!secret && typeof dialog === 'object' && <Person key={key} nick={dialog.nick} />}
+        {!secret && typeof dialog === 'object' && <Person key={key} who={dialog.person} />}
       </div>
     </DialogContext.Provider>
   );

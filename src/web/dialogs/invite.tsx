@@ -70,9 +70,9 @@ export function Invite() {
         </Group>
       )}
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
-        {({ name: nick, by, until }) => (
+        {({ name: nick, person, by, until }) => (
           <Entry
-            picture={<Avatar nick={nick} />}
+            picture={<Avatar of={nick} />}
             title={nick}
             detail={facts(`Expires ${relative(until, model.time)}`, by !== model.nick && by && `created by ${by}`)}
           >
@@ -81,7 +81,7 @@ export function Invite() {
               of={nick}
               look="danger"
               confirmText={`The link for ${nick} will stop working.`}
-              action={() => requests.post({ type: 'uninvite', nick })}
+              action={() => requests.post({ type: 'uninvite', nick: person })}
             />
           </Entry>
         )}

@@ -3,9 +3,9 @@
 import type { ComponentChildren, RenderableProps } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
-import { personFilter } from '../../client/text/names';
+import { personFilter, profileOf } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { Profiles } from '../view/avatar';
+import { Avatar, Profiles } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
 import type { Dialog } from './catalog';
@@ -29,21 +29,22 @@ export function Group({ title, hint, children }: RenderableProps<{ title?: strin
 
 interface SummaryProps {
   readonly icon?: IconName;
-  /** Shown if there is no `icon`. Usually an avatar. */
+  /** Shown if there is no `icon`. A person's avatar is the default. */
   readonly picture?: ComponentChildren;
   readonly title: string;
-  /** Whether `title` is a nick. The person's name and job title are then shown with it. */
-  readonly isPerson?: boolean;
+  /** The number of the person whose nick is `title`. Their name and job title are shown with it. */
+  readonly person?: number;
   readonly tags?: readonly (string | false | undefined)[];
   readonly detail?: string | false | undefined;
 }
 
-export function Summary({ icon, picture, title, isPerson, tags = [], detail: given }: SummaryProps) {
-  const profile = useContext(Profiles)?.of(isPerson ? title : '');
+export function Summary({ icon, picture, title, person, tags = [], detail: given }: SummaryProps) {
+  const who = { nick: title, author: person };
+  const profile = profileOf(useContext(Profiles), who);
   const detail = [profile?.name && `@${title}`, profile?.title, given].filter(Boolean).join(' · ');
   return (
     <span class="what">
-      {icon ? <Tile icon={icon} /> : picture}
+      {icon ? <Tile icon={icon} /> : (picture ?? (person && <Avatar of={who} />))}
       <span>
         <span class="what-title">
           <bdi>{sanitizeLine(profile?.name || title)}</bdi>
@@ -84,7 +85,7 @@ export function DialogLink({ to, ...summary }: Partial<SummaryProps> & { to: Dia
   if (!isOffered(chat, to)) return null;
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
-      <Summary {...(typeof to === 'string' ? DIALOGS[to] : { title: to.nick })} {...summary} />
+      <Summary {...(typeof to === 'string' ? DIALOGS[to] : { title: '' })} {...summary} />
       <Icon name="next" />
     </button>
   );
@@ -132,7 +133,7 @@ interface ListProps<Row> extends Rows<Row> {
   children(row: Row): ComponentChildren;
 }
 
-export function List<Row extends { readonly name: string }>(props: ListProps<Row>) {
+export function List<Row extends { readonly name: string; readonly person?: number }>(props: ListProps<Row>) {
   const { rows, refusal, title, empty, filter, moreHint, hasMore, hint, first, children: draw } = props;
   const [typed, setTyped] = useState('');
   const [max, setMax] = useState(PAGE_ROWS);
@@ -157,7 +158,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
         {found.length > 0 && (
           <ul aria-label={title}>
             {found.slice(0, max).map((row) => (
-              <li key={row.name}>{draw(row)}</li>
+              <li key={row.person ?? row.name}>{draw(row)}</li>
             ))}
           </ul>
         )}

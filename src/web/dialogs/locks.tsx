@@ -2,6 +2,7 @@
 
 import { useMemo, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
+import { whoOf } from '../../client/text/names';
 import { pushTo } from '../../lib/multimap';
 import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
@@ -36,9 +37,9 @@ export function Locks() {
   const mayEnd = (claim: Claim) =>
     me !== undefined &&
     (me.admin ||
-      claim.nick === me.name ||
+      claim.person === me.person ||
       me.moderatorOf.includes(claim.room) ||
-      bots.some(({ name }) => name === claim.nick));
+      bots.some(({ person }) => person === claim.person));
   return (
     <>
       {me && (
@@ -57,7 +58,7 @@ export function Locks() {
         empty={part === '' ? 'Nobody holds a lock.' : 'Nobody holds a lock with that name.'}
       >
         {({ name, claims }) => {
-          const mayWait = me && !claims.some(({ nick, claim }) => nick === me.name && claim === '');
+          const mayWait = me && !claims.some(({ person, claim }) => person === me.person && claim === '');
           return (
             <>
               <Entry icon="key" title={name} tags={[claims.length > 1 && `${claims.length - 1} waiting`]}>
@@ -78,17 +79,17 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
   return (
     <ol class="queue">
       {claims.map((one, at) => {
-        const { name, nick, holds, since, leaseMs, claim, room, text } = one;
-        const isOwn = nick === model.nick && leaseMs === 0;
+        const { name, nick, person, holds, since, leaseMs, claim, room, text } = one;
+        const isOwn = person === model.person && leaseMs === 0;
         if (!isWhole && at >= FIRST_CLAIMS && !isOwn) return null;
-        const unlock = () => requests.post({ type: 'unlock', name, claim, nick });
+        const unlock = () => requests.post({ type: 'unlock', name, claim, nick: person });
         const loss = holds
           ? `will lose the lock ${name}, but may still be using what it protects`
           : `will be removed from the queue for ${name}`;
         return (
-          <li key={`${nick} ${since} ${claim}`}>
+          <li key={`${person} ${since} ${claim}`}>
             <Entry
-              picture={<Avatar nick={nick} size="small" />}
+              picture={<Avatar of={whoOf(one)} size="small" />}
               title={nick}
               tags={[holds ? 'holds it' : `waiting (${at})`, leaseMs > 0 && 'program']}
               detail={facts(text, relative(since, model.time), room && `#${room}`)}

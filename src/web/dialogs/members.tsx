@@ -4,7 +4,7 @@ import type { ComponentProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { idOrName } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
-import { Avatar } from '../view/avatar';
+import type { Person } from '../view/people';
 import { DialogButton } from './catalog';
 import { Button } from './controls';
 import { DialogLink, Entry, List, Placeholder } from './layout';
@@ -26,7 +26,7 @@ export function Members() {
     [members.rows],
   );
   if (!settings) return <Placeholder refusal={refusal} />;
-  const { name: room, mayModerate, muted } = settings;
+  const { name: room, mayModerate, muted, mutedIds } = settings;
   return (
     <>
       <div class="finder">
@@ -36,7 +36,7 @@ export function Members() {
         {mayAddMembers(settings) && <DialogButton chat={chat} to="add-people" class="primary" />}
       </div>
       <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member" ofPeople>
-        {(row) => <DialogLink to={{ nick: row.name }} {...personSummary(row)} />}
+        {(row) => <DialogLink to={{ person: row.person }} {...personSummary(row)} />}
       </List>
       {invited.length > 0 && (
         <List title="Invited, not in the room" rows={invited} filter="Find an invited person">
@@ -47,7 +47,7 @@ export function Members() {
                   label="Revoke"
                   of={row.name}
                   look="danger"
-                  action={() => requests.post({ type: 'kick', room, who: row.name, text: '' })}
+                  action={() => requests.post({ type: 'kick', room, who: row.person, text: '' })}
                 />
               )}
             </Entry>
@@ -55,13 +55,13 @@ export function Members() {
         </List>
       )}
       {muted.length > 0 && (
-        <List title="Muted here" rows={muted.map((name) => ({ name }))}>
-          {({ name: who }) => (
-            <Entry picture={<Avatar nick={who} />} title={who}>
+        <List title="Muted here" rows={muted.map((name, at) => ({ name, person: mutedIds[at] ?? 0 }))}>
+          {({ name, person: who }) => (
+            <Entry title={name} person={who}>
               {mayModerate && (
                 <Button
                   label="Unmute"
-                  of={who}
+                  of={name}
                   action={() => requests.post({ type: 'silence', room, who, on: false })}
                 />
               )}
@@ -78,27 +78,27 @@ export function AddPeople() {
   const { people } = chat.model.current;
   const { rows: [settings] = [], refusal } = useSettings();
   // Those who are added stay listed. Otherwise the next row would move under the pointer, and a double click would add them too.
-  const [inside] = useState(() => new Set(people.map(({ nick }) => nick)));
+  const [inside] = useState(() => new Set(people.map(({ person }) => person)));
   if (!settings) return <Placeholder refusal={refusal} />;
   if (!mayAddMembers(settings))
     return <Placeholder refusal="This room is private. Only its moderators can add people." />;
   return (
     <Directory
       beside={<DialogButton chat={chat} to="invite" label="Invite someone new" class="primary" />}
-      keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
+      keeps={({ person, state, bot }) => state !== 'removed' && !bot && !inside.has(person)}
     >
-      {(row) => <AddToRoom room={settings.name} nick={row.name} {...personSummary(row)} />}
+      {(row) => <AddToRoom room={settings.name} row={row} {...personSummary(row)} />}
     </Directory>
   );
 }
 
 /** An entry with a button that adds somebody to a room. The servers may only invite them instead. */
-export function AddToRoom({ room, nick, ...summary }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
+export function AddToRoom({ room, row, ...summary }: { room: string; row: Person } & ComponentProps<typeof Entry>) {
   const { requests, model } = useDialogContext().chat;
-  const isIn = model.current.people.some((one) => one.nick === nick);
+  const isIn = model.current.people.some((one) => one.person === row.person);
   const [isSent, setSent] = useState(false);
   const add = async () => {
-    const outcome = await requests.post({ type: 'add-to-room', room, nick });
+    const outcome = await requests.post({ type: 'add-to-room', room, nick: row.person });
     setSent(outcome.type === 'ack');
     return outcome;
   };
@@ -106,7 +106,7 @@ export function AddToRoom({ room, nick, ...summary }: { room: string; nick: stri
     <Entry {...summary}>
       <Button
         label={isIn ? 'Added ✓' : isSent ? 'Invited ✓' : 'Add'}
-        of={nick}
+        of={row.name}
         action={isIn || isSent ? async () => undefined : add}
       />
     </Entry>

@@ -3,9 +3,11 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
+import { whoOf } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
+import { presenceOf } from '../view/people';
 import { goTo as showRoom } from '../view/sidebar';
 import { DialogButton } from './catalog';
 import { formatPresence, roleOf } from './format';
@@ -18,9 +20,9 @@ const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'R
 
 /** The props of a person's list entry: avatar, nick, role and presence. */
 export function personSummary(row: RowOf<'names' | 'people'> & Partial<Listed>) {
-  const { name, online, away, state = 'active' } = row;
-  const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
-  return { picture, title: name, isPerson: true, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
+  const { name, person, state = 'active' } = row;
+  const picture = <Avatar of={whoOf(row)} bot={row.bot} presence={presenceOf(row)} />;
+  return { picture, title: name, person, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
 }
 
 /** Closes all dialogs, and shows a room or a conversation. */
@@ -62,7 +64,7 @@ export function People() {
   const { chat } = useDialogContext();
   return (
     <Directory beside={<DialogButton chat={chat} to="invite" label="Invite" class="primary" />}>
-      {(row) => <DialogLink to={{ nick: row.name }} {...personSummary(row)} />}
+      {(row) => <DialogLink to={{ person: row.person }} {...personSummary(row)} />}
     </Directory>
   );
 }

@@ -5,7 +5,6 @@ import { fold } from '../../chat/names';
 import { clockIn } from '../../chat/notifications/quiet-hours';
 import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
-import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
 import { DialogButton, isGuest } from './catalog';
 import { Button, Field, SaveForm, Switch } from './controls';
@@ -19,18 +18,18 @@ import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 import { SignOnOf } from './sign-on';
 
-export function Person({ nick: requested }: { nick: string }) {
+export function Person({ who }: { who: number }) {
   const { chat, me } = useDialogContext();
-  const { rows: [person] = [], refusal } = useRows('whois', { nick: requested });
-  const [account] = useRows('account', me?.admin ? { nick: requested } : undefined).rows ?? [];
+  const { rows: [person] = [], refusal } = useRows('whois', { nick: who });
+  const [account] = useRows('account', me?.admin ? { nick: who } : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
   if (nick === undefined) return <Placeholder refusal={refusal} />;
-  const isSelf = nick === chat.model.nick;
-  const zone = chat.model.profiles?.of(nick)?.timeZone ?? '';
+  const isSelf = who === chat.model.person;
+  const zone = person?.profile.timeZone ?? '';
   const localTime = clockIn(zone)?.format(chat.model.time);
   const shown = person
     ? personSummary({ ...person, ...(account && { state: account.state }) })
-    : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
+    : { person: who, title: nick, detail: 'Removed' };
   return (
     <>
       <DialogHeader {...shown}>
@@ -49,14 +48,14 @@ export function Person({ nick: requested }: { nick: string }) {
             <Switch
               title="Ignore"
               detail="Hides their messages on all your devices"
-              value={isIgnored(chat.model.settings.ignored, { nick })}
-              set={(on) => chat.requests.post({ type: 'ignore', nick, on })}
+              value={isIgnored(chat.model.settings.ignored, { author: who })}
+              set={(on) => chat.requests.post({ type: 'ignore', nick: who, on })}
             />
           )}
         </Group>
       )}
       {person && !isGuest(chat) && <InRoom person={person} isSelf={isSelf} />}
-      {account && person && !person.anonymous && !isSelf && <ProfileForm nick={nick} />}
+      {account && person && !person.anonymous && !isSelf && <ProfileForm profile={person.profile} />}
       {account && <Account account={account} isSelf={isSelf} />}
     </>
   );
@@ -67,12 +66,12 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   const { requests, model } = useDialogContext().chat;
   const [settings] = useSettings().rows ?? [];
   if (!settings) return null;
-  const [{ name: room, mayModerate, maySetModerator, muted }, who] = [settings, person.name];
+  const [{ name: room, mayModerate, maySetModerator, mutedIds }, { name, person: who }] = [settings, person];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
     if (person.bot || !mayAddMembers(settings)) return null;
     return (
       <Group title={`In #${room}`}>
-        <AddToRoom room={room} nick={who} title="Not in this room" />
+        <AddToRoom room={room} row={person} title="Not in this room" />
       </Group>
     );
   }
@@ -96,14 +95,14 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
           <Switch
             title="Muted here"
             detail="Can read, but not post"
-            value={muted.includes(who)}
+            value={mutedIds.includes(who)}
             set={(on) => requests.post({ type: 'silence', room, who, on })}
           />
           <Entry title="Remove from the room">
             <Button
               label="Kick"
               look="danger"
-              confirmText={`${who} will be removed from #${room}, with their bots and webhooks. ${comesBack}`}
+              confirmText={`${name} will be removed from #${room}, with their bots and webhooks. ${comesBack}`}
               hasReason
               action={({ reason }) => requests.post({ type: 'kick', room, who, text: reason })}
             />
@@ -120,11 +119,11 @@ const RECOVER = { title: 'Recover the account', detail: 'Signs out all their dev
 /** A person's account details and account actions. Shown only to admins. */
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
   const { requests, model } = useDialogContext().chat;
-  const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
+  const { name, person: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
   const [isPerson, isRemoved] = [role === 'member' || role === 'admin' || role === 'guest', state === 'removed'];
   const isProgram = role === 'bot' || role === 'webhook';
   const program = useRows('owned-bots', isProgram && inviter ? { owner: inviter } : undefined).rows?.find(
-    ({ name }) => name === who,
+    ({ person }) => person === who,
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
@@ -137,7 +136,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Remove"
               of="Photo"
-              confirmText={`The photo of ${who} will be deleted.`}
+              confirmText={`The photo of ${name} will be deleted.`}
               action={() => requests.post({ type: 'remove-photo', who })}
             />
           </Entry>
@@ -153,21 +152,21 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Revoke"
               look="danger"
-              confirmText={`The link for ${who} will stop working.`}
+              confirmText={`The link for ${name} will stop working.`}
               action={() => requests.post({ type: 'uninvite', nick: who })}
             />
           </Entry>
         )}
       </Group>
-      {isPerson && <SignOnOf who={who} />}
+      {isPerson && <SignOnOf {...account} />}
       <Group title="In the whole chat">
-        {isPerson && !isRemoved && role !== 'admin' && <GuestAccess who={who} isGuest={role === 'guest'} />}
+        {isPerson && !isRemoved && role !== 'admin' && <GuestAccess {...account} />}
         {isPerson && !isRemoved && role !== 'guest' && (
           <Switch
             title="Admin"
             detail="Can manage all people and rooms"
             value={role === 'admin'}
-            confirmOn={`${who} will be able to enter every room, and to remove or take over any account, including yours.`}
+            confirmOn={`${name} will be able to enter every room, and to remove or take over any account, including yours.`}
             confirmOff={isSelf ? 'Only another admin can make you one again.' : undefined}
             set={(on) => requests.post({ type: 'role', who, role: on ? 'admin' : 'member' })}
           />
@@ -196,7 +195,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
             <Button
               label={muted ? 'Unmute' : 'Mute'}
-              confirmText={muted ? undefined : `This will be announced in every room that ${who} is in.`}
+              confirmText={muted ? undefined : `This will be announced in every room that ${name} is in.`}
               hasReason
               action={({ reason }) => requests.post({ type: 'mute', who, on: !muted, text: reason })}
             />
@@ -206,7 +205,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           <Entry title="Release their locks" detail="Including locks held by their bots">
             <Button
               label="Release"
-              confirmText={`${who} will lose all locks and places in queues. Work that they started under a lock may still be running.`}
+              confirmText={`${name} will lose all locks and places in queues. Work that they started under a lock may still be running.`}
               action={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
             />
           </Entry>
@@ -216,10 +215,10 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Recover"
               confirmText={
-                devices.length > 0 && `All devices, passwords and tokens of ${who} will stop working immediately.`
+                devices.length > 0 && `All devices, passwords and tokens of ${name} will stop working immediately.`
               }
               details={affected}
-              action={() => requests.invite({ type: 'recover', nick: who })}
+              action={() => requests.invite({ type: 'recover', nick: name, person: who })}
             />
           </Entry>
         )}
@@ -228,7 +227,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Remove"
               look="danger"
-              confirmText={`${who} will be signed out immediately and removed from all rooms.`}
+              confirmText={`${name} will be signed out immediately and removed from all rooms.`}
               hasReason
               details={affected}
               action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}

@@ -14,7 +14,7 @@ export function PhotoEntry() {
   const { chat } = useDialogContext();
   return (
     <Entry title="Photo" detail="It is cropped to a square">
-      {chat.model.profiles?.of(chat.model.nick)?.photo && (
+      {chat.model.profiles?.of(chat.model.person)?.photo && (
         <Button label="Remove" of="Photo" action={() => chat.requests.post({ type: 'remove-photo', who: '' })} />
       )}
       <Button label="Choose" of="Photo" action={() => choosePicture(chat, 'photo')} />

@@ -1,33 +1,27 @@
 /** The dialogs for the user's own profile and notification settings. */
 
 import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
+import type { RowOf } from '../../chat/queries';
 import { formatPauseEnd } from '../../client/model/settings';
 import { localTimeZone } from '../../client/text/dates';
 import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
-import { Avatar } from '../view/avatar';
 import { canNotify } from '../view/bell';
 import { isGuest } from './catalog';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName } from './layout';
 import { PhotoEntry } from './pictures';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext } from './queries';
 
 export function Profile() {
   const { chat, me } = useDialogContext();
   const { requests, model } = chat;
-  const { nick } = model;
+  const { nick, person } = model;
   return (
     <>
-      <DialogHeader
-        picture={<Avatar nick={nick} />}
-        title={nick}
-        isPerson
-        tags={[me && roleOf(me)]}
-        detail={me && formatPresence(me)}
-      />
-      <ProfileForm nick={nick} />
+      <DialogHeader title={nick} person={person} tags={[me && roleOf(me)]} detail={me && formatPresence(me)} />
+      {me && <ProfileForm profile={me.profile} />}
       <Group>
         <PhotoEntry />
         {!isGuest(chat) && (
@@ -61,20 +55,13 @@ export function Profile() {
 }
 
 /** Edits the user's own profile or, for an admin, somebody else's. */
-export function ProfileForm({ nick }: { nick: string }) {
+export function ProfileForm({ profile }: { profile: RowOf<'profile'> }) {
   const { requests, model } = useDialogContext().chat;
-  const [profile] = useRows('profiles', { nicks: [nick] }).rows ?? [];
-  const zone = profile?.timeZone || (nick === model.nick ? localTimeZone() : '');
+  const who = profile.person;
+  const zone = profile.timeZone || (who === model.person ? localTimeZone() : '');
   const save = (value: (name: string) => string) =>
-    requests.post({
-      type: 'set-profile',
-      who: nick,
-      name: value('name'),
-      title: value('title'),
-      timeZone: value('zone'),
-    });
+    requests.post({ type: 'set-profile', who, name: value('name'), title: value('title'), timeZone: value('zone') });
   const input = { maxLength: MAX_PROFILE_UNITS, autocapitalize: 'words' } as const;
-  if (!profile) return null;
   return (
     <Group>
       <SaveForm of="Profile" action={save}>
@@ -145,9 +132,13 @@ export function Notifications() {
         </Form>
       </Group>
       <Group title="People you ignore" hint="Their messages are hidden on all your devices. They are not told.">
-        {ignored.map(({ nick }) => (
-          <Entry key={nick} picture={<Avatar nick={nick} />} title={nick} isPerson>
-            <Button label="Stop ignoring" of={nick} action={() => requests.post({ type: 'ignore', nick, on: false })} />
+        {ignored.map(({ nick, person }) => (
+          <Entry key={person} title={nick} person={person}>
+            <Button
+              label="Stop ignoring"
+              of={nick}
+              action={() => requests.post({ type: 'ignore', nick: person, on: false })}
+            />
           </Entry>
         ))}
         {ignored.length === 0 && <p class="nothing">To ignore somebody, click their name.</p>}

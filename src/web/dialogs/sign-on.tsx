@@ -38,7 +38,7 @@ export function OwnSignOn() {
 }
 
 /** For admins: a person's link and e-mail address. */
-export function SignOnOf({ who }: { who: string }) {
+export function SignOnOf({ name, person: who }: RowOf<'account'>) {
   const { requests, model } = useDialogContext().chat;
   const [row] = useRows('sign-on', { nick: who }).rows ?? [];
   if (!row || (!row.issuer && !row.email && row.status === 'not linked')) return null;
@@ -52,7 +52,7 @@ export function SignOnOf({ who }: { who: string }) {
           <Button
             label="Unlink"
             look="danger"
-            confirmText={`The identity provider will no longer sign ${who} in, or end their access.`}
+            confirmText={`The identity provider will no longer sign ${name} in, or end their access.`}
             action={() => requests.post({ type: 'unlink-identity', who })}
           />
         )}

@@ -199,12 +199,12 @@ function statusOf({ connection, troubleSince = 0, time, connecting, current }: C
 /** The banner shown when the user has mentioned people who are not in the room. */
 function Outsiders({ chat }: { chat: Chat }) {
   if (!chat.model.outsiders) return null;
-  const { room, nicks } = chat.model.outsiders;
+  const { room, people } = chat.model.outsiders;
   return (
     <div class="banner prompt" role="alert">
       <p>
         Not notified, because they are not in <bdi>{sanitize(roomLabel(room))}</bdi>:{' '}
-        <bdi>{sanitize(nicks.join(', '))}</bdi>
+        <bdi>{sanitize(people.map(({ name }) => name).join(', '))}</bdi>
       </p>
       <button type="button" onClick={() => chat.act(addOutsiders)}>
         Add them

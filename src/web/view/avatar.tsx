@@ -4,7 +4,7 @@ import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { ProfileLookup } from '../../client/session/profiles';
 import { colourNumber } from '../../client/text/events';
-import { type Named, nameParts, profileOf } from '../../client/text/names';
+import { type Named, nameParts, profileOf, shownNick } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import { Icon } from './icon';
 
@@ -31,10 +31,8 @@ export const Nicks = createContext('');
 export const Profiles = createContext<ProfileLookup | undefined>(undefined);
 
 interface PersonProps {
-  readonly nick: string;
+  readonly of: Named;
   readonly bot?: boolean | undefined;
-  /** The message that the person wrote. */
-  readonly of?: Named | undefined;
 }
 
 interface AvatarProps extends PersonProps {
@@ -44,7 +42,7 @@ interface AvatarProps extends PersonProps {
 }
 
 /** An avatar is decorative and hidden from screen readers, so always render the nick next to it. */
-export function Avatar({ nick, of = { nick }, bot, presence, size }: AvatarProps) {
+export function Avatar({ of, bot, presence, size }: AvatarProps) {
   const nicks = useContext(Nicks);
   const profiles = useContext(Profiles);
   const photo = profileOf(profiles, of)?.photo;
@@ -54,7 +52,7 @@ export function Avatar({ nick, of = { nick }, bot, presence, size }: AvatarProps
       style={
         photo
           ? { background: `var(--edge) url(files/photos/${photo}) center / cover` }
-          : COLOURS[colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS.length)]
+          : COLOURS[colourNumber(shownNick(of), nicks ? nicks.split(',') : [], COLOURS.length)]
       }
       data-initials={bot || photo ? undefined : initialsOf(nameParts(profiles, of)[0])}
       aria-hidden="true"
@@ -71,7 +69,7 @@ function initialsOf(nick: string): string {
 }
 
 /** A person's name, with their username if the name is ambiguous, and a tag for a bot or guest. */
-export function Nick({ nick, of = { nick }, bot }: PersonProps) {
+export function Nick({ of, bot }: PersonProps) {
   const profiles = useContext(Profiles);
   const [name, username] = nameParts(profiles, of);
   const tag = bot ? 'bot' : profileOf(profiles, of)?.guest && 'guest';

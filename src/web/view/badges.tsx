@@ -93,7 +93,7 @@ export function Badges({ chat, message, pane }: Props) {
           onClick={() => showThread(chat, message)}
         >
           {repliers.map((one, at) => (
-            <Avatar key={at} nick={one.nick} of={one} size="small" />
+            <Avatar key={at} of={one} size="small" />
           ))}
           {replies.label}{' '}
           <small>

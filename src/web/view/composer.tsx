@@ -269,7 +269,7 @@ function Completions({ menu, onChoose }: { menu: Menu; onChoose: (at: number) =>
             onMouseDown={keepFocus}
             onClick={() => onChoose(first + at)}
           >
-            {text.startsWith('@') && <Avatar nick={text.slice(1)} size="small" />}
+            {text.startsWith('@') && <Avatar of={text.slice(1)} size="small" />}
             <bdi>{text}</bdi> <small class="truncated">{note}</small>
           </button>
         </li>

@@ -20,6 +20,7 @@ export function Header({ chat }: { chat: Chat }) {
   const isRoom = name !== NO_ROOM && !isConversation(name);
   const nick = isConversation(name) && !isGroup(name) ? name.slice(1) : undefined;
   const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
+  const person = nick && model.profiles?.of(nick)?.person;
   const title =
     name === NO_ROOM ? chatName(chat.model) : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
   const leave = () => chat.post({ type: 'leave', room: name, text: '' });
@@ -28,8 +29,8 @@ export function Header({ chat }: { chat: Chat }) {
       {screenSize() === 'narrow' && <SidebarButton chat={chat} />}
       <div class="title">
         <h1>
-          {isRoom || nick ? (
-            <button type="button" onClick={() => chat.show(nick ? { nick } : 'room')}>
+          {isRoom || person ? (
+            <button type="button" onClick={() => chat.show(person ? { person } : 'room')}>
               {title}
               <Icon name="next" />
             </button>

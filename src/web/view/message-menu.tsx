@@ -2,11 +2,11 @@
 
 import { linkTo } from '../../client/commands/history-location';
 import { answeredBy } from '../../client/model/message-changes';
-import { shownNick } from '../../client/model/messages';
 import { openThread } from '../../client/model/thread';
 import type { MessageEvent } from '../../client/session/events';
 import { quotation } from '../../client/text/events';
 import { copiedOf } from '../../client/text/markdown';
+import { shownNick } from '../../client/text/names';
 import { badgesFor } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
@@ -114,7 +114,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
   const [exists, isOwn] = [!message.deleted, message.author === person];
   // The room's moderators may also delete other people's messages.
-  const mayDelete = isOwn || current.people.some((one) => one.moderator && one.nick === nick);
+  const mayDelete = isOwn || current.people.some((one) => one.moderator && one.person === person);
   const mayPin = !current.row?.repliesOnly;
   // The room's read marker does not cover the replies that stay in a thread.
   const isInRoom = answeredBy(current, { target: message.index }) && !message.threadOnly;
@@ -131,7 +131,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
   if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
   add('link', 'Copy link', () => chat.copy(link));
-  if (!isOwn) add('person', `About ${author}`, () => chat.show({ nick: author }));
+  if (!isOwn) add('person', `About ${author}`, () => chat.show({ person: message.author ?? 0 }));
   const confirmDelete = () => chat.navigation.open({ type: 'delete', message });
   if (exists && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });
   return choices;

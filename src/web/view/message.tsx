@@ -6,7 +6,6 @@ import { linkTo } from '../../client/commands/history-location';
 import { withoutFailed } from '../../client/model/echoes';
 import { noEffects } from '../../client/model/effects';
 import { answeredBy } from '../../client/model/message-changes';
-import { shownNick } from '../../client/model/messages';
 import type { DisplayedMessage, Echo, FailedEntry, PastEntry, RoomEntry } from '../../client/model/room-model';
 import { changeCurrent } from '../../client/model/rooms';
 import type { MessageEvent } from '../../client/session/events';
@@ -14,8 +13,8 @@ import { clockOf, formatDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
-import { nameOf, profileOf } from '../../client/text/names';
-import { type Ignored, isIgnored } from '../../client/text/relevance';
+import { nameOf, profileOf, shownNick } from '../../client/text/names';
+import { type Ignored, isIgnored, subjectOf } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
@@ -93,7 +92,8 @@ export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry
     !('type' in one) || one.type === 'message' || one.type === 'past';
   if (!before || !isMessage(before) || !isMessage(entry)) return false;
   const isSoon = !('time' in before) || time - before.time < GROUP_MS;
-  return isSoon && shownNick(before) === shownNick(entry) && before.bot === entry.bot && before.target === entry.target;
+  const isSameAuthor = (before.author ?? before.nick) === (entry.author ?? entry.nick);
+  return isSoon && isSameAuthor && before.bot === entry.bot && before.target === entry.target;
 }
 
 /** The local echo of the user's own message, with a clock icon until it is committed. Other messages have no status icon. */
@@ -152,30 +152,24 @@ function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'pa
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
-  // In some events, such as a kick, the author is not the person whom `nick` names.
-  const profiles = useContext(Profiles);
-  const actor = entry.type === 'room-event' ? profileOf(profiles, entry) : undefined;
+  const author = entry.type === 'room-event' ? subjectOf(entry) : undefined;
+  // A sentence such as "bob is now called rob" keeps the nick of its time.
+  const isCurrent = profileOf(useContext(Profiles), { nick, author })?.nick === nick;
   return (
     <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
-      <Nick nick={nick} of={{ nick, time: entry.time, author: actor?.nick === nick ? actor.person : undefined }} />
+      <Nick of={{ nick, author: isCurrent ? author : undefined }} />
       {withLinks(text.slice(nick.length))}
     </p>
   );
 }
 
 function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessage; time?: VNode }) {
-  const nick = shownNick(message);
   return (
     <div class="head">
-      <button
-        type="button"
-        class="author"
-        tabIndex={-1}
-        onClick={() => chat.show({ nick: profileOf(chat.model.profiles, message)?.nick ?? nick })}
-      >
-        <Avatar nick={nick} of={message} bot={message.bot} />
-        <Nick nick={nick} of={message} bot={message.bot} />
+      <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ person: message.author ?? 0 })}>
+        <Avatar of={message} bot={message.bot} />
+        <Nick of={message} bot={message.bot} />
       </button>{' '}
       {time}
     </div>
@@ -189,7 +183,7 @@ function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onCli
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
       <span class="truncated">
-        <Nick nick={nick} of={isKnown ? answered : undefined} />{' '}
+        <Nick of={isKnown ? answered : ''} />{' '}
         <bdi>
           {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
         </bdi>

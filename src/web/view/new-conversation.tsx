@@ -2,26 +2,28 @@
 
 import { useState } from 'preact/hooks';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
-import { namesOf, personFilter } from '../../client/text/names';
+import { namesOf, personFilter, whoOf } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
 import { Filter } from './filter';
 import { Modal } from './modal';
-import { presenceOf, usePeople } from './people';
+import { type Person, presenceOf, usePeople } from './people';
 import { goTo } from './sidebar';
 
 const MAX_SHOWN = 50;
 
 export function NewConversation({ chat }: { chat: Chat }) {
   const [typed, setTyped] = useState('');
-  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [chosen, setChosen] = useState<readonly Person[]>([]);
   const name = typed.trim().replace(/^@/, '');
   const matches = personFilter(chat.model.profiles, name);
-  const found = usePeople(chat, name).filter(({ nick }) => matches(nick));
+  const found = usePeople(chat, name).filter((one) => matches(one.name));
+  const chosenNicks = chosen.map((one) => chat.model.profiles?.of(one.person)?.nick ?? one.name);
   // Fall back to the typed name, because the servers may not have responded yet.
-  const nicks = chosen.length > 0 || name === '' ? chosen : [found[0]?.nick ?? name];
-  const toggle = (nick: string) =>
-    setChosen(chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick]);
+  const nicks = chosen.length > 0 || name === '' ? chosenNicks : [found[0]?.name ?? name];
+  const isChosen = ({ person }: Person) => chosen.some((one) => one.person === person);
+  const toggle = (row: Person) =>
+    setChosen(isChosen(row) ? chosen.filter((one) => one.person !== row.person) : [...chosen, row]);
   const onSubmit = (event: Event) => {
     event.preventDefault();
     goTo(chat, `@${nicks.join()}`);
@@ -33,17 +35,17 @@ export function NewConversation({ chat }: { chat: Chat }) {
         <div class="people">
           {found.length === 0 && <p class="empty">{name ? 'Nobody has that name.' : 'Nobody else is here yet.'}</p>}
           {found.slice(0, MAX_SHOWN).map((person) => (
-            <label key={person.nick} class="item">
-              <Avatar nick={person.nick} bot={person.bot} presence={presenceOf(person)} />
+            <label key={person.person} class="item">
+              <Avatar of={whoOf(person)} bot={person.bot} presence={presenceOf(person)} />
               <span>
-                <Nick nick={person.nick} bot={person.bot} />{' '}
-                <small>{person.offline ? !person.bot && 'offline' : person.away && 'away'}</small>
+                <Nick of={whoOf(person)} bot={person.bot} />{' '}
+                <small>{!person.online ? !person.bot && 'offline' : person.away && 'away'}</small>
               </span>
               <input
                 type="checkbox"
-                checked={chosen.includes(person.nick)}
-                disabled={chosen.length + 1 >= MAX_IN_CONVERSATION && !chosen.includes(person.nick)}
-                onChange={() => toggle(person.nick)}
+                checked={isChosen(person)}
+                disabled={chosen.length + 1 >= MAX_IN_CONVERSATION && !isChosen(person)}
+                onChange={() => toggle(person)}
               />
             </label>
           ))}

@@ -3,7 +3,6 @@
 import type { ComponentChildren } from 'preact';
 import { formatUnreadReplies } from '../../chat/messages/replies';
 import { openItem } from '../../client/model/attention';
-import { shownNick } from '../../client/model/messages';
 import { findRoom } from '../../client/model/rooms';
 import type { ListedMessage } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
@@ -80,7 +79,7 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
 export function MessageCard(props: { chat: Chat; message: ListedMessage; newReplies?: number }) {
   const { chat, message, newReplies } = props;
   const { model, navigation } = chat;
-  const [nick, room] = [shownNick(message), findRoom(model, message.room)];
+  const room = findRoom(model, message.room);
   const parts = plainOf(foundParts(message).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
     if (room && (newReplies || message.threadOnly)) return showThread(chat, message, room.name);
@@ -106,9 +105,9 @@ export function MessageCard(props: { chat: Chat; message: ListedMessage; newRepl
           {message.unread && <b class="count notifying">new</b>}
           {dayOf(message.time, model.time, 'short')}, {clockOf(message.time)}
         </small>
-        <Avatar nick={nick} of={message} bot={message.bot} />
+        <Avatar of={message} bot={message.bot} />
         <span>
-          <Nick nick={nick} of={message} bot={message.bot} />
+          <Nick of={message} bot={message.bot} />
         </span>
         <bdi>{parts.map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
       </button>

@@ -16,11 +16,11 @@ interface Props {
 export function RoomName({ name, isPrivate, presence }: Props) {
   const nicks = isConversation(name) ? nicksIn(name) : undefined;
   const profiles = useContext(Profiles);
-  const names = nicks?.map((nick) => nameOf(profiles, { nick }) + guestMark(profiles, { nick }));
+  const names = nicks?.map((nick) => nameOf(profiles, nick) + guestMark(profiles, nick));
   return (
     <span class="room-name">
       {nicks?.length === 1 ? (
-        <Avatar nick={nicks[0] as string} size="small" presence={presence} />
+        <Avatar of={nicks[0] as string} size="small" presence={presence} />
       ) : (
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}

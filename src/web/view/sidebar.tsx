@@ -121,11 +121,11 @@ export function Sidebar({ chat }: { chat: Chat }) {
         <DialogButton chat={chat} to="invite" class="item muted" />
         <button type="button" class="item" onClick={showSettings}>
           <Avatar
-            nick={model.nick}
+            of={model.nick}
             presence={model.connection.state === 'online' ? presenceOf(findPerson(model, model.nick)) : undefined}
           />
           <span>
-            <Nick nick={model.nick} />
+            <Nick of={model.nick} />
           </span>
           <Icon name="settings" label="Settings" />
         </button>

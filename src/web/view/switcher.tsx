@@ -7,7 +7,6 @@ import { queryOf } from '../../chat/queries';
 import { countsOf } from '../../client/model/attention';
 import { joinableNames, searchRooms } from '../../client/model/completion';
 import { markEverythingRead } from '../../client/model/read-markers';
-import type { Person } from '../../client/model/room-model';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';
@@ -19,7 +18,7 @@ import { Icon } from './icon';
 import type { Choice } from './menu';
 import { Modal } from './modal';
 import { showPanel } from './panel';
-import { presenceOf, usePeople } from './people';
+import { type Person, presenceOf, usePeople } from './people';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms, settingsOf } from './sidebar';
 import { useAnswer } from './use-answer';
@@ -147,8 +146,8 @@ function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string
     .toSorted((a, b) => rank(a) - rank(b))
     .map((room) => roomTarget(chat, { name: room.name, isPrivate: room.isPrivate }, <Count {...countsOf(room)} />));
   const people = known
-    .filter(({ nick }) => !findRoom(model, `@${nick}`))
-    .map((person) => roomTarget(chat, { name: `@${person.nick}`, presence: presenceOf(person) }));
+    .filter(({ name }) => !findRoom(model, `@${name}`))
+    .map((person) => roomTarget(chat, { name: `@${person.name}`, presence: presenceOf(person) }));
   const others = rooms
     .filter((name) => !findRoom(model, name))
     .map((name) => roomTarget(chat, { name }, <small>Join</small>));

@@ -2,7 +2,6 @@
 
 import { useRef, useState } from 'preact/hooks';
 import type { Attachment } from '../../chat/messages/attachments';
-import { shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { isIgnored } from '../../client/text/relevance';
@@ -43,15 +42,14 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
 
   const { url = '', name, bytes } = message.file as Attachment;
   const { href, ...saving } = downloadLink(url);
-  const nick = shownNick(message);
   return (
     <Modal chat={chat} class="viewer" title={name} isBare>
       {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events that bubble up from the buttons inside */}
       <div onKeyDown={({ key }) => isZoomed || show({ ArrowLeft: previous, ArrowRight: next }[key])}>
         <div class="bar">
-          <Avatar nick={nick} of={message} bot={message.bot} />
+          <Avatar of={message} bot={message.bot} />
           <p>
-            <Nick nick={nick} of={message} bot={message.bot} />
+            <Nick of={message} bot={message.bot} />
             <small>
               {dayOf(message.time, chat.model.time, 'short')}, {clockOf(message.time)} · <bdi>{name}</bdi> ·{' '}
               {formatBytes(bytes)}

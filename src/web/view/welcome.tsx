@@ -25,9 +25,9 @@ export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) 
       </p>
       {nick && (
         <p class="invited">
-          <Avatar nick={nick} />
+          <Avatar of={nick} />
           <span>
-            Join as <Nick nick={nick} />
+            Join as <Nick of={nick} />
           </span>
         </p>
       )}

@@ -90,8 +90,8 @@ describe('a message', () => {
 test('a UI that hides hints gets notices without commands to type, and errors without a label', () => {
   const absent = { room: 'Lobby', away: '', private: false };
   const rows = [
-    { ...absent, name: 'carol', why: 'outside' },
-    { ...absent, name: 'bob', why: 'offline' },
+    { ...absent, name: 'carol', person: 3, why: 'outside' },
+    { ...absent, name: 'bob', person: 2, why: 'offline' },
   ] as const;
   const events: readonly ClientEvent[] = [
     roomEvent({ room: 'ops', nick: 'alice', author: 1, event: 'join' }),

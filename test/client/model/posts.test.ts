@@ -45,7 +45,7 @@ describe('a pending post', () => {
   test('is shown at once, then confirmed, then replaced by its message', () => {
     const client = TestClient.online().enter('hi');
     expect(client.effects()).toEqual([post]);
-    const echo = { id: '1', nick: 'alice', text: 'hi', state: 'queued', position: 0 };
+    const echo = { id: '1', nick: 'alice', author: 1, text: 'hi', state: 'queued', position: 0 };
     expect(room(client).echoes).toEqual([echo]);
     client.hear({ type: 'sent', posts: [{ id: '1' }] });
     expect(room(client).echoes).toEqual([{ ...echo, state: 'sent' }]);
@@ -90,6 +90,7 @@ describe('a pending post', () => {
     expect(room(client).echoes).toMatchObject([{ id: '2' }]);
     const failed = {
       type: 'failed',
+      author: 1,
       nick: 'alice',
       text: 'hi',
       reason: 'not posted: too long',

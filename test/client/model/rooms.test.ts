@@ -17,7 +17,7 @@ function names(client: TestClient): readonly string[] {
 }
 
 function nicks(client: TestClient): readonly string[] {
-  return room(client).people.map(({ nick }) => nick);
+  return room(client).people.map(({ name }) => name);
 }
 
 test('a starting client first sends a join for its initial room', () => {
@@ -56,20 +56,16 @@ describe("a room's members", () => {
       expect(nicks(client)).toEqual(['alice', 'bob']);
       return room(client).people[1];
     };
-    expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, moderator: false, bot: false });
-    expect(bob('offline')).toMatchObject({ offline: true });
-    expect(bob('online', 'zoe')).toMatchObject({ offline: true });
-    expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, moderator: false, bot: false });
+    expect(bob('away')).toEqual(personRow('bob', { away: 'x' }));
+    expect(bob('offline')).toMatchObject({ online: false });
+    expect(bob('online', 'zoe')).toMatchObject({ online: false });
+    expect(bob('online')).toEqual(personRow('bob'));
     expect(room(client).entries).toBe(entries);
     const rows = ['', 'tea', 'offline'].map((text) =>
       personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
     );
     client.hear(members(rows));
-    expect(room(client).people).toEqual([
-      { nick: 'n', away: false, offline: false, moderator: false, bot: false },
-      { nick: 'ntea', away: true, offline: false, moderator: false, bot: false },
-      { nick: 'noffline', away: false, offline: true, moderator: false, bot: false },
-    ]);
+    expect(room(client).people).toEqual(rows);
   });
 
   test('are hidden from somebody who was kicked out until they join again', () => {

@@ -326,7 +326,7 @@ export class ModelCluster {
       time,
       lastSeq,
       rooms,
-      person: 0,
+      person: chat.people.get(person)?.number ?? 0,
     });
   }
 

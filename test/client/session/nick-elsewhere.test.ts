@@ -40,7 +40,7 @@ test("a nick change that is logged after login overrides the nick in the server'
   script.assigned(2, 'moved').welcome(FOO);
   const events = [
     message(5, 1, { kind: 'nick', nick: 'alice', session: OTHER, text: 'foo' }),
-    message(6, 1, { kind: 'nick', nick: 'foo', session: OTHER, text: 'bar' }),
+    message(6, 1, { kind: 'nick', nick: 'foo', author: 1, session: OTHER, text: 'bar' }),
   ];
   script.page({ after: 1, through: 6, live: true, events });
   expect(script.session.nick).toBe('bar');

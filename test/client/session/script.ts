@@ -15,7 +15,7 @@ import type { ClientRequest, ServerMessage, WireEvent } from '../../../src/proto
 import type { AssignReason, ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
 import { NONCE_BYTES } from '../../../src/protocol/wire/proof';
 import { person, salt, sessionId } from '../../people';
-import { idOfRoom } from '../rows';
+import { idOfRoom, numberOf } from '../rows';
 
 export const LIMITS: ClientLimits = {
   window: 8,
@@ -134,7 +134,7 @@ export class Script {
   welcome(fields: Partial<Extract<ServerMessage, { type: 'welcome' }>> = {}): this {
     const session = sessionId(1, this.salts);
     const welcome = { session, server: 1, nick: 'alice', position: 0, logId: LOG_ID, time: 0, lastSeq: 0, rooms: [] };
-    return this.says({ type: 'welcome', person: 0, payer: 0, ...welcome, ...fields });
+    return this.says({ type: 'welcome', person: 1, payer: 1, ...welcome, ...fields });
   }
 
   page({ events = [], ...fields }: PageFields): this {
@@ -291,7 +291,7 @@ export function message(position: number, index: number, fields: Partial<WireEve
     index,
     session: 'cccccccccccccccc',
     nick: 'bob',
-    author: 0,
+    author: numberOf(fields.nick ?? 'bob'),
     seq: index,
     text: `line ${index}`,
     ...fields,

@@ -3,17 +3,21 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Profile } from '../../../src/chat/features/profiles';
 import type { QueryCall } from '../../../src/chat/queries';
+import { eventOf } from '../../../src/client/session/log-events';
 import { DrawnPeople, MAX_PEOPLE } from '../../../src/client/session/profiles';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { logLine } from '../../../src/client/text/events';
+import { nameOf } from '../../../src/client/text/names';
 import { sanitize } from '../../../src/client/text/sanitize';
 import { members, message } from '../events';
 import { personRow, whoisRow } from '../rows';
+import { message as wireMessage } from '../session/script';
 import { Story } from './window-model';
 
 const UNSET = { title: '', timeZone: '', photo: '', guest: false, mayInvite: false };
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
+const NAMELESS: Profile = { ...UNSET, nick: 'other', person: 9, name: '', displayName: '' };
 
 /** A room with Bob and 2,000 others, whom the list of people shows before him. */
 function inLargeRoom() {
@@ -21,8 +25,9 @@ function inLargeRoom() {
   const tasks: (() => void)[] = [];
   const server = { bob: BOB, requests: [] as (readonly QueryCall[])[] };
   const answerTo = (query: object) =>
-    ({ type: 'answer', rows: /bob|oka|:2}/i.test(JSON.stringify(query)) ? [server.bob] : [] }) as never;
-  const isSubscribed = (call: QueryCall) => JSON.stringify(server.requests.at(-1) ?? []).includes(JSON.stringify(call));
+    ({ type: 'answer', rows: /bob|oka|:2}/i.test(JSON.stringify(query)) ? [server.bob] : [NAMELESS] }) as never;
+  const isSubscribed = (call: QueryCall) =>
+    server.requests.at(-1)?.some(({ args }) => Object(args).nick === Object(call.args).nick);
   const people: DrawnPeople = new DrawnPeople(
     {
       state: { rows: { get: (call) => (isSubscribed(call) ? answerTo(call) : undefined) } },
@@ -61,13 +66,30 @@ test('display names are fetched once, only for people on screen, and are updated
 test('at the limit of profile subscriptions, the least recently displayed people are unsubscribed', () => {
   const { story, server, settle } = inLargeRoom();
   for (const first of [1000, 2000]) {
-    for (let at = 0; at < MAX_PEOPLE - 1; at += 1) story.chat.profiles?.of('', first + at);
+    for (let at = 0; at < MAX_PEOPLE - 1; at += 1) story.chat.profiles?.of(first + at);
     settle();
   }
   expect(server.requests[1]?.slice(MAX_PEOPLE - 2)).toMatchObject([
-    { args: { person: 1998 + MAX_PEOPLE } },
-    { args: { person: 1000 } },
+    { args: { nick: 1998 + MAX_PEOPLE } },
+    { args: { nick: 1000 } },
   ]);
+});
+
+test('with more people on screen than subscriptions, each gets a profile, and then the requests stop', () => {
+  const { story, server, settle } = inLargeRoom();
+  const draw = () => Array.from({ length: MAX_PEOPLE + 20 }, (_, at) => story.chat.profiles?.of(1000 + at));
+  for (let times = 0; times < 4; times += 1) {
+    draw();
+    settle();
+  }
+  expect(draw()).not.toContain(undefined);
+  expect(server.requests).toHaveLength(2);
+});
+
+test('an ambiguous name has the nick beside it, for programs and until the profile arrives', () => {
+  const event = eventOf(wireMessage(1, 1, { details: '{"fullName":"Ann","ambiguous":true}', nickNow: 'rob' }));
+  expect(event).toMatchObject({ displayName: 'Ann (@rob)' });
+  expect(nameOf(undefined, event ?? '')).toBe('rob (Ann)');
 });
 
 test('@oka is completed to the username of Bob Okafor', () => {

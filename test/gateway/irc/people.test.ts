@@ -7,6 +7,28 @@ async function logIn(gateway: TestGateway, name: string, password: string) {
   return client;
 }
 
+test('receipts follow a renamed room, and do not apply to a new room with the old name', () =>
+  withGateway((gateway, enter, room) =>
+    withAdmin(async (does) => {
+      const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
+      const [bob, again, name] = [gateway.client(), gateway.client(), `new${runs}`];
+      const say = (where: string, text: string) => does({ type: 'say', room: where, text, kind: 'message' });
+      await does({ type: 'join', room });
+      await bob.does(...login);
+      await say(room, 'received');
+      await does({ type: 'rename-room', room: room.slice(1), name });
+      await does({ type: 'join', room, create: true });
+      await bob.gets(`#${name} :End of`);
+      await bob.does(`JOIN ${room}`);
+      bob.send('QUIT');
+      await bob.gets('ERROR');
+      await say(name, 'missed in the renamed room');
+      await say(room, 'missed in the new room');
+      await again.does(...login);
+      expect(again.texts()).toEqual(['missed in the renamed room', 'missed in the new room']);
+    }),
+  ));
+
 test('an IRC client follows a renamed room, cannot post to an archived one, and is kicked from a deleted one', () =>
   withGateway((gateway, enter, room) =>
     withAdmin(async (does) => {

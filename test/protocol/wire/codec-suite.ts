@@ -38,7 +38,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
     test('a wrong type or an invalid number is refused in every field', () => {
       for (const value of examples) {
         const taken = [...corrupted(encode(value))]
-          .filter(({ bytes }) => !isBad(bytes) && !differOnlyInRoom(decode(encode(value)), decode(bytes)))
+          .filter(({ bytes }) => !isBad(bytes) && !swapsNameAndId(decode(encode(value)), decode(bytes)))
           .map(({ what }) => what);
         expect({ value, taken }).toEqual({ value, taken: [] });
       }
@@ -70,13 +70,12 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
   });
 }
 
-/** A room may be given by its name or by its ID, so one in place of the other is no wrong type. */
-function differOnlyInRoom(one: object, other: object): boolean {
-  const withoutRoom = (key: string, value: unknown) =>
-    key === 'room' && (typeof value === 'string' || isCount(value)) ? '' : value;
+/** Some fields take a name or an ID, so one in place of the other is no wrong type. */
+function swapsNameAndId(one: object, other: object): boolean {
+  const blanked = (key: string, value: unknown) =>
+    ['room', 'who', 'nick', 'owner'].includes(key) && (typeof value === 'string' || isCount(value)) ? '' : value;
   return (
-    JSON.stringify(one) !== JSON.stringify(other) &&
-    JSON.stringify(one, withoutRoom) === JSON.stringify(other, withoutRoom)
+    JSON.stringify(one) !== JSON.stringify(other) && JSON.stringify(one, blanked) === JSON.stringify(other, blanked)
   );
 }
 

@@ -166,7 +166,7 @@ test.each(['connected', 'asleep'])(
     const calls = [
       NAMES,
       profileOf('cat'),
-      queryOf('profile', { person: scene.toldTo(CAT, 'welcome')[0]?.person }),
+      queryOf('profile', { nick: scene.toldTo(CAT, 'welcome')[0]?.person ?? 0 }),
       queryOf('pins', { room: 'lobby' }),
       queryOf('threads'),
       queryOf('levels'),
@@ -256,15 +256,13 @@ test('the response to a request with ID 0 is limited in size like any other', ()
   expect(scene.toldTo(BOB, 'sync').map(({ more }) => more)).toEqual([true]);
 });
 
-test.each<[string, (text: string, person?: number) => QueryCall]>([
+test.each<[string, (text: string) => QueryCall]>([
   ['unknown usernames', profileOf],
-  ['one profile with redundant arguments', (nick, person) => queryOf('profile', { person, nick })],
   ['unshared queries', (room) => queryOf('pins', { room })],
 ])("one member's many subscriptions to %s do not delay the updates of others", (_, callOf) => {
   const scene = new Scene();
-  const person = scene.toldTo(ANN, 'welcome')[0]?.person;
   for (const who of openSessions(scene, 20)) {
-    subscribeAll(scene, who, (at) => callOf(`x${who}-${at}`, person));
+    subscribeAll(scene, who, (at) => callOf(`x${who}-${at}`));
     scene.pass(100);
     expect(scene.toldTo(who, 'sync')).toHaveLength(1);
   }

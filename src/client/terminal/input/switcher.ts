@@ -32,7 +32,7 @@ export function openSwitcher(state: WindowState): WindowUpdated {
     return room.key === current.key ? 4 : [mentions > 0, unread > 0, room.key === previous, true].indexOf(true);
   };
   const rooms = roomsOf(state.chat).toSorted((a, b) => rank(a) - rank(b));
-  const names = [...rooms.map(({ name }) => name), ...current.people.map(({ nick }) => `@${nick}`)];
+  const names = [...rooms.map(({ name }) => name), ...current.people.map(({ name }) => `@${name}`)];
   return show(state, { type: 'switcher', top: 0, at: 0, typed: '', names, lookup: { text: undefined, pending: 0 } });
 }
 

@@ -15,7 +15,6 @@ import {
   isLoggedEntry,
   isThreadOnly,
   messagesBefore,
-  shownNick,
   viewEnd,
 } from '../../model/messages';
 import { earlierMessages } from '../../model/room';
@@ -27,7 +26,7 @@ import type { ProfileLookup } from '../../session/profiles';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
-import { guestMark, nameOf } from '../../text/names';
+import { guestMark, nameOf, shownNick } from '../../text/names';
 import { badgesFor, isMention, type Viewer, withoutIgnored } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';

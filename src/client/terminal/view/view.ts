@@ -1,17 +1,18 @@
 /** Renders the window's state as rows of text for each pane. Pure. Untrusted text is sanitized, so all styles come from this code. */
 
+import type { MemberRow } from '../../../chat/features/membership';
 import { isConversation, roomLabel } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
 import { countsOf } from '../../model/attention';
 import { messageAt } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { nicksOf } from '../../model/room';
-import type { Person, RoomModel } from '../../model/room-model';
+import type { RoomModel } from '../../model/room-model';
 import { roomsOf } from '../../model/rooms';
 import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
 import { threadAsCurrent, unreadThreadsIn } from '../../model/thread';
 import { botMark } from '../../text/events';
-import { guestMark, namedLabel, nameOf } from '../../text/names';
+import { guestMark, namedLabel, nameOf, whoOf } from '../../text/names';
 import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
@@ -95,7 +96,7 @@ function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): 
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const { name, topic, isPrivate, level } = chat.current;
   const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
-  const partner = everybody.find(({ nick }) => `@${nick}` === name);
+  const partner = everybody.find((one) => `@${one.name}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
   const remarks = [isPrivate && 'private', level === 'muted' && level, about].filter(Boolean);
   return ` ${[printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
@@ -172,35 +173,35 @@ function peopleRows(
 ): readonly string[] {
   // People who are not away or offline come first, because the end may be cut off.
   const sorted = [...room.people].sort(
-    (a, b) => Number(isAbsent(a)) - Number(isAbsent(b)) || (a.nick < b.nick ? -1 : 1),
+    (a, b) => Number(isAbsent(a)) - Number(isAbsent(b)) || (a.name < b.name ? -1 : 1),
   );
   const rows = sorted
     .slice(0, height)
-    .map((person) => personRow(profiles, person, width, colourOf(person.nick, theme, nicksOf(room, ''))));
+    .map((person) => personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
   return sorted.length <= height ? rows : [...rows.slice(0, height - 1), `and ${sorted.length - height + 1} more`];
 }
 
-function personRow(profiles: ChatModel['profiles'], person: Person, width: number, colour: string): string {
-  const nick = (person.moderator ? '@' : '') + printableLine(nameOf(profiles, person));
-  const mark = botMark(person) + guestMark(profiles, person);
+function personRow(profiles: ChatModel['profiles'], person: MemberRow, width: number, colour: string): string {
+  const nick = (person.moderator ? '@' : '') + printableLine(nameOf(profiles, whoOf(person)));
+  const mark = botMark(person) + guestMark(profiles, whoOf(person));
   if (!isAbsent(person) && !mark) return colour + padTo(nick, width) + SGR.reset;
   const why = mark || ` ${absence(person)}`;
   const style = isAbsent(person) ? SGR.dim : colour;
   return style + padTo(truncate(nick, Math.max(1, width - why.length)) + why, width) + SGR.reset;
 }
 
-function absence({ offline }: Person): string {
-  return offline ? 'offline' : 'away';
+function absence({ online }: MemberRow): string {
+  return online ? 'away' : 'offline';
 }
 
-function isAbsent({ away, offline }: Person): boolean {
-  return away || offline;
+function isAbsent({ away, online }: MemberRow): boolean {
+  return away !== '' || !online;
 }
 
 /** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */
 function locationText(chat: ChatModel, layout: Layout): string {
   const { current, nick } = chat;
-  const isAway = roomsOf(chat).some(({ people }) => people.some((person) => person.nick === nick && person.away));
+  const isAway = roomsOf(chat).some(({ people }) => people.some(({ person, away }) => person === chat.person && away));
   const pauseEnd = formatPauseEnd(chat);
   const who = printableLine(`${nick}${isAway ? ' (away)' : ''}${pauseEnd && ` (paused until ${pauseEnd})`}`);
   return `${who} | ${printableLine(roomLabel(current.name))}${unlistedUnread(chat, layout)}`;

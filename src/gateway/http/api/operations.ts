@@ -138,7 +138,7 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
   const rows = await session.query('locks', { name: values.name as string });
   if (!rows)
     fail('unconfirmed', 'the lock was requested, but it is unknown whether you hold it; send the request again');
-  const claimed = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
+  const claimed = rows.find(({ person, claim }) => person === session.person && claim === values.claim);
   return { holds: claimed?.holds ?? false, fence: claimed?.fence ?? 0 };
 }
 

@@ -39,6 +39,8 @@ const COMMON = {
 const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][number], never> = {
   type: oneOf(['message']),
   ...COMMON,
+  fullName: optional(text),
+  ambiguous: optional(flag),
   displayName: optional(text),
   round: count,
   seq: count,

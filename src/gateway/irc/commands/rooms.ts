@@ -4,8 +4,9 @@ import type { CommandOf } from '../../../chat/commands';
 import type { MemberRow } from '../../../chat/features/membership';
 import { badRoom, conversationName, fold, isGroup, maskOf, matches, nicksIn, roomName } from '../../../chat/names';
 import { explain } from '../../../chat/refusals';
+import { whoOf } from '../../../client/text/names';
 import { deferred } from '../../../lib/deferred';
-import { type Profile, whoOf } from '../cache';
+import type { Profile } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import { MODES, targetOf } from '../relay';
@@ -245,7 +246,7 @@ async function refuseIn(connection: Connection, reply: Reply, target: string, wh
 
 // ---- Modes --------------------------------------------------------------------------------------------------------
 
-type ModeCommand = CommandOf<'set-moderator' | 'set-room-option'>;
+type ModeCommand = CommandOf<'set-moderator' | 'set-room-option'> & { readonly who?: string };
 
 async function roomMode(connection: Connection, { params, reply }: Call): Promise<void> {
   const [target = '', changes, ...nicks] = params;
@@ -274,7 +275,7 @@ function splitModes(changes: string): readonly string[] {
 }
 
 async function changeMode(connection: Connection, reply: Reply, target: string, command: ModeCommand): Promise<void> {
-  const who = 'who' in command ? command.who : '';
+  const { who = '' } = command;
   // Reject +o for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick.
   if (who && command.on && connection.rooms.has(fold(target.slice(1)))) {
     const [found] = (await connection.session.query('whois', { nick: who })) ?? [];

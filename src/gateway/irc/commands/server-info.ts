@@ -3,8 +3,8 @@
 import { MAX_WATCHED } from '../../../chat/limits';
 import { matches } from '../../../chat/names';
 import { MAX_PROFILE_UNITS } from '../../../chat/people/display-names';
+import { whoOf } from '../../../client/text/names';
 import { hexOf, toDate } from '../../../lib/format';
-import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import { type Call, type Commands, queryList } from './handler';
