@@ -68,8 +68,9 @@ const SERVER_ONLY = new Map([
 
 /** The expressions that the web app does not need, such as the handler of each command, in the order of the text. */
 function rulesIn(node) {
-  // Servers put refusals into words, so the web app needs only their names.
-  if (ts.isVariableDeclaration(node) && node.name.text === 'REFUSAL_TEXTS') return functionsIn(node);
+  // Only servers make and store refusals. The web app gets their codes and words.
+  if (ts.isVariableDeclaration(node) && ['REFUSAL_TEXTS', 'CODES', 'Refusal'].includes(node.name.text))
+    return [node.initializer];
   const name = ts.isCallExpression(node) && node.expression.text;
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];
@@ -86,13 +87,6 @@ function rulesIn(node) {
       );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
-  return found;
-}
-
-function functionsIn(node) {
-  if (ts.isArrowFunction(node)) return [node];
-  const found = [];
-  node.forEachChild((child) => void found.push(...functionsIn(child)));
   return found;
 }
 
