@@ -47,7 +47,7 @@ export interface Message extends Logged, MessageMarks {
 }
 
 /** An event other than a message. Its fields depend on its `type`: `reaction`, `edit`, `join`, `locked`, … */
-export type RoomEvent = Logged & WithType<DetailedOther>;
+export type RoomEvent = Logged & WithType<DetailedOther> & { readonly displayName?: string | undefined };
 export type ChatEvent = Message | RoomEvent;
 
 export interface PostOptions {

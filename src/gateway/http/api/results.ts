@@ -34,6 +34,7 @@ const COMMON = {
   roomId: optional(count),
   conversation: optional(count),
   nickNow: optional(text),
+  displayName: optional(text),
 };
 
 const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][number], never> = {
@@ -41,7 +42,6 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   ...COMMON,
   fullName: optional(text),
   ambiguous: optional(flag),
-  displayName: optional(text),
   round: count,
   seq: count,
   action: optional(flag),
