@@ -271,6 +271,11 @@ test('unread counts, inbox and pushes match a reference model, also after a fail
   fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 10 }));
 
 const FAULTS: Record<string, readonly Partial<Step>[]> = {
+  'viewing a short thread in the web app reads it': [
+    { content: 'channel' },
+    { type: 'reply', content: 'mention' },
+    { type: 'view-thread', on: true },
+  ],
   'an edit that adds @channel does not notify twice': [{ content: 'mention' }, { type: 'edit', content: 'channel' }],
   'an edit that adds @channel reaches those who had read the message': [
     {},

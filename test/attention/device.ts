@@ -3,6 +3,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { countsOf } from '../../src/client/model/attention';
 import { andThen, type Effect, passToSession, type Updated } from '../../src/client/model/effects';
+import { lastLoggedEntry } from '../../src/client/model/messages';
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
 import { findRoom } from '../../src/client/model/rooms';
@@ -45,7 +46,7 @@ export class Device {
   /** Applies a change to the model, on a screen that has room for all loaded messages. */
   act(change: (model: ChatModel) => Updated, cause?: ClientEvent): void {
     const { model: chat, effects } = andThen(change(this.model), (next) =>
-      afterChange(this.model, next, () => [1, Number.MAX_SAFE_INTEGER], cause),
+      afterChange(this.model, next, ({ current }) => [1, lastLoggedEntry(current)?.index ?? 0], cause),
     );
     this.perform({ model: { ...this.state, chat }, effects } as WindowUpdated);
   }
