@@ -18,7 +18,7 @@ export function keyOfCall(call: QueryCall): string {
 
 /** @param rows each as JSON */
 export function digestOf(rows: readonly string[], refusal = ''): number {
-  return Number.parseInt(new Digest().row(rows).text(refusal).hex().slice(-13), 16);
+  return new Digest().row(rows).text(refusal).integer();
 }
 
 /** Every session has these subscriptions without asking. Clients begin with the defaults, so those need not be sent. */

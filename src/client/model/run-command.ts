@@ -318,9 +318,11 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
-  const room = query.type === 'query' && query.what === 'pins' && requestedRoom(model, query.args.room);
-  if (room) return { model: showRoom(model, room.key), effects: [{ type: 'pins' }] };
-  return { model, effects: [sendQuery(query)] };
+  if (query.type !== 'query' || query.what !== 'pins') return { model, effects: [sendQuery(query)] };
+  const room = requestedRoom(model, query.args.room);
+  // Only members learn of deletions, so the pins of another room would outlive their messages on the screen.
+  if (!room) return noEffects(errorNotice(model, notIn(model, String(query.args.room))));
+  return { model: showRoom(model, room.key), effects: [{ type: 'pins' }] };
 }
 
 /** Prints the help on one command. How the list of all commands is shown is up to the view. */

@@ -15,6 +15,7 @@ import { payerOf } from '../../chat/quotas/budgets';
 import { Rooms } from '../../chat/rooms/rooms';
 import type { ChatState } from '../../chat/state/state';
 import { digestOf, keyOfCall, type Subscription } from '../../chat/subscriptions';
+import { addCount } from '../../lib/multimap';
 import type { SyncRequest, Update } from '../../protocol/wire/sync';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
@@ -23,12 +24,16 @@ import { MATCHING_COST, SCAN_BYTES, type Start } from './query-queue';
 const BATCH_INTERVAL_MS = 100;
 /** The minimum time between the starts of two sweeps. */
 const SWEEP_INTERVAL_MS = 400;
+/** How often each session's own feeds are answered again while rounds are applied. Their rows may count posts, or expire. */
+const OWN_FEEDS_INTERVAL_MS = 5000;
 /** The work in one response, in one batch of touched feeds, and in one step of a sweep. A larger query delays the next batches. */
 const BATCH_BYTES = 256 * 1024;
 /** The fixed cost of answering a query. */
 const FEED_BYTES = 512;
 /** The work that one payer's commands may cause between two batches. */
 const SENDER_BYTES = 32 * 1024;
+/** The approximate memory for the subscriptions of one person and their bots. It is enough for 30 sessions with the maximum. */
+const PAYER_BYTES = 8 * 1024 * 1024;
 
 /** The subscribers of one query in one scope. They get the same rows, so each change is computed and encoded once. */
 interface Feed {
@@ -56,6 +61,11 @@ export class Sync {
   private readonly queued = new Map<Scope, Set<Feed>>();
   /** How much of `SENDER_BYTES` each payer has used. */
   private readonly spent = new Map<PersonKey, number>();
+  /** How much of `PAYER_BYTES` each client and each payer holds. */
+  private readonly reserved = new Map<AssignedClient, { readonly payer: PersonKey; readonly bytes: number }>();
+  private readonly reservedByPayer = new Map<PersonKey, number>();
+  private hasNewRounds = false;
+  private ownFeedsDueMs = 0;
   private needsSweep = false;
   private sweepDueMs = 0;
   private dueMs = 0;
@@ -71,7 +81,27 @@ export class Sync {
     client.lastSyncId = id;
     const wanted = new Set(subscriptions.map(({ call }) => keyOfCall(call)));
     for (const key of client.scopes.keys()) if (!wanted.has(key)) this.leave(client, key);
-    return this.subscribe(client, subscriptions, id) + SCAN_BYTES * subscriptions.length;
+    if (this.reserve(client, wanted))
+      return this.subscribe(client, subscriptions, id) + SCAN_BYTES * subscriptions.length;
+    const updates = subscriptions.filter(({ call }) => !client.scopes.has(keyOfCall(call))).map(overLimit);
+    const existing = subscriptions.filter(({ call }) => client.scopes.has(keyOfCall(call)));
+    const cost = this.subscribe(client, existing, id);
+    this.context.sendTo(client, { type: 'sync', id: 0, updates, more: false });
+    return cost + memoryOf(wanted);
+  }
+
+  /** Replaces a client's share of its payer's memory. @returns false, and changes nothing, if the subscriptions do not fit */
+  private reserve(client: AssignedClient, keys: Iterable<string>): boolean {
+    const { payer, bytes: before } = this.reserved.get(client) ?? {
+      payer: payerOf(this.context.chat, client.person),
+      bytes: 0,
+    };
+    const bytes = memoryOf(keys);
+    if ((this.reservedByPayer.get(payer) ?? 0) + bytes - before > PAYER_BYTES) return false;
+    addCount(this.reservedByPayer, payer, bytes - before);
+    if (bytes > 0) this.reserved.set(client, { payer, bytes });
+    else this.reserved.delete(client);
+    return true;
   }
 
   /** Adds subscriptions, and sends the rows that the client lacks. @returns the cost in bytes */
@@ -89,11 +119,13 @@ export class Sync {
   }
 
   onClosed(client: AssignedClient): void {
+    this.reserve(client, []);
     for (const key of client.scopes.keys()) this.leave(client, key);
   }
 
   onApplied(entries: readonly Entry[], { changed }: Applied): void {
     const { chat } = this.context;
+    this.hasNewRounds = true;
     const causes = entries.map((entry) => ('group' in entry ? entry.group : entry)).filter(mayChangeRows);
     if (this.feeds.size === 0 || causes.length + changed.size === 0) return;
     this.needsSweep = true;
@@ -117,8 +149,13 @@ export class Sync {
     this.spent.clear();
     if (this.needsSweep && this.sweep.scopes.size === 0 && nowMs >= this.sweepDueMs) {
       this.sweep.scopes = new Set(this.feeds.keys());
-      this.needsSweep = false;
+      this.needsSweep = this.hasNewRounds = false;
       this.sweepDueMs = nowMs + SWEEP_INTERVAL_MS;
+    }
+    if (this.hasNewRounds && this.sweep.scopes.size === 0 && !this.needsSweep && nowMs >= this.ownFeedsDueMs) {
+      for (const { session } of this.reserved.keys()) if (this.feeds.has(session)) this.sweep.scopes.add(session);
+      this.hasNewRounds = false;
+      this.ownFeedsDueMs = nowMs + OWN_FEEDS_INTERVAL_MS;
     }
     for (const backlog of [this.touched, this.sweep]) {
       const limit = this.cost + BATCH_BYTES - backlog.debt;
@@ -232,7 +269,23 @@ export class Sync {
   }
 }
 
-/** Plain posts and read markers are most of the log, so they cause no work here. */
+function memoryOf(keys: Iterable<string>): number {
+  return [...keys].reduce((sum, { length }) => sum + FEED_BYTES + length, 0);
+}
+
+function overLimit({ call }: Subscription): Update {
+  const refusal = 'you and your bots have too many clients open; close some, and try again';
+  return {
+    call,
+    digest: digestOf([], refusal),
+    refusal,
+    base: 0,
+    kept: [],
+    added: { what: call.what, rows: [] } as QueryResult,
+  };
+}
+
+/** Plain posts and read markers are most of the log, so no shared feed may depend on them. */
 function mayChangeRows(entry: Entry): boolean {
   if (entry.type !== 'group') return true;
   return entry.commands

@@ -34,3 +34,7 @@ test('/pins lists the pinned messages, and deleting one removes its text and its
   expect(screen(story.press('escape'))).not.toMatch(/the plan|┊ pinned/);
   expect(story.subscribed.map(({ what }) => what)).not.toContain('pins');
 });
+
+test('/pins refuses a room that the user is not in', () => {
+  expect(screen(Story.online().enter('/pins ops'))).toContain('you are not in ops');
+});

@@ -14,6 +14,14 @@ import { groups, ownEntries } from './arbitraries';
 import { describeCodec } from './codec-suite';
 import { mutated, packed, prefixes, samples, unpacked } from './hostile';
 
+// `withDefault` copies a schema's `read`, which would hide its calls from the spy in codec-suite.ts.
+jest.mock('../../../src/lib/schema', () => {
+  const actual = jest.requireActual('../../../src/lib/schema');
+  const withDefault = (schema: { read(...args: unknown[]): unknown }, fallback: unknown) =>
+    actual.withDefault({ ...schema, read: (...args: unknown[]) => schema.read(...args) }, fallback);
+  return { ...actual, withDefault };
+});
+
 const SESSION = '0123456789abcdef';
 const AT = { time: 1_700_000_000_000, monotonicTime: 5 };
 const entries: fc.Arbitrary<Entry> = fc.oneof(groups, ownEntries);

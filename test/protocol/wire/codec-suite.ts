@@ -1,7 +1,7 @@
 /** What every codec of payloads must do, whatever it encodes. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { isCount } from '../../../src/lib/schema';
+import { nameOrId } from '../../../src/lib/schema';
 import { SUPPORTED_VERSIONS } from '../../../src/protocol/wire/frames';
 import type { Bad } from '../../../src/protocol/wire/msgpack';
 import { corrupted, mutated, packed, prefixes, samples, unpacked } from './hostile';
@@ -37,8 +37,9 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
 
     test('a wrong type or an invalid number is refused in every field', () => {
       for (const value of examples) {
+        const types = nameOrIdTypes(() => decode(encode(value)));
         const taken = [...corrupted(encode(value))]
-          .filter(({ bytes }) => !isBad(bytes) && !swapsNameAndId(decode(encode(value)), decode(bytes)))
+          .filter(({ bytes }) => !isBad(bytes) && nameOrIdTypes(() => decode(bytes)) === types)
           .map(({ what }) => what);
         expect({ value, taken }).toEqual({ value, taken: [] });
       }
@@ -70,13 +71,13 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
   });
 }
 
-/** Some fields take a name or an ID, so one in place of the other is no wrong type. */
-function swapsNameAndId(one: object, other: object): boolean {
-  const blanked = (key: string, value: unknown) =>
-    ['room', 'who', 'nick', 'owner'].includes(key) && (typeof value === 'string' || isCount(value)) ? '' : value;
-  return (
-    JSON.stringify(one) !== JSON.stringify(other) && JSON.stringify(one, blanked) === JSON.stringify(other, blanked)
-  );
+/** The types of the values that are decoded as `nameOrId`. In those fields alone, a number may replace a text, or the reverse. */
+function nameOrIdTypes(decode: () => unknown): string {
+  const read = jest.spyOn(nameOrId, 'read');
+  decode();
+  const types = read.mock.results.map(({ value }) => typeof value).join();
+  read.mockRestore();
+  return types;
 }
 
 /** How large an example may be, and how many there are of each kind. */

@@ -127,6 +127,16 @@ test('no query is answered again after plain posts and read markers, or once its
   expect(answers).not.toHaveBeenCalled();
 });
 
+test('a subscribed query that depends on read markers is answered again within five seconds', () => {
+  const scene = new Scene();
+  const markers = queryOf('markers');
+  const ann = new Subscriber(scene, ANN, markers);
+  scene.does(BOB, say('hello'));
+  scene.does(ANN, { type: 'read', room: 'lobby', index: 1 });
+  scene.pass(5000);
+  expect(ann.rows(markers)).toMatchObject([{ index: 1 }]);
+});
+
 test('after a reconnect, only the queries whose rows differ are sent again', () => {
   const scene = new Scene();
   const bob = new Subscriber(scene, BOB, NAMES, profileOf('ann'), profileOf('cat'), queryOf('threads'));
@@ -272,6 +282,20 @@ test.each<[string, (text: string) => QueryCall]>([
     scene.does(CAT, away(text));
     expect(ann.rows(whois)).toMatchObject([{ away: text }]);
   }
+});
+
+test("subscriptions beyond one person's memory limit are refused until another of their sessions ends", () => {
+  const scene = new Scene();
+  const sessions = openSessions(scene, 40);
+  const isRefused = (who: number, id: number) => {
+    subscribeAll(scene, who, (at) => profileOf(`x${at}`), id);
+    scene.pass(200);
+    return scene.toldTo(who, 'sync').at(-1)?.updates.at(-1)?.refusal !== '';
+  };
+  expect(sessions.filter((who) => isRefused(who, 1)).length).toBeGreaterThan(0);
+  expect([isRefused(BOB, 1), isRefused(ANN, 1)]).toEqual([true, false]);
+  scene.gone(sessions[0] as number);
+  expect(isRefused(BOB, 2)).toBe(false);
 });
 
 test("a client's feeds are freed when it disconnects, without waiting for a sweep", () => {
