@@ -282,7 +282,9 @@ export const REFUSAL_TEXTS = {
     'no-such-message': (room: string, messages: number, index: number) =>
       `${room} has ${messages} messages so far; there is no message ${index}`,
   },
+  'conversation-ended': { 'conversation-ended': () => 'nobody else in this direct message is still in the chat' },
   'no-such-nick': {
+    'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
     'no-such-nick': (who: PersonRef) => nobodyIs(who),
     'recipient-gone': (nick: string) => `${nick} is no longer in this chat`,
     'recipient-sends-alerts': (nick: string) => `${nick} only sends alerts to admins, and cannot receive messages`,
@@ -370,7 +372,6 @@ export const REFUSAL_TEXTS = {
       `you can only ${command} your own messages, and message ${index} is not yours`,
   },
   'not-in-room': {
-    'conversation-ended': () => 'nobody else in this direct message is still in the chat',
     'not-in-conversation': (nick: string) =>
       `this works only in rooms, or you have no direct messages with ${nick} yet`,
     'not-in-room': (room: string) => hinted(`you are not in ${room || 'any room'}`, '/join it first'),

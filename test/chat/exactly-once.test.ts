@@ -137,6 +137,9 @@ describe('an event consumer', () => {
     const react = { type: 'react', room, index: 1, emoji: 'x', on: true } as const;
     expect(world.does(BOB, advance(2, 4, answer, react)).events).toMatchObject([{ room: key }, { room: key }]);
     expect(verdicts(world.does(id(0xc), answer, react))).toEqual(['no-such-nick', 'not-in-room']);
+    expect(world.does(id(0xc), answer).outcomes).toMatchObject([
+      { refusal: { message: expect.stringContaining('you have no conversation') } },
+    ]);
   });
 
   test('cannot move backward or past the end of the log, or be moved by another person', () => {

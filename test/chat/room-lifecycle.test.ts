@@ -270,8 +270,8 @@ describe('a room ID', () => {
     world.does(ALICE, sayIn('@gus'));
     const queued = sayIn(idOf(world, '@gus'));
     world.does(CAROL, { type: 'depart', text: '' });
-    expect(verdicts(world.does(ALICE, queued))).toEqual(['not-in-room']);
+    expect(verdicts(world.does(ALICE, queued))).toEqual(['conversation-ended']);
     world.open(id(0xd), 'gus', { anonymous: true });
-    expect(verdicts(world.does(ALICE, queued, sayIn('@gus')))).toEqual(['not-in-room', 'ok']);
+    expect(verdicts(world.does(ALICE, queued, sayIn('@gus')))).toEqual(['conversation-ended', 'ok']);
   });
 });

@@ -144,6 +144,7 @@ function conversationFor(state: ChatState, { key, role, rooms }: Person, which: 
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));
   if (temporary) return refuse('group-needs-members', temporary.nick);
   if (found !== undefined && (isOngoing || people.every(isReading))) return found;
+  if (nameIn(which).startsWith('@#')) return refuse('no-such-conversation', nameIn(which));
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? ''));
   if (nick === undefined) return refuse('conversation-ended');
   const other = state.personNamed(nick);

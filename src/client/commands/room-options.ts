@@ -67,7 +67,10 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     name: 'kick',
     usage: 'NICK [WHY]',
     help: 'remove somebody from this room, or revoke their invitation',
-    action: (who, text, room) => inRoom(room, (name) => post({ type: 'kick', room: name, who: bareNick(who), text })),
+    action: (who, text, room) =>
+      isConversation(room)
+        ? problem('you cannot remove somebody from a direct message; /ignore hides their messages')
+        : inRoom(room, (name) => post({ type: 'kick', room: name, who: bareNick(who), text })),
   },
   {
     name: 'rename',

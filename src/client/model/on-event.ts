@@ -216,7 +216,7 @@ function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string)
     const echo = room.echoes.find((each) => each.id === id);
     if (!echo) continue;
     const failed = failEcho(room, echo, reason, model.time);
-    const hasEnded = code === 'not-in-room' && room.id > 0 && isConversation(room.name);
+    const hasEnded = ['not-in-room', 'conversation-ended'].includes(code) && room.id > 0 && isConversation(room.name);
     const next = hasEnded ? releaseName(model, failed) : replaceRoom(model, room, failed);
     // If the post is in another room, also show an error in the current one, or the user would miss the failure.
     return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);

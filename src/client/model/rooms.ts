@@ -1,6 +1,6 @@
 /** Operations on the set of open rooms: find, update, open, close and show. Pure. */
 
-import { fold, isConversation } from '../../chat/names';
+import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
 import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, entryAt } from './messages';
@@ -114,7 +114,7 @@ export function inDisplayOrder(model: ChatModel): ChatModel {
   );
 }
 
-/** Records what the room with an ID is called now. Each event and row passes here first, and no other code renames a room. */
+/** Records what the room with an ID is called now. Each event and row passes here first. */
 export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef): ChatModel {
   const known = roomOf(model, { room: name, roomId: id });
   if (!id || known?.name === name) return model;
@@ -124,6 +124,18 @@ export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef):
   if (!room) return model;
   const named = { ...room, id, name, lostName: undefined };
   return namesake && namesake !== room ? absorb(model, named, namesake) : replaceRoom(model, room, named);
+}
+
+/** A conversation has no ID before its first message, so it follows the nicks of its people. */
+export function followNick(before: ChatModel, oldNick: string, newNick: string): ChatModel {
+  const isRenamed = (nick: string) => fold(nick) === fold(oldNick);
+  return roomsOf(before)
+    .filter(({ id, name }) => id === 0 && isConversation(name) && nicksIn(name).some(isRenamed))
+    .reduce((model, room) => {
+      const name = conversationName(nicksIn(room.name).map((nick) => (isRenamed(nick) ? newNick : nick)));
+      const isTaken = (findRoom(model, name) ?? room) !== room;
+      return isTaken ? releaseName(model, room) : replaceRoom(model, room, { ...room, name });
+    }, before);
 }
 
 /** Lists a room as "dev (old)", because its name may now mean another room, and its own new name is not known. */

@@ -129,6 +129,15 @@ describe('a direct conversation', () => {
     },
   );
 
+  test('that has no message yet follows its person to a new nick, although somebody else takes the old one', () => {
+    const client = TestClient.online().enter('/query bob');
+    const inLobby = { ...renamed, room: 'lobby', roomId: idOfRoom('lobby') };
+    client.hear(inLobby, { ...inLobby, nick: 'gus', author: 77, text: 'bob', position: 99 });
+    expect(client.enter('secret').effects()).toContainEqual(
+      expect.objectContaining({ command: expect.objectContaining({ room: '@rob', text: 'secret' }) }),
+    );
+  });
+
   test('is listed once if the other person is renamed before its first message comes back', () => {
     const client = TestClient.online().enter('/query bob').enter('hi').type('more');
     client.hear(
@@ -138,14 +147,17 @@ describe('a direct conversation', () => {
     expect(client.rooms.slice(1)).toMatchObject([{ name: '@rob', id: 7, echoes: [], draft: 'more' }]);
   });
 
-  test('is kept under a different name when a post is refused because the other person is gone', () => {
-    const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
-    client.show(2).enter('secret').hear({ type: 'error', code: 'not-in-room', message: '', id: '1' });
-    expect(client.enter('/msg gus').rooms.slice(1)).toMatchObject([
-      { name: '@gus (old)', id: 7, failed: [{ text: 'secret' }] },
-      { name: '@gus', id: 0, failed: [] },
-    ]);
-  });
+  test.each(['not-in-room', 'conversation-ended'])(
+    'is relabelled "(old)" and keeps the text when a post to it is refused with %s',
+    (code) => {
+      const client = TestClient.online().hear(message({ room: '@gus', roomId: 7 }));
+      client.show(2).enter('secret').hear({ type: 'error', code, message: '', id: '1' });
+      expect(client.enter('/msg gus').rooms.slice(1)).toMatchObject([
+        { name: '@gus (old)', id: 7, failed: [{ text: 'secret' }] },
+        { name: '@gus', id: 0, failed: [] },
+      ]);
+    },
+  );
 
   test('stays one conversation if messages under the new nick arrived before the nick change', () => {
     const client = TestClient.online().hear(

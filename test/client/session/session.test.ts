@@ -212,7 +212,7 @@ describe('while connecting to a server,', () => {
   });
 });
 
-test('if its key belongs to another nick, the client retries the login with a second key, then gives up', () => {
+test('if the default key belongs to another user, the client tries the key for its own username, and exits if that is refused too', () => {
   const script = new Script({ otherSigner: () => person(2) }).post('hi').assigned(1);
   expect(requestsIn(script.look(), 'open')).toMatchObject([{ key: person(1).key, named: true }]);
   const other = script.refused('other-person').look();

@@ -96,7 +96,7 @@ describe('a thread', () => {
     expect(story.chat.thread?.readThrough).toBe(20);
   });
 
-  test('leaves covered messages unread, and Esc closes the help first, then the thread', () => {
+  test('messages hidden behind the help or a thread stay unread until Esc uncovers them', () => {
     const story = inThread()
       .hear(message({ index: 3 }))
       .press('f1')

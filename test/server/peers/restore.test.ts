@@ -376,7 +376,7 @@ test('if all servers have lost a history file, they keep running, and refuse onl
   expect([...cluster.damaged]).toEqual([]);
 });
 
-test('a file that is missing is fetched again while clients read it, and all of them get their page', async () => {
+test('a server fetches missing history segments from a peer, and then answers all clients that asked for those messages', async () => {
   const { cluster } = await started({ limits: { ...LIMITS, readingsAtOnce: 2 } });
   await cluster.until('equal servers', () => cluster.equal());
   const [reader] = followers(cluster);
