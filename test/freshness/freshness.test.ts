@@ -5,6 +5,10 @@ import { INCIDENTS, Scene, type Step } from './scene';
 
 /** Regressions. They share two sequences, because each sequence starts a cluster. */
 const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
+  'its user ignored the partner of the conversation on screen': [
+    ['look', 132580],
+    ['ignore', 817840],
+  ],
   'somebody who had left was erased, and a room was lost and deleted, while it slept': [
     ['dan', { type: 'leave', room: 'dev', text: '' }],
     ['dan', { type: 'leave', room: 'ops', text: '' }],

@@ -7,6 +7,7 @@ import type { ChatModel } from '../../src/client/model/model';
 import { findRoom } from '../../src/client/model/rooms';
 import { foundItems } from '../../src/client/model/search';
 import type { ChatSession } from '../../src/client/session/chat-session';
+import { ignoresAllIn } from '../../src/client/text/relevance';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { type Random, seededRandom } from '../../src/lib/prng';
 import { code } from '../chat/world';
@@ -187,6 +188,11 @@ export class Scene {
         const [was = {}, is = {}] = await this.draw([open, fresh], shown);
         found.push(...differencesOf(was, is, `${open.model.nick}'s ${where}`));
       };
+      // A conversation with an ignored person stays until the user leaves it.
+      if (ignoresAllIn(open.model.settings.ignored, open.model.current.name)) {
+        const other = listedRooms(open.model).find((room) => room !== open.model.current);
+        if (other) open.show(other.name);
+      }
       await compare('window', shownOfChat);
       fresh.search('question');
       fresh.showList(open.model.list);

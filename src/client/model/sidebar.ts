@@ -6,7 +6,7 @@ import { type SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarRowsEvent } from '../session/events';
 import { changesText } from '../session/log-events';
 import { ignoresAllIn, type Viewer } from '../text/relevance';
-import { type Effect, sendQuery } from './effects';
+import { type Effect, sendQuery, type Updated } from './effects';
 import { firstLoggedEntry, isLoggedEntry, mapEntries, messagesBefore } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room-model';
@@ -68,6 +68,12 @@ function withConversations(before: ChatModel, rows: readonly SidebarRow[]): Chat
     }
   }
   return model;
+}
+
+/** A conversation with ignored people stays open while it is shown. When the user leaves it, its row decides again. */
+export function recheckIgnored({ current: left }: ChatModel, model: ChatModel): Updated {
+  const hasLeft = left.key !== model.current.key && left.id > 0 && isConversation(left.name);
+  return { model, effects: hasLeft && ignoresAllIn(model.settings.ignored, left.name) ? [querySidebar(left.id)] : [] };
 }
 
 /** Whether a conversation can be closed without disturbing the user: it is neither shown nor a favourite, and has nothing unsent. */

@@ -20,6 +20,7 @@ import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { subscribe } from './rows';
 import { dropLostResults } from './search';
+import { recheckIgnored } from './sidebar';
 import { updateThread } from './thread';
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
@@ -133,7 +134,8 @@ export function afterChange(
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
   const ahead = andThen(read, (model) => fetchUnreadAhead(before, model));
   const listed = andThen(ahead, (model) => refreshInbox(before, model, cause));
-  return andThen(listed, (model) => sendReadMarkers(before, model, cause));
+  const checked = andThen(listed, (model) => recheckIgnored(before, model));
+  return andThen(checked, (model) => sendReadMarkers(before, model, cause));
 }
 
 /** Sends read markers when the view loses the focus, because the user may go on reading on another device. */
