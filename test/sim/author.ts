@@ -178,8 +178,10 @@ export class Author {
       ['a fresh page', author.lastPage ?? []],
     ] as const) {
       const other = drawn(messages);
-      const differs = other.find((line, at) => line !== screen.at(at - other.length));
-      if (differs) throw new Violation('equal screens', `${what} has ${differs}, which the author has not`);
+      for (const [at, line] of other.entries()) {
+        const own = screen.at(at - other.length);
+        if (line !== own) throw new Violation('equal screens', `${what} has ${line}, and the author ${own}`);
+      }
     }
     const left = author.messages.filter(({ deleted }) => !deleted).slice(-FOUND);
     const [wanted, found] = [left, (reader.found?.messages ?? []).toReversed()].map((messages) =>
