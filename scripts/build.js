@@ -11,7 +11,7 @@ const path = require('node:path');
 
 const root = path.join(__dirname, '..');
 const dist = path.join(root, 'dist');
-const inputs = ['src', 'package.json', 'tsconfig.json'].map((name) => path.join(root, name));
+const inputs = ['src', 'scripts', 'package.json', 'tsconfig.json'].map((name) => path.join(root, name));
 /** Its time says when the build began. */
 const MAIN = 'program/main.js';
 

@@ -108,6 +108,7 @@ export class Application implements Applied {
     if (!isConversation(room.key)) markBefore(room, monotonicTime, kind === 'retain');
     state.position += texts.count;
     room.lastPosition = state.position;
+    if (kind === 'edit' || kind === 'delete') room.lastRevision = state.position;
     room.lastTime = monotonicTime;
     if (isMessage) room.messages += texts.count;
     const { session, seq, nick, number } = author;

@@ -258,9 +258,9 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, refuse('not-for-server-key'));
   } else if (command.type === 'messages') {
-    const { type, room, texts, kind, tags, target, inRoom } = command;
+    const { type, room, texts, kind, tags, target, inRoom, recipients } = command;
     // Copying field by field is much faster than spreading.
-    const messages = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target, inRoom };
+    const messages = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target, inRoom, recipients };
     for (const { count, refusal } of applyMessages(application, session, messages)) {
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;

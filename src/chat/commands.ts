@@ -132,12 +132,12 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
       together.push(command);
       return;
     }
-    const { room, text: messageText, kind, tags, target, inRoom } = command;
+    const { room, text: messageText, kind, tags, target, inRoom, recipients } = command;
     texts.push(messageText);
     const next = commands[at + 1];
-    const isSame = next?.type === 'say' && next.room === room && next.kind === kind;
+    const isSame = next?.type === 'say' && next.room === room && next.kind === kind && next.recipients === recipients;
     if (isSame && (tags ?? target ?? next.tags ?? next.target) === undefined) return;
-    together.push({ type: 'messages', room, texts: Texts.of(texts), kind, tags, target, inRoom });
+    together.push({ type: 'messages', room, texts: Texts.of(texts), kind, tags, target, inRoom, recipients });
     texts = [];
   });
   return together;

@@ -158,3 +158,6 @@ export const FIRST_LIMITS: ChatLimits = {
 export function differingLimits(one: ChatLimits, other: ChatLimits): readonly (keyof ChatLimits)[] {
   return (Object.keys(CHAT_BOUNDS) as (keyof ChatLimits)[]).filter((name) => one[name] !== other[name]);
 }
+
+/** How many rooms the query `revisions` takes. It is more than the search results that a client keeps. */
+export const MAX_REVISED_ROOMS = 1024;

@@ -280,9 +280,13 @@ export const REFUSAL_TEXTS = {
     'message-number-needed': () => 'give the number of the message, which is 1 or higher',
     'message-unreadable': (index: number, room: string) => `message ${index} of ${room} cannot be read now; try again`,
     'no-such-message': (room: string, messages: number, index: number) =>
-      `${room} has ${messages} messages so far; there is no message ${index}`,
+      `${room} has ${counted(messages, 'message')} so far; there is no message ${index}`,
   },
   'conversation-ended': { 'conversation-ended': () => 'nobody else in this direct message is still in the chat' },
+  'recipient-changed': {
+    'recipient-changed': (nick: string) =>
+      `the username ${nick} now belongs to somebody else; send it again only if you mean that person`,
+  },
   'no-such-nick': {
     'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
     'no-such-nick': (who: PersonRef) => nobodyIs(who),

@@ -14,7 +14,16 @@ import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
 import type { NoticeEntry } from '../client/model/room-model';
-import { errorNotice, findRoom, idOrName, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
+import {
+  errorNotice,
+  findRoom,
+  idOrName,
+  NO_ROOM,
+  notice,
+  recipientsOf,
+  showRoom,
+  viewerOf,
+} from '../client/model/rooms';
 import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, opening } from '../client/model/update';
@@ -87,7 +96,10 @@ export class Chat {
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly attachments: Attachments = new Attachments(this, (file, id) =>
-    this.client.transfers.upload({ ...file, room: idOrName(this.model, file.room) }, id),
+    this.client.transfers.upload(
+      { ...file, ...recipientsOf(this.model, file.room), room: idOrName(this.model, file.room) },
+      id,
+    ),
   );
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
@@ -247,7 +259,7 @@ export class Chat {
   /** Tells the model which thread or list the navigation shows, and whether the room is covered. Covered messages do not count as read. */
   followNavigation(): void {
     const { coversRoom: covered, threadRoot, panel } = this.navigation;
-    const list = panel === 'inbox' || panel === 'pins' ? panel : undefined;
+    const list = panel === 'thread' ? undefined : panel;
     if (covered !== this.model.covered || list !== this.model.list) this.act((model) => ({ ...model, covered, list }));
     if (threadRoot !== this.model.thread?.root)
       this.act((model) => (threadRoot ? openThread(model, model.current.name, threadRoot) : closeThread(model)));

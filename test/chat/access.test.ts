@@ -147,6 +147,7 @@ const QUERIES = `
   chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   chunk:other         .       .      .        .        .     .    .     .      .        .      .       .
   place              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  revisions          R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   pins               R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   invited            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -659,6 +660,10 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return runQuery({ type: 'content', ...part, ticket: kind === 'content:ticket' ? ticket : undefined }).some(
         ({ type }) => type === 'content',
       );
+    }
+    case 'revisions': {
+      const own = server.toldTo(numberOf('dora'), 'deliver').flatMap(({ runs }) => runs.map(({ roomId }) => roomId));
+      return lists({ ids: [...new Set(own)] }, room);
     }
     case 'erasures':
       return runQuery({ type: 'query', id: 1, what: kind, args: {} }).some(({ type }) => type === 'answer');

@@ -275,3 +275,22 @@ describe('a room ID', () => {
     expect(verdicts(world.does(ALICE, queued, sayIn('@gus')))).toEqual(['conversation-ended', 'ok']);
   });
 });
+
+describe('a first direct message that names its recipients', () => {
+  const file = { type: 'share', file: '0'.repeat(32), name: 'link', text: 'secret', isLink: true } as const;
+
+  test.each([{ type: 'say', kind: 'message', text: 'secret' } as const, file])(
+    'is refused if a nick has changed hands, for the command $type',
+    (post) => {
+      const world = World.withTwo();
+      world.open(CAROL, 'carol');
+      const recipients = [world.state.personNamed('bob')?.number ?? 0];
+      world.does(BOB, { type: 'nick', nick: 'rob' });
+      world.does(CAROL, { type: 'nick', nick: 'bob' });
+      const posts = ['@bob', '@bob,rob', '@rob'].map((room) => ({ ...post, room, recipients }));
+      const done = world.does(ALICE, ...posts);
+      expect(verdicts(done)).toEqual(['recipient-changed', 'recipient-changed', 'ok']);
+      expect(world.state.conversations(keyFor(CAROL))).toEqual([]);
+    },
+  );
+});

@@ -3,11 +3,16 @@ import fc from 'fast-check';
 import { DESCRIPTIONS } from './commands';
 import { INCIDENTS, Scene, type Step } from './scene';
 
-/** Regressions. They share two sequences, because each sequence starts a cluster. */
+/** Regressions. They share few sequences, because each sequence starts a cluster. */
 const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
   'its user ignored the partner of the conversation on screen': [
     ['look', 132580],
     ['ignore', 817840],
+  ],
+  'search results were deleted and edited in a room that its user is not in, which was then renamed': [
+    ['ann', { type: 'delete', room: 'lab', index: 1 }],
+    ['ann', { type: 'edit', room: 'lab', index: 24, text: 'another question' }],
+    ['ann', { type: 'rename-room', room: 'lab', name: 'studio' }],
   ],
   'somebody who had left was erased, and a room was lost and deleted, while it slept': [
     ['dan', { type: 'leave', room: 'dev', text: '' }],

@@ -15,7 +15,7 @@ import { FIRST_ADMIN } from '../sim/config';
 import { planOf } from '../sim/plan';
 import { PushRun } from '../sim/push-run';
 import { inventCommand, pick } from './commands';
-import { listedRooms, shownOfChat, shownOfLists, shownOfRoom } from './shown';
+import { listedRooms, shownOfChat, shownOfInbox, shownOfRoom, shownOfSearch } from './shown';
 import { Window } from './window';
 
 /** People by their first usernames. Ann is the admin, and Gus is a guest. The first three have a window. */
@@ -43,6 +43,8 @@ export const say = (room: string, text: string, reply = {}): Command => ({
 const BEGINNING: readonly Step[] = [
   ...PEOPLE.flatMap((by) => ['dev', 'ops'].map((room): Step => [by, { type: 'join', room }])),
   ['ann', { type: 'join', room: 'lab' }],
+  // Bea finds these messages without being in their room. They take more than one page of results.
+  ...Array.from({ length: 24 }, (): Step => ['ann', say('lab', 'a question')]),
   ['ann', { type: 'make-guest', who: 'gus', until: 0 }],
   ['ann', { type: 'invite-person', nick: 'invitee', code: code('invitee') }],
   ['ann', { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('link') }],
@@ -95,7 +97,7 @@ export class Scene {
     for (const [at, window] of this.windows.entries()) {
       this.queries = dialogQueries(findRoom(window.model, 'dev')?.id ?? 0);
       window.client.subscribe(this, this.queries);
-      window.search('question');
+      await this.search(window);
       window.showList(at === 0 ? 'pins' : 'inbox');
     }
     for (const [room, index] of [
@@ -194,10 +196,13 @@ export class Scene {
         if (other) open.show(other.name);
       }
       await compare('window', shownOfChat);
-      fresh.search('question');
+      await this.search(fresh);
       fresh.showList(open.model.list);
+      await compare('inbox', shownOfInbox);
+      open.showList('search');
+      await this.untilIdle([open]);
       const hits = foundItems(open.model).flatMap(({ text, position }) => (text.includes('question') ? position : []));
-      await compare('lists', (model) => shownOfLists(model, hits));
+      await compare('search results', (model) => shownOfSearch(model, hits));
       for (const window of [open, fresh]) window.showList('pins');
       const { current, thread } = open.model;
       const rooms = listedRooms(fresh.model).map(({ name }) => name);
@@ -212,6 +217,12 @@ export class Scene {
       }
     }
     return found;
+  }
+
+  private async search(window: Window): Promise<void> {
+    window.search('question');
+    await this.untilIdle([window]);
+    window.continueSearch();
   }
 
   /** Compares a window's subscribed rows with the answers that its person's other session gets now. */

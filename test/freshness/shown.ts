@@ -38,15 +38,18 @@ function shownCard({ profiles }: ChatModel, message: MessageEvent) {
   return [namedLabel(profiles, message.room), message.index, nameOf(profiles, message), shownText(message)];
 }
 
-/** The inbox and the search results. @param hits the positions of the results to show, because a search finds no later messages */
-export function shownOfLists(model: ChatModel, hits: readonly number[]) {
-  const { conversations, messages, threads } = model.inbox ?? {};
+/** @param hits the positions of the results to show, because a search finds no later messages */
+export function shownOfSearch(model: ChatModel, hits: readonly number[]) {
   const found = foundItems(model).filter(({ position }) => hits.includes(position));
+  return Object.fromEntries(found.map((one) => [one.position, shownCard(model, one)]));
+}
+
+export function shownOfInbox(model: ChatModel) {
+  const { conversations, messages, threads } = model.inbox ?? {};
   return {
     'conversations in the inbox': conversations,
     'messages in the inbox': messages?.map((one) => [...shownCard(model, one), one.unread]),
     'threads in the inbox': threads?.map(({ room, root, unread }) => [room, ...shownCard(model, root), unread]),
-    'search results': Object.fromEntries(found.map((one) => [one.position, shownCard(model, one)])),
   };
 }
 

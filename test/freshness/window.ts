@@ -4,7 +4,7 @@ import { andThen, noEffects, passToSession, type Updated } from '../../src/clien
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
 import { NO_ROOM, showRoom } from '../../src/client/model/rooms';
-import { startSearch } from '../../src/client/model/search';
+import { continueSearch, startSearch } from '../../src/client/model/search';
 import { closeThread, openThread } from '../../src/client/model/thread';
 import { afterChange, opening } from '../../src/client/model/update';
 import type { Client } from '../../src/client/session/client';
@@ -49,6 +49,10 @@ export class Window {
 
   search(text: string): void {
     this.act((model) => startSearch(model, text));
+  }
+
+  continueSearch(): void {
+    this.act(continueSearch);
   }
 
   /** Skips a second of the model's time, so that no throttled query waits. */

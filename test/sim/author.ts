@@ -5,7 +5,8 @@
  */
 
 import type { Command } from '../../src/chat/commands';
-import { passToSession, type Updated } from '../../src/client/model/effects';
+import { andThen, passToSession, type Updated } from '../../src/client/model/effects';
+import { fetchSingleMessages } from '../../src/client/model/message-changes';
 import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
 import { isJoined } from '../../src/client/model/room';
@@ -101,7 +102,7 @@ class Participant {
       throw new Violation('no errors', `${this.nick} was told ${event.code}: ${event.message}`);
     if (event.type === 'history' && event.id === LAST_PAGE)
       this.lastPage = event.messages.filter((message) => message.type === 'message');
-    else this.take(onEvent(this.model, event));
+    else this.take(andThen(onEvent(this.model, event), fetchSingleMessages));
   }
 }
 

@@ -14,7 +14,7 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
 ]);
 
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
-  ...['rooms', 'archived', 'room-directory', 'settings', 'pins', 'similar', 'branding', 'erasures'],
+  ...['rooms', 'archived', 'room-directory', 'settings', 'pins', 'similar', 'branding', 'erasures', 'revisions'],
   ...['names', 'people', 'whois', 'directory', 'absent', 'profile', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'notifications', 'threads', 'consumers'],
   ...['levels', 'sign-on', 'own-settings', 'devices', 'terminal', 'sign-in-methods', 'push'],

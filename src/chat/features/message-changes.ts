@@ -1,15 +1,26 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { count, nameOrId, text } from '../../lib/schema';
+import { count, listOf, nameOrId, text } from '../../lib/schema';
 import { checkedMessage, notInRoom, refuseResponse, requireStrictModerator } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
-import { aboutMessage, command, event, feature, messageKind, type Result, roomCommand } from '../feature';
+import {
+  aboutMessage,
+  command,
+  event,
+  feature,
+  listed,
+  messageKind,
+  query,
+  type Result,
+  roomCommand,
+} from '../feature';
 import type { PersonKey } from '../ids';
 import {
   MAX_EDIT_BYTES,
   MAX_EDIT_BYTES_OF_ONE,
   MAX_EDITED_STRETCHES,
+  MAX_REVISED_ROOMS,
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
 } from '../limits';
@@ -21,6 +32,7 @@ import { AUDIT_ROOM, isConversation } from '../names';
 import { MENTION_DETAILS } from '../notifications/notified';
 import { accountsOf, usedByBudget } from '../quotas/budgets';
 import { refuse } from '../refusals';
+import { Rooms } from '../rooms/rooms';
 
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
@@ -90,6 +102,21 @@ function hasCapacityToDelete({ state, person }: Request): boolean {
   );
 }
 
+/** Only members get a room's events. This tells other readers when their copies of its messages may be outdated. */
+const revisions = query('revisions', {
+  summary:
+    'for the rooms with these IDs that you may read: the position of the last edit or deletion, and the last expired index',
+  args: { ids: listOf(count, MAX_REVISED_ROOMS) },
+  row: { id: count, name: text, position: count, floor: count },
+  answer: ({ state, person }, { ids }) =>
+    ids
+      .flatMap((id) => state.table(Rooms).first('id', id) ?? [])
+      .filter(({ key }) => !isConversation(key) && mayRead(state, person, key))
+      .map(({ id, name, lastRevision, floor }) => ({ id, name, position: lastRevision, floor: floor.index })),
+  scans: (_, { ids }) => ids.length,
+  format: (rows) => listed('last revisions', rows, ({ name, position }) => `${name}: ${position}`),
+});
+
 type Deleted = { readonly deleted?: true };
 type Edited = { readonly edited?: boolean };
 /** The indexes of the replies to a message. */
@@ -111,6 +138,7 @@ export const DELETED = {
 
 export const messageChanges = feature({
   commands: [aboutMessage(edit), aboutMessage(deleteMessage)],
+  queries: [revisions],
   events: [
     event('edit', {
       details: MENTION_DETAILS,

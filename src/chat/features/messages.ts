@@ -14,8 +14,8 @@ import { MENTION_DETAILS } from '../notifications/notified';
 import { FULL_NAME } from '../people/display-names';
 import { isBot, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
-import { nameIn, type WhichRoom } from '../rooms/address';
-import { conversationOf, type Room } from '../rooms/rooms';
+import { nameIn, Recipients, type WhichRoom } from '../rooms/address';
+import { conversationOf, partnersIn, type Room } from '../rooms/rooms';
 import type { EditableSession } from '../sessions/sessions';
 import type { ChatState } from '../state/state';
 
@@ -36,7 +36,7 @@ const DETAILS = {
   ...MENTION_DETAILS,
 };
 
-const POST_FIELDS = { kind: MessageKind, tags, ...REPLY_FIELDS };
+const POST_FIELDS = { kind: MessageKind, tags, ...REPLY_FIELDS, recipients: Recipients };
 
 /**
  * The client-side form of a message to a room or conversation. On the wire, consecutive ones are batched into one command.
@@ -108,7 +108,12 @@ function replyIn(room: Room | undefined, sent: ReplyFields) {
 }
 
 /** The key of the room or conversation that a post is for, or a refusal. A conversation need not exist yet. */
-export function destinationOf(state: ChatState, person: Person, which: WhichRoom): string | Refusal {
+export function destinationOf(
+  state: ChatState,
+  person: Person,
+  which: WhichRoom,
+  recipients?: Recipients,
+): string | Refusal {
   if (!isConversation(nameIn(which))) {
     const room = roomOf(state, person, which);
     if (room) return room.key;
@@ -116,7 +121,10 @@ export function destinationOf(state: ChatState, person: Person, which: WhichRoom
   }
   if (person.role === 'webhook') return refuse('webhook-only-posts');
   const key = refuseMuted(state, person.key) ?? conversationFor(state, person, which);
-  return typeof key === 'string' ? (refuseRoom(state, key, person) ?? key) : key;
+  if (typeof key !== 'string') return key;
+  const partners = partnersIn(key, person.key).flatMap((one) => state.people.get(one) ?? []);
+  const stranger = recipients && partners.find(({ number }) => !recipients.includes(number));
+  return stranger ? refuse('recipient-changed', stranger.nick) : (refuseRoom(state, key, person) ?? key);
 }
 
 /**
@@ -170,7 +178,7 @@ export function applyMessages(
   const { state } = application;
   const { texts, kind } = messages;
   const person = state.people.get(session.person) as Person;
-  const key = destinationOf(state, person, messages.room);
+  const key = destinationOf(state, person, messages.room, messages.recipients);
   const room = typeof key === 'string' ? state.roomsByKey.get(key) : undefined;
   const bot = isBot(person) || undefined;
   const { target, threadOnly } = replyIn(room, messages);

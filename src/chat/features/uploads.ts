@@ -31,7 +31,7 @@ import { isConversation } from '../names';
 import type { Person } from '../people/people';
 import { isExempt, usedByBudget } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
-import type { WhichRoom } from '../rooms/address';
+import { Recipients, type WhichRoom } from '../rooms/address';
 import { ANONYMOUS_SHARE } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { table } from '../state/table';
@@ -151,13 +151,14 @@ const share = command(
     height: optional(Pixels),
     ...REPLY_FIELDS,
     isLink: optional(flag),
+    recipients: Recipients,
   },
   (request, sent): Result => {
     const { state, person } = request;
     const found = uploadOf(state, person, sent.file);
     const file = found && isWhole(found) ? found : undefined;
     if (!file && !sent.isLink) return refuse('no-upload');
-    const key = fileDestination(request, sent.room);
+    const key = fileDestination(request, sent.room, sent.recipients);
     if (typeof key !== 'string') return key;
     const text = sent.text || safeName(sent.name);
     const threadOnly = sent.target === undefined ? undefined : !sent.inRoom;
@@ -245,8 +246,8 @@ function shareOf(person: Person | undefined): string {
 }
 
 /** The key of the room or conversation, if the person may post there. The conversation need not exist yet. */
-function fileDestination({ state, person }: Request, which: WhichRoom): string | Refusal {
-  const key = refuseMuted(state, person.key) ?? destinationOf(state, person, which);
+function fileDestination({ state, person }: Request, which: WhichRoom, recipients?: Recipients): string | Refusal {
+  const key = refuseMuted(state, person.key) ?? destinationOf(state, person, which, recipients);
   const room = typeof key === 'string' ? state.roomsByKey.get(key) : undefined;
   return (room && refuseResponse(state, room, person.key)) ?? key;
 }

@@ -1,6 +1,7 @@
 /** How clients and servers refer to a room whose name may change (ADR 66). */
 
-import { count, nameOrId, type Of, record } from '../../lib/schema';
+import { count, listOf, nameOrId, type Of, optional, record } from '../../lib/schema';
+import { MAX_IN_CONVERSATION } from '../limits';
 
 /** The room that an event or a row is about. */
 export interface RoomRef {
@@ -12,6 +13,10 @@ export interface RoomRef {
 
 /** The room that a command or query is about: its name or its ID. */
 export type WhichRoom = Of<typeof nameOrId>;
+
+/** The numbers of the people whom a direct message is meant for. It is refused if its nicks now include somebody else. */
+export const Recipients = optional(listOf(count, MAX_IN_CONVERSATION));
+export type Recipients = Of<typeof Recipients>;
 
 export const WhichMessage = record({ room: nameOrId, index: count });
 export type WhichMessage = Of<typeof WhichMessage>;

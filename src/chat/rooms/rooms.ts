@@ -68,6 +68,8 @@ const RoomFields = record({
   formerNames: listOf(FormerName, 1 + MAX_FORMER_NAMES),
   /** What clients know the room by. Unlike the key, it reveals no name, and is never used again (ADR 66). */
   id: count,
+  /** The position of the last edit or deletion of a message; 0: there was none. */
+  lastRevision: count,
 });
 
 export interface Room extends Of<typeof RoomFields> {
@@ -124,6 +126,7 @@ export function newRoom(
     topic: '',
     messages: 0,
     lastPosition: 0,
+    lastRevision: 0,
     lastTime: 0,
     members: [],
     retentionMs: 0,
@@ -156,6 +159,7 @@ export function copyRoom(room: Of<typeof RoomFields> & Partial<Room>): Room {
     topic,
     messages,
     lastPosition,
+    lastRevision: room.lastRevision,
     lastTime,
     members,
     retentionMs,

@@ -124,7 +124,7 @@ export const MESSAGING: readonly CommandEntry[] = [
   {
     name: 'pins',
     usage: '[ROOM]',
-    help: 'list the pinned messages of this room, or of another one',
+    help: 'list the pinned messages of this room, or of another one that you are in',
     action: (other, _, room) => inRoom(other || room, (name) => queryRows('pins', { room: name })),
   },
   {

@@ -61,7 +61,7 @@ const INBOX_INTERVAL_MS = 1000;
 export function refreshInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   const { list, time, inboxQuery } = model;
   if (list !== 'inbox') return noEffects(inboxQuery ? { ...model, inbox: undefined, inboxQuery: undefined } : model);
-  // The terminal opens the inbox with its answer.
+  // The terminal opens the list only when the answer to `/inbox` arrives, so that answer need not be fetched again.
   const last = inboxQuery ?? { time: 0, isOutdated: cause?.type !== 'inbox', isPending: false };
   const isOutdated = last.isOutdated || outdatesInbox(before, model, cause);
   if (!isOutdated || last.isPending || Math.abs(time - last.time) < INBOX_INTERVAL_MS)

@@ -12,7 +12,7 @@ import type { Invitation } from '../session/invitations';
 import { withRoomId } from '../session/posts';
 import type { Query } from '../session/queries';
 import type { ChatModel } from './model';
-import { idOrName } from './rooms';
+import { idOrName, recipientsOf } from './rooms';
 
 export type Effect = SessionEffect | ViewEffect;
 
@@ -60,6 +60,7 @@ export type Purpose =
   | { readonly type: 'earlier' | 'gap'; readonly key: number }
   | { readonly type: 'message'; readonly draftId: number; readonly index: number }
   | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
+  | { readonly type: 'recipient'; readonly key: number; readonly at: number }
   | { readonly type: 'inbox' }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
@@ -117,8 +118,11 @@ export type SessionOfView = Pick<
 export function passToSession(session: SessionOfView, effect: Effect, model: ChatModel): void {
   const idOf = (room: WhichRoom) => idOrName(model, room);
   switch (effect.type) {
-    case 'post':
-      return session.post(withRoomId(effect.command, idOf), effect.id);
+    case 'post': {
+      const { command, id } = effect;
+      const guarded = command.type === 'say' ? { ...command, ...recipientsOf(model, command.room) } : command;
+      return session.post(withRoomId(guarded, idOf), id);
+    }
     case 'cancel':
       return session.cancel(effect.id);
     case 'read':

@@ -40,7 +40,7 @@ export function changesOf(model: ChatModel, event: ClientEvent): readonly Change
   const index = rootOf(event) as number;
   const change: Change = { place: event, index, apply: (message) => afterLater(message, event) };
   if (event.type === 'message' || !changesText(event)) return [change];
-  // The matches of a search result refer to the text that was found.
+  // A search result loses its highlights, because they are offsets into the old text.
   const apply = ({ matches, ...message }: ListedMessage) => afterLater(message, event);
   return [
     { ...change, apply, removesText: true, outdates: (one) => event.event === 'delete' && mayHaveReply(one, index) },

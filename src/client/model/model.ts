@@ -45,7 +45,7 @@ export interface ChatModel {
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
   /** The list that the view shows. The model keeps it up to date. */
-  readonly list?: 'inbox' | 'pins' | undefined;
+  readonly list?: 'inbox' | 'pins' | 'search' | undefined;
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
@@ -210,4 +210,9 @@ export interface Destination {
 export interface Search extends SearchResults {
   /** Whether a query is pending. */
   readonly isRequested: boolean;
+  /** The IDs of the rooms with results that the user was not in. No events report changes there. */
+  readonly unjoinedRooms: readonly number[];
+  /** The position of the last edit or deletion in those rooms, and the position up to which the results include such changes. */
+  readonly lastRevision: number;
+  readonly checkedThrough: number;
 }

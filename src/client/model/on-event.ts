@@ -29,6 +29,7 @@ import { changeMessages, changesOf, onSingleMessage } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
+import { forgetRecipients, onRecipient } from './recipients';
 import { forgetLog } from './room';
 import type { RoomModel } from './room-model';
 import {
@@ -80,6 +81,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [sendQuery({ type: 'query', what: 'similar', args: { room: model.joining.room } })] };
       }
+      if (event.code === 'recipient-changed') return noEffects(onError(forgetRecipients(model, event.id), event));
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
       return noEffects(onAnswer(model, event));
@@ -121,6 +123,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return noEffects(onSingleMessage(model, purpose, event.type === 'history' ? event.messages : []));
     case 'thread':
       return onThreadResponse(model, purpose, event);
+    case 'recipient':
+      return noEffects(onRecipient(model, purpose, event));
     case 'jump':
       return onJumpResponse(model, purpose, event);
     case 'inbox':

@@ -35,6 +35,7 @@ const MAX_COLOURS = 20;
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
 const INITIAL_LOG_STATE = {
   id: 0,
+  recipients: undefined,
   isKicked: false,
   latest: 0,
   row: undefined,

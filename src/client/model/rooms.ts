@@ -1,7 +1,7 @@
 /** Operations on the set of open rooms: find, update, open, close and show. Pure. */
 
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
-import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
+import type { Recipients, RoomRef, WhichRoom } from '../../chat/rooms/address';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, entryAt } from './messages';
 import type { ChatModel } from './model';
@@ -35,6 +35,12 @@ export function requestedRoom(model: ChatModel, which: WhichRoom): RoomModel | u
 export function idOrName(model: ChatModel, which: WhichRoom): WhichRoom {
   const room = requestedRoom(model, which);
   return (room && !room.isKicked && room.id) || which;
+}
+
+/** The field that protects a post to a conversation which was opened by name (recipients.ts); none until its people are known. */
+export function recipientsOf(model: ChatModel, which: WhichRoom): { readonly recipients?: Recipients } {
+  const { recipients } = requestedRoom(model, which) ?? {};
+  return recipients?.every((number) => number > 0) ? { recipients } : {};
 }
 
 /** Builds a room's initial state from its saved draft and notification level. Does not add it to the model. */

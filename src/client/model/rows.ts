@@ -1,8 +1,9 @@
 /** Which queries the model subscribes to, and where their rows go (ADR 65). Pure. */
 
 import { isConversation } from '../../chat/names';
-import { queryOf } from '../../chat/queries';
+import { type QueryCall, queryOf } from '../../chat/queries';
 import type { WhichRoom } from '../../chat/rooms/address';
+import { keyOfCall } from '../../chat/subscriptions';
 import type { AnswerEvent, ClientEvent } from '../session/events';
 import { answerLines } from '../text/events';
 import { onLevels } from './attention';
@@ -10,13 +11,14 @@ import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { isJoined } from './room';
 import type { RoomModel } from './room-model';
-import { changeRooms, idOrName, notice, replaceRoom, requestedRoom } from './rooms';
+import { changeRooms, idOrName, NO_ROOM, notice, replaceRoom, requestedRoom } from './rooms';
+import { onRevisions } from './search';
 import { onSettings } from './settings';
 
 /** How many rooms have their members loaded. */
 const MAX_WATCHED_ROOMS = 8;
 
-/** Subscribes to the followed threads, listed pins, and the members of the rooms shown last and of the first, which usually has everybody. */
+/** Subscribes to the followed threads, the list on screen, and the members of the rooms shown last and of the first, which usually has everybody. */
 export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   // These events come in floods, and change no subscription.
   const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.author !== model.person;
@@ -29,14 +31,23 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
       return id > 0 && room && isJoined(room) && !isConversation(room.name);
     })
     .slice(0, MAX_WATCHED_ROOMS);
-  const [pinsBefore, pins] = [previous, model].map((one) => one.list === 'pins' && idOrName(one, one.current.name));
-  if (watchedRooms.join() === before?.join() && pins === pinsBefore) return noEffects(model);
+  const isSameList = callsOfList(previous).map(keyOfCall).join() === callsOfList(model).map(keyOfCall).join();
+  if (watchedRooms.join() === before?.join() && isSameList) return noEffects(model);
   const next = changeRooms(model, (room) =>
     room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
   const calls = [queryOf('threads'), queryOf('erasures'), ...watchedRooms.map((room) => queryOf('names', { room }))];
-  if (pins) calls.push(queryOf('pins', { room: pins }));
-  return { model: { ...next, watchedRooms }, effects: [{ type: 'subscribe', calls }] };
+  return {
+    model: { ...next, watchedRooms },
+    effects: [{ type: 'subscribe', calls: [...calls, ...callsOfList(model)] }],
+  };
+}
+
+/** What keeps the list on screen current. */
+function callsOfList(model: ChatModel): readonly QueryCall[] {
+  const { list, current, search } = model;
+  if (list === 'pins' && current.name !== NO_ROOM) return [queryOf('pins', { room: idOrName(model, current.name) })];
+  return list === 'search' && search?.unjoinedRooms.length ? [queryOf('revisions', { ids: search.unjoinedRooms })] : [];
 }
 
 export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
@@ -57,6 +68,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
       return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':
       return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });
+    case 'revisions':
+      return onRevisions(model, event);
     case 'branding': {
       const next = { ...model, branding: event.rows[0] };
       const isRenamed = !model.connecting && next.branding?.name !== (model.branding?.name ?? '');

@@ -40,6 +40,7 @@ import {
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
+import { identifyRecipients } from './recipients';
 import type { RoomModel } from './room-model';
 import {
   changeCurrent,
@@ -263,7 +264,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
   const partner = name.slice(1);
   const where = `your message goes to ${partner}${hint(model, `: /msg ${partner} opens the direct message`)}`;
-  return { model: notice(echoed, where), effects };
+  return andThen({ model: notice(echoed, where), effects }, (same) => identifyRecipients(same, name));
 }
 
 /** The fields that make a post a reply, if it is written in a thread. */

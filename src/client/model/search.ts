@@ -1,8 +1,9 @@
 /** The state and results of the latest search. Pure. */
 
+import { MAX_REVISED_ROOMS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { searchFor } from '../commands/queries';
-import type { ClientEvent, ListedMessage } from '../session/events';
+import type { AnswerEvent, ClientEvent, ListedMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
 import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import type { ChatModel, Search } from './model';
@@ -16,7 +17,8 @@ function queryPage({ text, before }: Search): Effect {
 }
 
 export function startSearch(model: ChatModel, text: string): Updated {
-  const search = { text, room: '', messages: [], before: 0, isRequested: true };
+  const revisions = { unjoinedRooms: [], lastRevision: 0, checkedThrough: model.position };
+  const search = { text, room: '', messages: [], before: 0, isRequested: true, ...revisions };
   return { model: { ...model, search }, effects: [queryPage(search), { type: 'found' }] };
 }
 
@@ -28,25 +30,58 @@ export function hasMore({ before, messages }: Search): boolean {
 export function continueSearch(model: ChatModel): Updated {
   const { search } = model;
   if (!search || search.isRequested || !hasMore(search)) return noEffects(model);
+  return requestPage(model, search);
+}
+
+function requestPage(model: ChatModel, search: Search): Updated {
   return { model: { ...model, search: { ...search, isRequested: true } }, effects: [queryPage(search)] };
 }
 
-/** Adds a page of results, unless it belongs to an earlier search. An error ends the search. */
+/** Fetches the loaded results again, page by page, after an edit or deletion in a room that the user is not in. */
+export function refreshSearch(model: ChatModel): Updated {
+  const { search } = model;
+  const [newest, oldest] = [search?.messages[0], search?.messages.at(-1)];
+  if (!search || search.isRequested || !newest || !oldest) return noEffects(model);
+  if (oldest.position < search.before) return requestPage(model, search);
+  if (search.lastRevision <= search.checkedThrough) return noEffects(model);
+  return requestPage(model, { ...search, before: newest.position + 1, checkedThrough: search.lastRevision });
+}
+
+/** Applies the state of the rooms that the user is not in. One that they may no longer read has no row. */
+export function onRevisions(model: ChatModel, { args, rows }: AnswerEvent<'revisions'>): ChatModel {
+  const { search } = model;
+  if (!search) return model;
+  const messages = search.messages.flatMap((one) => {
+    if (!args.ids.includes(one.roomId ?? 0)) return one;
+    const row = rows.find(({ id }) => id === one.roomId);
+    return row && one.index > row.floor ? { ...one, room: row.name } : [];
+  });
+  const lastRevision = Math.max(0, ...rows.map(({ position }) => position));
+  return { ...model, search: { ...search, messages, lastRevision } };
+}
+
+/** Adds or replaces a page of results, unless it belongs to an earlier search. An error ends the search. */
 export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>, event: ClientEvent): ChatModel {
   const { search } = model;
   if (!search?.isRequested || text !== search.text || before !== search.before) return model;
   if (event.type === 'error') return errorNotice({ ...model, search: undefined }, event.message, 'error');
   if (event.type !== 'found') return model;
-  return {
-    ...model,
-    search: { ...search, ...event, messages: [...search.messages, ...event.messages], isRequested: false },
-  };
+  const newer = search.messages.filter(({ position }) => position >= before);
+  const older = search.messages.filter(({ position }) => position < event.before);
+  const messages = [...newer, ...event.messages, ...older];
+  const unjoined = event.messages.filter((one) => !isConversation(one.room) && !isMember(model, one));
+  const ids = new Set([...search.unjoinedRooms, ...unjoined.flatMap(({ roomId }) => roomId ?? [])]);
+  const unjoinedRooms = [...ids].slice(0, MAX_REVISED_ROOMS);
+  return { ...model, search: { ...search, ...event, messages, unjoinedRooms, isRequested: false } };
+}
+
+function isMember(model: ChatModel, message: ListedMessage): boolean {
+  return roomOf(model, message)?.isKicked === false;
 }
 
 /** Drops the results in a room that the user has just lost or left. */
 export function dropLostResults(before: ChatModel, model: ChatModel): ChatModel {
   const { search } = model;
-  const isMember = (when: ChatModel, one: ListedMessage) => roomOf(when, one)?.isKicked === false;
   const isKept = (one: ListedMessage) => isConversation(one.room) || isMember(model, one) || !isMember(before, one);
   if (!search || search.messages.every(isKept)) return model;
   return { ...model, search: { ...search, messages: search.messages.filter(isKept) } };

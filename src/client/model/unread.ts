@@ -38,7 +38,7 @@ export function advanceRead(room: RoomModel, index: number): RoomModel {
   return { ...room, readThrough: index, unreadSet: { ...room.unreadSet, ranges, mentions } };
 }
 
-/** Applies messages to the unread set. By default these are all loaded ones after the read position. */
+/** Decides again which of these messages are unread. By default they are all loaded ones after the read position. */
 export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonly MessageEvent[]): RoomModel {
   const { readThrough, row } = room;
   if (readThrough === undefined || room.awaitsMarker) return room;

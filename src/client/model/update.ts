@@ -16,10 +16,11 @@ import { goToPlace } from './goto';
 import { fetchSingleMessages } from './message-changes';
 import type { ChatModel, Drafts } from './model';
 import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessages } from './read-markers';
+import { identifyRecipients } from './recipients';
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { subscribe } from './rows';
-import { dropLostResults } from './search';
+import { dropLostResults, refreshSearch } from './search';
 import { recheckIgnored } from './sidebar';
 import { updateThread } from './thread';
 
@@ -134,7 +135,9 @@ export function afterChange(
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
   const ahead = andThen(read, (model) => fetchUnreadAhead(before, model));
   const listed = andThen(ahead, (model) => refreshInbox(before, model, cause));
-  const checked = andThen(listed, (model) => recheckIgnored(before, model));
+  const found = andThen(listed, refreshSearch);
+  const identified = andThen(found, identifyRecipients);
+  const checked = andThen(identified, (model) => recheckIgnored(before, model));
   return andThen(checked, (model) => sendReadMarkers(before, model, cause));
 }
 

@@ -9,7 +9,7 @@ import type { Command } from '../../chat/commands';
 import type { PictureUse } from '../../chat/features/pictures';
 import { idOfSecret } from '../../chat/messages/attachments';
 import type { ReplyFields } from '../../chat/messages/replies';
-import type { WhichRoom } from '../../chat/rooms/address';
+import type { Recipients, WhichRoom } from '../../chat/rooms/address';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
 import { PendingReplies } from './pending-replies';
@@ -18,6 +18,7 @@ import type { QueryReply, SingleQuery } from './queries';
 export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
   readonly room: WhichRoom;
+  readonly recipients?: Recipients;
   /** If set, the file is only stored, and no message is posted yet. The permission to send it to `room` is still checked. */
   readonly isUnposted?: true;
   /** Makes the file the user's photo or the chat's icon. `room` is then ''. */
@@ -134,7 +135,7 @@ export class Transfers {
 
   private async execute(upload: Upload): Promise<void> {
     const { file, secret } = upload;
-    const { room, name, bytes, text = '', target, inRoom, width, height } = file;
+    const { room, recipients, name, bytes, text = '', target, inRoom, width, height } = file;
     const id = idOfSecret(secret);
     const cancelled = new Promise<never>((_, reject) => {
       this.interrupt = () => reject(new Error('cancelled'));
@@ -149,7 +150,7 @@ export class Transfers {
       if (upload.isCancelled) await cancelled;
       if (file.use) ack = await this.post({ type: 'set-picture', use: file.use, file: id });
       else if (room !== '' && !file.isUnposted)
-        ack = await this.post({ type: 'share', room, file: id, name, text, target, inRoom, width, height });
+        ack = await this.post({ type: 'share', room, recipients, file: id, name, text, target, inRoom, width, height });
       this.end(upload, ack);
     } catch (error) {
       this.post({ type: 'cancel-upload', file: id }).catch(() => {});

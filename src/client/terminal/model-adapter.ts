@@ -77,7 +77,7 @@ function followDrafts(before: ChatModel, state: WindowState): WindowState {
 /** Opens the results of the last search, with the last opened result selected. */
 function showFound(state: WindowState): WindowState {
   const at = state.chat.search?.messages.length ? state.foundAt : 0;
-  return { ...state, foundAt: at, overlay: { type: 'found', at, top: Math.max(0, at - 1) } };
+  return { ...state, foundAt: at, overlay: { type: 'search', at, top: Math.max(0, at - 1) } };
 }
 
 /** Makes a message of a room the first visible one. */

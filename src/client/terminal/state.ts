@@ -80,7 +80,7 @@ export type Overlay =
   /** `isRequested`: whether a cluster status query is in flight. */
   | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
   /** The inbox or the search results. `at`: the index of the selected item. */
-  | { readonly type: 'inbox' | 'found' | 'pins'; readonly top: number; readonly at: number }
+  | { readonly type: 'inbox' | 'search' | 'pins'; readonly top: number; readonly at: number }
   | Switcher;
 
 export interface Switcher {

@@ -71,7 +71,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
 export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   const now = 'time' in event ? { ...before, chat: { ...before.chat, time: event.time } } : before;
   const updated = andThen(now.chat.thread ? handleWithThread(now, event) : handle(now, event), (handled) => {
-    const isOver = handled.overlay?.type === 'found' && !handled.chat.search;
+    const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : handled;
     const chat = withCoverage(state);
     const cause = event.type === 'client' ? event.event : undefined;
@@ -85,11 +85,13 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   return updated;
 }
 
+const LISTS = ['inbox', 'pins', 'search'] as const;
+
 /** Tells the model which timelines the user is not reading, so that they stay unread. That includes a room beside its thread. */
 function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
   const isThreadCovered = overlay !== undefined || bareRoom !== undefined;
   const covered = isThreadCovered || chat.wantedThread !== undefined || chat.thread?.key === chat.current.key;
-  const list = overlay?.type === 'inbox' || overlay?.type === 'pins' ? overlay.type : undefined;
+  const list = LISTS.find((one) => one === overlay?.type);
   return list === chat.list && covered === chat.covered && isThreadCovered === chat.isThreadCovered
     ? chat
     : { ...chat, covered, isThreadCovered, list };

@@ -13,7 +13,7 @@ import { writeError } from '../../lib/log';
 import { passToSession, type SessionOfView } from '../model/effects';
 import type { Drafts } from '../model/model';
 import type { PreferenceResult } from '../model/preferences';
-import { idOrName } from '../model/rooms';
+import { idOrName, recipientsOf } from '../model/rooms';
 import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
@@ -277,9 +277,10 @@ class ChatWindow {
     ...destination
   }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
     const room = 'room' in destination ? idOrName(this.state.chat, destination.room) : '';
+    const recipients = recipientsOf(this.state.chat, room);
     const file = await fileAt(pathOf(path));
     this.uploads += 1;
-    this.client.transfers.upload({ ...file, ...destination, room }, `${type} ${this.uploads}`);
+    this.client.transfers.upload({ ...file, ...destination, ...recipients, room }, `${type} ${this.uploads}`);
   }
 
   private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {

@@ -1,8 +1,9 @@
 /** Starting a client, and what the user does on another device. */
 
+import { passToSession, type SessionOfView } from '../../../src/client/model/effects';
 import type { MessageEvent } from '../../../src/client/session/events';
-import { ignoring, message, OTHER, OWN, roomEvent, sidebar } from '../events';
-import { idOfRoom } from '../rows';
+import { ignoring, members, message, OTHER, OWN, roomEvent, sidebar } from '../events';
+import { idOfRoom, personRow } from '../rows';
 import { type CountedRoom, TestClient } from './driver';
 
 const names = (client: TestClient) => client.rooms.map(({ name }) => name);
@@ -136,6 +137,29 @@ describe('a direct conversation', () => {
     expect(client.enter('secret').effects()).toContainEqual(
       expect.objectContaining({ command: expect.objectContaining({ room: '@rob', text: 'secret' }) }),
     );
+  });
+
+  /** The commands that reach the session. */
+  function posted(client: TestClient) {
+    const post = jest.fn();
+    for (const effect of client.effects().filter(({ type }) => type === 'post'))
+      passToSession({ post } as unknown as SessionOfView, effect, client.chat);
+    return post.mock.calls.map(([command]) => command);
+  }
+
+  test('names a known member as the recipient of its first message, without asking the server', () => {
+    const client = TestClient.online().hear(members([personRow('Bob', { person: 7 })], 'lobby'));
+    expect(posted(client.enter('/msg bob secret'))).toMatchObject([{ room: '@bob', recipients: [7] }]);
+    expect(client.purposes.map(({ type }) => type)).not.toContain('recipient');
+  });
+
+  test('asks who has the nick when it is opened, and asks again only after a refusal has warned the user', () => {
+    const holder = (person: number) => ({ type: 'answer', what: 'profile', rows: [{ person }] }) as never;
+    const client = TestClient.online().enter('/query bob').answer('recipient', holder(7));
+    client.hear(members([personRow('carol')], 'lobby'));
+    expect(posted(client.enter('secret'))).toMatchObject([{ recipients: [7] }]);
+    client.hear({ type: 'error', code: 'recipient-changed', message: '', id: '1' }).answer('recipient', holder(8));
+    expect(posted(client.enter('/retry'))).toMatchObject([{ text: 'secret', recipients: [8] }]);
   });
 
   test('is listed once if the other person is renamed before its first message comes back', () => {

@@ -75,6 +75,7 @@ describe('earlier messages', () => {
     const client = TestClient.online().enter('/msg @zed').pageUp();
     expect(client.effects()).toMatchObject([
       { query: { type: 'history', room: '@zed' }, id: '', purpose: expect.objectContaining({ type: 'earlier' }) },
+      { query: { what: 'profile', args: { nick: 'zed' } } },
     ]);
     client.answer('earlier', { type: 'error', code: 'no-such-room', message: 'there is none' });
     expect(client.notices).toEqual([]);

@@ -36,10 +36,10 @@ const KEY_HINTS = {
   inbox: 'Up and Down select, Enter opens, Esc closes',
   pins: 'Up and Down select, Enter opens, Esc closes',
   switcher: 'Up and Down select, Enter opens, Esc closes',
-  found: 'Enter jumps to the message, /search returns here',
+  search: 'Enter jumps to the message, /search returns here',
 };
-const TITLES = { inbox: 'Inbox', pins: 'Pinned messages', found: 'Search', switcher: 'Go to' };
-const ITEMS = { inbox: inboxItems, pins: pinnedMessages, found: foundItems };
+const TITLES = { inbox: 'Inbox', pins: 'Pinned messages', search: 'Search', switcher: 'Go to' };
+const ITEMS = { inbox: inboxItems, pins: pinnedMessages, search: foundItems };
 
 const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   online: '',
@@ -109,7 +109,7 @@ export function openListed(before: WindowState, overlay: Overlay, at: number): W
   const chat = closeThread(state.chat);
   const item = 'at' in overlay ? ITEMS[overlay.type](chat)[at] : undefined;
   const opened = item && 'position' in item ? [...state.opened, item.position] : state.opened;
-  const noted = overlay.type === 'found' ? { foundAt: at } : { opened };
+  const noted = overlay.type === 'search' ? { foundAt: at } : { opened };
   return item && withChat({ ...state, ...noted }, openItem(chat, item));
 }
 
@@ -136,7 +136,7 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
     const at = Math.max(0, Math.min(overlay.at + by, last));
     const top = Math.min(at, Math.max(overlay.top, at - layout.height + 3));
     const moved = { ...state, overlay: { ...overlay, at, top } };
-    return overlay.type === 'found' && at >= last ? withChat(moved, continueSearch(chat)) : noEffects(moved);
+    return overlay.type === 'search' && at >= last ? withChat(moved, continueSearch(chat)) : noEffects(moved);
   }
   const top = topOf(overlay.top + by, rowsOf(overlay, state, layout), layout);
   return noEffects({ ...state, overlay: { ...overlay, top } });
@@ -156,7 +156,7 @@ export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout
   const visible = rows.slice(top, top + Math.max(0, layout.height - 1));
   const isCut = visible.length < rows.length;
   // Search results are loaded page by page, so the number of rows is not their total.
-  const which = isCut && overlay.type !== 'found' ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
+  const which = isCut && overlay.type !== 'search' ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
   const heading = ` ${titleOf(overlay, state)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
   return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
 }
@@ -177,7 +177,7 @@ function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): st
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.admins, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
-  if (overlay.type === 'found' || overlay.type === 'pins') return messageRows(state, overlay.type, overlay.at, width);
+  if (overlay.type === 'search' || overlay.type === 'pins') return messageRows(state, overlay.type, overlay.at, width);
   if (overlay.type === 'switcher') return switcherRows(state, overlay, width);
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
 }
@@ -209,7 +209,7 @@ function formatItem(item: InboxItem, { chat }: WindowState): string {
 }
 
 /** Renders one row for each search result or pin, with its matches highlighted, and their number below them. */
-function messageRows({ chat }: WindowState, list: 'found' | 'pins', chosen: number, width: number): readonly string[] {
+function messageRows({ chat }: WindowState, list: 'search' | 'pins', chosen: number, width: number): readonly string[] {
   const { search, time } = chat;
   const items = ITEMS[list](chat);
   const rows = items.map((message, at) => {
