@@ -7,9 +7,9 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { statusKeys } from '../../src/cli/security';
+import { newCode } from '../../src/client/session/invitations';
 import { readGatewaySecret } from '../../src/config/keys/gateway-secret';
 import { loadConfig } from '../../src/config/load';
-import { keyOfPassword } from '../../src/gateway/accounts';
 import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
@@ -30,11 +30,11 @@ export interface Chat {
   stop(): Promise<void>;
 }
 
-const PASSWORD = 'open sesame';
 const run = promisify(execFile);
 
 type ClientModules = typeof import('../../src/client/session/chat-session') &
   typeof import('../../src/client/session/client') &
+  typeof import('../../src/gateway/accounts') &
   typeof import('../../src/gateway/cluster-connection') &
   typeof import('../../src/gateway/shared-connection');
 
@@ -44,6 +44,7 @@ function clientModulesOf(bin: string): ClientModules {
   return {
     ...load('client/session/chat-session'),
     ...load('client/session/client'),
+    ...load('gateway/accounts'),
     ...load('gateway/cluster-connection'),
     ...load('gateway/shared-connection'),
   };
@@ -53,7 +54,7 @@ export class Synod extends RealCluster implements Chat {
   private port = 0;
   private gateway: readonly string[] = [];
   private way: Way = 'irc';
-  private readonly keys = new Map<string, string>();
+  private readonly accounts = new Map<string, { readonly key: string; readonly password: string }>();
 
   /** @param isSupervised whether it has the processes of `npm start` */
   private constructor(private readonly isSupervised: boolean) {
@@ -65,7 +66,7 @@ export class Synod extends RealCluster implements Chat {
     synod.bin = bin;
     await synod.init(3, isSupervised ? 2 : 1);
     synod.configure((config) => {
-      config.people = { anonymousUsers: true };
+      config.people = { ...config.people, anonymousUsers: true };
     });
     synod.startAll();
     synod.port = await freePorts(2);
@@ -80,7 +81,7 @@ export class Synod extends RealCluster implements Chat {
   async expect(count: number, way: Way): Promise<void> {
     this.way = way;
     if (way === 'irc') return;
-    const { ChatSession, connectOver, GatewayConnection } = clientModulesOf(this.bin);
+    const { ChatSession, connectOver, GatewayConnection, keyOfPassword } = clientModulesOf(this.bin);
     const config = loadConfig(this.file);
     const { limits, cluster, balancers } = config;
     const { security } = statusKeys(config);
@@ -92,12 +93,13 @@ export class Synod extends RealCluster implements Chat {
     const secretFile = readdirSync(config.keys).find((name) => name.endsWith('.secret')) as string;
     const secret = readGatewaySecret(path.join(config.keys, secretFile));
     const register = async (nick: string) => {
-      const key = way === 'web' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
+      const password = newCode('add-password', thisMachine);
+      const key = way === 'web' ? newKey() : await keyOfPassword(secret, nick, password);
       const connect = connectOver({ ...where, sharedConnection });
       const session = new ChatSession((hooks) => connect({ nick, key, anonymous: false }, hooks), {
         onEvent: () => {},
       });
-      this.keys.set(nick, key);
+      this.accounts.set(nick, { key, password });
       await session.opened;
       await session.close();
     };
@@ -107,10 +109,10 @@ export class Synod extends RealCluster implements Chat {
   }
 
   enter(visitor: Visitor): Seat {
-    const key = this.keys.get(visitor.nick);
+    const { key, password } = this.accounts.get(visitor.nick) ?? {};
     if (key && this.way === 'web')
       return webSeat(clientModulesOf(this.bin).Client, this.port + 1, visitor, signerOfKey(key));
-    return ircSeat(this.port, visitor, key && PASSWORD);
+    return ircSeat(this.port, visitor, password);
   }
 
   pids(): readonly number[] {

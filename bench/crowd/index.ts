@@ -110,9 +110,13 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
       const talking = people.talk(4);
       await sleep(2000);
       await (chat as Synod).kill(whom);
-      await timed(`until all hear again after a killed ${whom}`, () => people.allHear());
+      people.offlineNotices = 0;
+      await timed(`until all hear again after a killed ${whom}`, async () => {
+        figures[`slowest probe after a killed ${whom}, ms`] = Math.round(await people.allHear());
+      });
       await talking;
       await people.settle();
+      figures[`false offline notices after a killed ${whom}`] = people.offlineNotices;
     }
     if (chat instanceof Synod && settings.way !== 'web') {
       const { cutOff } = people.faults;

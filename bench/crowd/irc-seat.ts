@@ -7,7 +7,7 @@ const CAPABILITIES = 'server-time message-tags away-notify';
 const AGAIN_MS = 1000;
 const buffer = Buffer.allocUnsafe(256 * 1024);
 
-export function ircSeat(port: number, { nick, rooms, onText, onCutOff }: Visitor, password?: string): Seat {
+export function ircSeat(port: number, { nick, rooms, onText, onOffline, onCutOff }: Visitor, password?: string): Seat {
   let socket: Socket;
   let [rest, joined, isDropped, onIn] = ['', 0, false, () => {}];
   const send = (line: string) => void socket.write(`${line}\r\n`);
@@ -17,6 +17,7 @@ export function ircSeat(port: number, { nick, rooms, onText, onCutOff }: Visitor
     const is = (command: string) => text.startsWith(command, at);
     if (is('PRIVMSG ')) onText(text.slice(text.indexOf(' :', at) + 2, end));
     else if (is('JOIN ')) return;
+    else if (is('AWAY :offline') || is('AWAY offline')) onOffline();
     else if (is('PING ')) send(`PONG ${text.slice(at + 5, end)}`);
     else if (is('376 ') || is('422 ')) send(`JOIN ${rooms.map((room) => `#${room}`).join()}`);
     else if (is('366 ') && ++joined === rooms.length) onIn();

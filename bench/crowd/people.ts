@@ -21,6 +21,8 @@ export interface Visitor {
   readonly rooms: readonly string[];
   /** Gets what others post. */
   onText(text: string): void;
+  /** They were told that somebody is offline. */
+  onOffline(): void;
   /** The connection broke after they were in. */
   onCutOff(): void;
 }
@@ -51,6 +53,7 @@ interface Post {
 export class People {
   /** `wrong`: a message came twice, to somebody of another room, or before an earlier one of its author. */
   readonly faults = { missing: 0, wrong: 0, cutOff: 0 };
+  offlineNotices = 0;
   private readonly random = seededRandom(1);
   private readonly all: readonly Person[];
   private readonly members = new Map<string, readonly Person[]>();
@@ -66,6 +69,7 @@ export class People {
         rooms: [],
         last: new Map(),
         onText: (text) => this.onText(person, text),
+        onOffline: () => void this.offlineNotices++,
         onCutOff: () => void this.faults.cutOff++,
       };
       return person;
@@ -98,9 +102,12 @@ export class People {
     await this.allHear();
   }
 
-  async allHear(): Promise<void> {
-    for (const [room, [first]] of this.members) this.post(first as Person, room, []);
+  /** Posts a probe in each room, and waits for all messages, later ones included. @returns the slowest delivery of a probe, in ms */
+  async allHear(): Promise<number> {
+    const times: number[] = [];
+    for (const [room, [first]] of this.members) this.post(first as Person, room, times);
     await this.settle();
+    return times.reduce((slowest, ms) => Math.max(slowest, ms), 0);
   }
 
   /** @throws Error if messages stay missing */

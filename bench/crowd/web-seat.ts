@@ -15,7 +15,7 @@ const AGAIN_MS = 200;
 export function webSeat(
   BuildsClient: typeof Client,
   port: number,
-  { nick, rooms, onText }: Visitor,
+  { nick, rooms, onText, onOffline }: Visitor,
   signer: Signer,
 ): Seat {
   let socket: WebSocket;
@@ -24,6 +24,7 @@ export function webSeat(
   let [joined, isDropped, onIn] = [0, false, () => {}];
   const onEvent = (event: ClientEvent) => {
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
+    if (event.type === 'room-event' && event.event === 'offline') onOffline();
     if (event.type === 'room-event' && event.event === 'join' && event.nick === nick && ++joined === rooms.length)
       onIn();
   };

@@ -76,7 +76,7 @@ export class BenchCluster extends RealCluster {
     const unlimited = people.map(({ key }) => keyText(key));
     await cluster.init(servers, balancers, `--storage=${storage}`, `--admin=${unlimited[0]}`);
     cluster.configure((written) => {
-      written.people = { unlimited, anonymousUsers: true };
+      written.people = { ...written.people, unlimited, anonymousUsers: true };
       written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
       if (isUnlimited) Object.assign(written.limits, { postsPerSecond: 1_000_000, postBurst: 1_000_000 });
     });
