@@ -1,9 +1,9 @@
 /**
- * Password logins. A password counts as one of a person's devices. Its key is derived with scrypt from the name, the password and
- * a secret shared by the cluster's gateways, so the log alone does not allow offline password guessing.
+ * Password logins. A password counts as one of a person's devices. Its key is derived from the password and a secret shared by the
+ * cluster's gateways, so the log alone does not allow offline password guessing.
  */
 
-import { scrypt } from 'node:crypto';
+import { createHmac, scrypt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
@@ -23,8 +23,9 @@ const hashQueues: Promise<unknown>[] = Array.from(
 
 /** Derives the secret key for a name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
-  // A generated password is not salted with the name, so it keeps working after a nick change.
-  const salt = Buffer.concat([secret, Buffer.from(isMadePassword(password) ? '' : fold(name))]);
+  // A generated password has 120 random bits, and needs no slow hash. Without the name, it keeps working after a nick change.
+  if (isMadePassword(password)) return keyOfSeed(createHmac('sha256', secret).update(`password ${password}`).digest());
+  const salt = Buffer.concat([secret, Buffer.from(fold(name))]);
   const hash = () =>
     new Promise<Buffer>((resolve, reject) => {
       scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));

@@ -18,6 +18,14 @@ test("an account's key is derived only from its name, its password and the gatew
   for (const other of await Promise.all(others)) expect(other).not.toBe(key);
 });
 
+test('a generated password works under any name, depends on the secret, and does not wait for slow hashes', async () => {
+  const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF';
+  const slow = keyOfPassword(SECRET, 'alice', 'sesame');
+  const key = await Promise.race([slow, keyOfPassword(SECRET, 'alice', password)]);
+  expect(await keyOfPassword(SECRET, 'bob', password)).toBe(key);
+  expect(await keyOfPassword(Buffer.alloc(32), 'alice', password)).not.toBe(key);
+});
+
 /** Records the delay of each login attempt, in ms. */
 function guessing() {
   const waits: number[] = [];
