@@ -68,9 +68,9 @@ export class ClientLifecycle {
     this.flow.remove(peer);
   }
 
-  /** Removes a client and notifies its server. */
-  forget(client: Client): void {
-    this.placement.unassign(client);
+  /** Removes a client and notifies its server. @param hasLeft false if the client has only lost its gateway */
+  forget(client: Client, hasLeft = true): void {
+    this.placement.unassign(client, hasLeft);
     this.unstall(client);
     this.clients.remove(client);
     if (isChannel(client.peer)) this.flow.onChannel(client.account, -1);
@@ -81,7 +81,8 @@ export class ClientLifecycle {
     if (client.stalled) return;
     if (client.server !== 0) client.preferred = client.server;
     client.reason = 'lagged';
-    this.placement.unassign(client);
+    // The queue of a channel is that of its whole gateway.
+    this.placement.unassign(client, !isChannel(client.peer));
     this.stall(client, nowMs);
   }
 

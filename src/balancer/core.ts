@@ -166,7 +166,7 @@ export class Balancer {
   }
 
   private endConnection(connection: PeerKey): void {
-    for (const client of this.clients.onConnection(connection)) this.clientLifecycle.forget(client);
+    for (const client of this.clients.onConnection(connection)) this.clientLifecycle.forget(client, false);
     this.connections.end(connection);
   }
 
@@ -351,7 +351,7 @@ export class Balancer {
       const client = this.clients.ofAssignment(assignment);
       if (client?.server !== server.id) {
         // The assignment has ended. Notify the server again, since the first notice may have been lost.
-        this.out.toServer(server.peer, { type: 'gone', assignment });
+        this.out.toServer(server.peer, { type: 'gone', assignment, hasLeft: false });
       } else if (this.flow.isFull(client.account)) {
         this.clientLifecycle.onFull(client, nowMs);
       } else {

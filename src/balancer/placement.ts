@@ -28,11 +28,11 @@ export class Placement {
     else this.out.toClient(client.peer, this.startup.waitStatus());
   }
 
-  /** Ends the client's assignment and notifies its server. */
-  unassign(client: Client): void {
+  /** Ends the client's assignment and notifies its server. @param hasLeft whether the client itself is the cause */
+  unassign(client: Client, hasLeft = false): void {
     const server = this.servers.get(client.server);
     const assignment = this.clients.unassign(client);
-    if (server && assignment !== 0) this.out.toServer(server.peer, { type: 'gone', assignment });
+    if (server && assignment !== 0) this.out.toServer(server.peer, { type: 'gone', assignment, hasLeft });
   }
 
   /**

@@ -113,7 +113,7 @@ export const CHAT_BOUNDS = {
   fileChunkBytes: [64, MAX_STRING_BYTES],
   /** How many bytes of events one round may produce before further commands are deferred (work-budget.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
-  /** A session counts as offline if its server has not reported it as connected for this long, by the monotonic clock. */
+  /** A session that has lost its server, balancer or gateway counts as offline if it has not returned after this long. */
   offlineAfterMs: [20_000, DAY_MS],
   /** A session ends after being offline for this long, by the monotonic clock. */
   sessionTtlMs: [60_000, 10 * 365 * DAY_MS],

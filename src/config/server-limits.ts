@@ -56,7 +56,7 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
      * `offlineAfterMs`, or a brief disconnect could mark a session offline.
      */
     touchMs: 10_000,
-    /** How long a client may be gone before its session is marked offline, milliseconds. */
+    /** How long after a client has left its session is marked offline, milliseconds. */
     unassignGraceMs: 2000,
     /** How long there may be no majority before clients are told, milliseconds. */
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),

@@ -362,7 +362,7 @@ export class ServerCore {
         this.housekeeping.onAssigned(assignmentOf(balancer, frame.assignment));
         break;
       case 'gone':
-        this.housekeeping.onGone(assignmentOf(balancer, frame.assignment));
+        this.housekeeping.onGone(assignmentOf(balancer, frame.assignment), frame.hasLeft);
         break;
       case 'refused':
         this.balancers.onRefused(balancer, frame.reason);

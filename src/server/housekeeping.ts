@@ -5,6 +5,7 @@
 
 import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access/access';
 import { signInRules } from '../chat/access/identity-state';
+import { maySend } from '../chat/features/push';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log/log-id';
 import { randomInt } from '../lib/prng';
@@ -16,6 +17,9 @@ import { Preload } from './disk/preload';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
+
+/** While clients are still returning after a failure, the others get this multiple of `offlineAfterMs`. */
+const RECOVERY_FACTOR = 4;
 
 const NO_MAJORITY = 'too few servers are connected; your messages will be sent when they are back';
 const NO_LEADER = 'this server cannot reach the leader; your messages will be sent when it can';
@@ -31,7 +35,9 @@ export class Housekeeping {
   private readonly disconnected = new Map<string, { readonly session: string; readonly dueMs: number }>();
 
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
-  private missed = new Map<string, number>();
+  private missed = new Map<string, { readonly session: string; readonly sinceMs: number }>();
+  /** When the majority was last missing. Clients could not return to any server then. */
+  private unavailableAtMs = Number.NEGATIVE_INFINITY;
 
   private readonly preload: Preload;
 
@@ -92,9 +98,14 @@ export class Housekeeping {
     this.context.sendTo(client, { type: 'state', majority: false, reason: this.outage });
   }
 
-  onGone(assignment: Assignment): void {
+  /** @param hasLeft false if a part of the cluster has failed. The session then stays online until `unassignMissed` gives it up */
+  onGone(assignment: Assignment, hasLeft: boolean): void {
     const client = this.context.clients.unassign(assignment);
     if (!client || client.session === '') return;
+    // A client that gives up on a slow `open` tries another balancer.
+    const isExpectedBack = !hasLeft || client.opening !== undefined;
+    // Another gateway can send push notifications only once this one's session is offline.
+    if (isExpectedBack && !maySend(this.context.chat, client.session)) return;
     const dueMs = this.context.nowMs() + this.context.options.limits.server.unassignGraceMs;
     this.disconnected.set(client.openId, { session: client.session, dueMs });
   }
@@ -124,21 +135,25 @@ export class Housekeeping {
   }
 
   /**
-   * Marks sessions as offline if their server process has died. The log has no per-session keepalives that could time out, so a
-   * restarted server does this for its own former sessions, and the leader for servers that are silent or have no clients.
+   * Marks sessions as offline that have not returned after a failure. The log has no per-session keepalives that could time out, so
+   * each server does this for its own former sessions, and the leader for servers that are silent or have no clients.
    */
   private unassignMissed(now: number, leads: boolean): void {
     const { options, chat, clients, propose, view } = this.context;
     const { peers, majority } = view();
     const heardAfterMs = now - options.limits.server.touchMs;
     const serving = peers.filter((peer) => peer.lastHeardMs > heardAfterMs && peer.clients > 0).map(({ id }) => id);
-    const missed = new Map<string, number>();
+    const isRecovering = [...this.missed].some(
+      ([assignment, { session }]) => (chat.sessions.get(session)?.assignment ?? assignment) !== assignment,
+    );
+    const timeoutMs = chat.limits.offlineAfterMs * (isRecovering ? RECOVERY_FACTOR : 1);
+    const missed: Housekeeping['missed'] = new Map();
     const entries: Uint8Array[] = [];
     for (const { id, online, server, assignment } of majority ? chat.sessions.values() : []) {
       if (!online || (server === options.id ? clients.ofSession(id) : !leads || serving.includes(server))) continue;
-      const sinceMs = this.missed.get(assignment) ?? heardAfterMs;
-      missed.set(assignment, sinceMs);
-      if (now - sinceMs >= chat.limits.offlineAfterMs && entries.length < MAX_SESSIONS)
+      const sinceMs = this.missed.get(assignment)?.sinceMs ?? heardAfterMs;
+      missed.set(assignment, { session: id, sinceMs });
+      if (now - sinceMs >= timeoutMs && entries.length < MAX_SESSIONS)
         entries.push(encodeEntry({ type: 'unassign', session: id, assignment }));
     }
     this.missed = missed;
@@ -146,6 +161,7 @@ export class Housekeeping {
   }
 
   private unassignDisconnected(now: number): void {
+    if (now - this.unavailableAtMs < this.context.options.limits.server.unassignGraceMs) return;
     for (const [assignment, { session, dueMs }] of this.disconnected) {
       if (now < dueMs) break;
       this.disconnected.delete(assignment);
@@ -164,6 +180,7 @@ export class Housekeeping {
       this.outage = '';
       return;
     }
+    this.unavailableAtMs = now;
     this.lostMajorityAtMs ??= now;
     if (this.outage !== '' || now - this.lostMajorityAtMs < options.limits.server.noMajorityAfterMs) return;
     this.outage = leader === 0 ? NO_MAJORITY : NO_LEADER;

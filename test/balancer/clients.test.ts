@@ -39,13 +39,20 @@ describe("the balancer's assignment of a client to a server", () => {
     ]);
   });
 
+  test('ends with `hasLeft` if the client closes its socket', () => {
+    const world = World.open();
+    const { assignment, peer } = world.join('alice');
+    world.perform(world.balancer.onUndelivered('client', peer, 'gone', world.nowMs));
+    expect(lastOf(world.server(1), 'gone')).toEqual({ type: 'gone', assignment, hasLeft: true });
+  });
+
   test('is replaced by a new one if the client says hello again', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
     world.hello(client);
     expect(client.assignment).not.toBe(assignment);
-    expect(lastOf(world.server(1), 'gone')).toEqual({ type: 'gone', assignment });
+    expect(lastOf(world.server(1), 'gone')).toEqual({ type: 'gone', assignment, hasLeft: false });
     expect(world.server(1).assigned).toEqual(new Set([client.assignment]));
     expect(world.info().clients).toBe(1);
   });

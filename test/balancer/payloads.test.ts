@@ -62,8 +62,8 @@ describe('messages through the balancer', () => {
     world.fromServer(two, { type: 'data', to: [{ assignment, number: 1 }] }, BYTES); // A client of another server.
     world.fromServer(one, { type: 'data', to: [{ assignment: assignment + 9, number: 1 }] }, BYTES);
     expect(world.effects).toEqual([
-      { type: 'toServer', peer: two.peer, frame: { type: 'gone', assignment } },
-      { type: 'toServer', peer: one.peer, frame: { type: 'gone', assignment: assignment + 9 } },
+      { type: 'toServer', peer: two.peer, frame: { type: 'gone', assignment, hasLeft: false } },
+      { type: 'toServer', peer: one.peer, frame: { type: 'gone', assignment: assignment + 9, hasLeft: false } },
     ]);
   });
 

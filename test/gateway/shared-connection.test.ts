@@ -245,7 +245,7 @@ test('a connection that sends too many frames on unused channels is closed', () 
     payload: NOTHING,
   });
   const effects = scene.balancer.onBundle('gateway', { connectionId: 1, number: 3, parcels }, 1000);
-  expect(effects).toMatchObject([{ frame: { type: 'gone', assignment: client.assignment } }]);
+  expect(effects).toMatchObject([{ frame: { type: 'gone', assignment: client.assignment, hasLeft: false } }]);
 });
 
 test("the balancer's client limit also applies to the clients of a shared connection", () => {

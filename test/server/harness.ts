@@ -83,8 +83,8 @@ export class ServerHarness {
     this.perform(this.core.onBalancer({ type: 'assign', assignment }));
   }
 
-  gone(assignment: number): void {
-    this.perform(this.core.onBalancer({ type: 'gone', assignment }));
+  gone(assignment: number, hasLeft = true): void {
+    this.perform(this.core.onBalancer({ type: 'gone', assignment, hasLeft }));
   }
 
   request(assignment: number, request: ClientRequest | { readonly bad: string }): void {

@@ -193,12 +193,14 @@ export class WebConnection implements Handler {
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
   }
 
-  /** The web app reconnects, and resumes its session by itself. */
+  /** The web app resumes its session by itself. Closing its channel would tell the servers that the user has left. */
   async shutdown(): Promise<void> {
-    this.onClose();
+    this.isGone = true;
+    this.output.close();
   }
 
   onClose(): void {
+    if (this.isGone) return;
     this.isGone = true;
     this.dealer.close();
     this.output.close();

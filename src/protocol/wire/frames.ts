@@ -221,7 +221,8 @@ export const ToServer = union(
    */
   typed('beat', { instance: Instance, padding: Padding }),
   typed('assign', { assignment: Assignment }),
-  typed('gone', { assignment: Assignment }),
+  /** The assignment has ended. `hasLeft`: because of the client itself, and not because it was moved or has lost its gateway. */
+  typed('gone', { assignment: Assignment, hasLeft: flag }),
   typed('refused', { reason: RefuseReason }),
 );
 

@@ -36,8 +36,8 @@ export interface AssignedClient {
   device: PersonKey;
   /** A unique ID of the client's latest `open` entry, by which this server recognizes that entry once it is committed. */
   openId: string;
-  /** The encoded `open` command that is not committed yet, and when it was last proposed. */
-  opening: { readonly bytes: Uint8Array; proposedAtMs: number } | undefined;
+  /** The encoded `open` command that is not committed yet, when it was last proposed, and how often that has timed out. */
+  opening: { readonly bytes: Uint8Array; proposedAtMs: number; retries: number } | undefined;
   /** Whether the client has caught up, and so receives the events of its rooms as they are committed. */
   live: boolean;
   /** The case-folded nicks whose presence the client subscribes to. */

@@ -132,7 +132,7 @@ export class Balancers {
 
   private dropClients(at: number): readonly Assignment[] {
     const assignments = this.clientsOf(at).map(({ assignment }) => assignment);
-    for (const assignment of assignments) this.housekeeping.onGone(assignment);
+    for (const assignment of assignments) this.housekeeping.onGone(assignment, false);
     return assignments;
   }
 

@@ -164,7 +164,8 @@ export class ClientRequests {
       ? `${request.type} ${session}`
       : session;
     const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
-    const isQueued = this.context.queries.enqueue(queue, start, payerOf(this.context.chat, person), { cost });
+    const key = request.type === 'typing' ? '' : `${request.type} ${id}`;
+    const isQueued = this.context.queries.enqueue(queue, start, payerOf(this.context.chat, person), { cost, key });
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
 

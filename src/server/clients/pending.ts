@@ -205,7 +205,7 @@ export class Pending {
    */
   requeueOverdue(afterMs: number, nowMs: number): void {
     for (const [session, waiting] of this.sessions) {
-      const timeoutMs = afterMs * 2 ** Math.min(waiting.retries, MAX_DOUBLINGS);
+      const timeoutMs = backoffMs(afterMs, waiting.retries);
       if (waiting.proposed === 0 || nowMs - waiting.progressAtMs < timeoutMs) continue;
       waiting.retries += 1;
       this.requeue(session, waiting);
@@ -234,6 +234,11 @@ export class Pending {
   private schedule(session: SessionId, { groups, proposed }: PendingSession): void {
     if (groups[proposed]?.admitted || !this.rateLimiter.isWaiting(session)) this.turns.add(session);
   }
+}
+
+/** How long a proposal may stay uncommitted after this many retries. */
+export function backoffMs(firstMs: number, retries: number): number {
+  return firstMs * 2 ** Math.min(retries, MAX_DOUBLINGS);
 }
 
 function newSession(payer: PersonKey | undefined): PendingSession {

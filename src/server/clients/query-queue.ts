@@ -24,7 +24,7 @@ export const MAX_QUEUES_PER_PERSON = 4096;
 export type Start = (done: (bytes: number) => void) => void;
 
 interface Queue {
-  readonly waiting: { readonly start: Start; readonly cost: number }[];
+  readonly waiting: { readonly start: Start; readonly cost: number; readonly key: string }[];
   readonly isUrgent: boolean;
   isBusy: boolean;
 }
@@ -62,9 +62,10 @@ export class QueryQueue {
    * @param name names the queue, whose queries run one at a time, in order
    * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's. It must not vary within a queue
    * @param options.cost what is known in advance of the query's cost, in bytes. It is charged before the query starts
+   * @param options.key identifies the request. If one with this key still waits, the new one takes its place
    * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
    */
-  enqueue(name: string, start: Start, payer: string, { isUrgent = false, cost = 0 } = {}): boolean {
+  enqueue(name: string, start: Start, payer: string, { isUrgent = false, cost = 0, key = '' } = {}): boolean {
     const reader = this.readers.get(payer) ?? {
       payer,
       queues: new Map(),
@@ -73,10 +74,15 @@ export class QueryQueue {
     };
     if (!reader.queues.has(name) && reader.queues.size >= MAX_QUEUES_PER_PERSON) return false;
     const queue: Queue = reader.queues.get(name) ?? { waiting: [], isUrgent, isBusy: false };
+    const repeated = key !== '' && queue.waiting.find((one) => one.key === key);
+    if (repeated) {
+      Object.assign(repeated, { start, cost });
+      return true;
+    }
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
     this.readers.set(payer, reader);
     reader.queues.set(name, queue);
-    queue.waiting.push({ start, cost });
+    queue.waiting.push({ start, cost, key });
     this.next(reader, name, queue);
     return true;
   }

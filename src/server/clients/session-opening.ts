@@ -15,6 +15,7 @@ import type { Assignment } from '../../protocol/wire/frames';
 import { hashOfCode, isProof, NONCE_BYTES, passkeyChallenge, sessionOf } from '../../protocol/wire/proof';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
+import { backoffMs } from './pending';
 
 /** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
 const MAX_AT_ONCE_MS = 20;
@@ -39,11 +40,14 @@ export class Openings {
   constructor(private readonly context: ServerContext) {}
 
   onGreet(client: AssignedClient): void {
+    // The client is retrying. Another challenge would make it sign again, and could put a second `open` into the log.
+    if (this.isOpening(client)) return;
     client.nonce ??= this.context.options.randomBytes(NONCE_BYTES);
     this.context.sendTo(client, { type: 'challenge', nonce: client.nonce });
   }
 
   onOpen(client: AssignedClient, request: OpenRequest): void {
+    if (client.opening) return;
     const now = this.context.nowMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
@@ -67,16 +71,17 @@ export class Openings {
       if (this.budget < 1) break;
       this.waiting.delete(assignment);
       const client = this.context.clients.get(assignment);
-      if (client) this.open(client, request);
+      if (client && !client.opening) this.open(client, request);
     }
   }
 
-  /** Proposes again the `open` entries that are still uncommitted `ms` after their last proposal, which may have been lost. */
+  /** Proposes uncommitted `open` entries again, as they may have been lost. @param ms the first timeout; 0 also resets the backoff */
   proposeOlderThan(ms: number): void {
     const now = this.context.nowMs();
     const again: Uint8Array[] = [];
     for (const { opening } of this.context.clients.all()) {
-      if (!opening || now - opening.proposedAtMs < ms) continue;
+      if (!opening || now - opening.proposedAtMs < backoffMs(ms, opening.retries)) continue;
+      opening.retries = ms === 0 ? 0 : opening.retries + 1;
       opening.proposedAtMs = now;
       again.push(opening.bytes);
     }
@@ -89,8 +94,6 @@ export class Openings {
     const { passkey } = request;
     const refusal = this.refuse(client, request, session) ?? (passkey && this.refusePasskey(request.key, passkey));
     if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
-    // Ignore the request while the client's previous `open` is still uncommitted.
-    if (client.opening) return;
     const previous = clients.bind(client, session);
     if (previous) this.context.unassign(previous.assignment);
     this.opens += 1;
@@ -114,7 +117,7 @@ export class Openings {
       visit,
       isRelayed,
     });
-    client.opening = { bytes, proposedAtMs: this.context.nowMs() };
+    client.opening = { bytes, proposedAtMs: this.context.nowMs(), retries: 0 };
     this.context.propose([bytes]);
   }
 

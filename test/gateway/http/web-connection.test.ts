@@ -33,12 +33,13 @@ const OPEN: ClientRequest = {
 function assigned() {
   const passed: Frames[] = [];
   const time = { ms: 0 };
+  const close = jest.fn();
   let receive: OnFrames = () => {};
   let onConnectionChange: OnConnectionChange = () => {};
   const open = (onMessage: OnFrames, onState: OnConnectionChange) => {
     onConnectionChange = onState;
     receive = onMessage;
-    return { send: (frames: Frames) => passed.push(frames), close: () => {} };
+    return { send: (frames: Frames) => passed.push(frames), close };
   };
   const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
   const view = { addresses: () => ({ balancers: ['tcp://inside:7400'], gateways: [] }), problem: () => '' };
@@ -66,6 +67,7 @@ function assigned() {
     );
   return {
     connection,
+    close,
     view,
     time,
     throttle: gateway.throttle,
@@ -92,6 +94,13 @@ test("an unauthenticated browser learns the gateway's readiness, but no statisti
   view.problem = () => 'no server';
   expect(answersTo({ type: 'ping', assignment: 7, token: 0 })).toMatchObject([{ info: { phase: 'waiting' } }]);
   expect([answersTo({ type: 'addresses-request' }), requests()]).toEqual([[], []]);
+});
+
+test('the cluster is told when a browser leaves, but not when the gateway disconnects it to shut down', async () => {
+  const [left, disconnected] = [assigned(), assigned()];
+  await disconnected.connection.shutdown();
+  for (const { connection } of [left, disconnected]) connection.onClose();
+  expect([left, disconnected].map(({ close }) => close.mock.calls.length)).toEqual([1, 0]);
 });
 
 test('frames for an outdated server assignment are dropped in both directions', () => {
