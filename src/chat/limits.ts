@@ -160,4 +160,4 @@ export function differingLimits(one: ChatLimits, other: ChatLimits): readonly (k
 }
 
 /** How many rooms the query `revisions` takes. It is more than the search results that a client keeps. */
-export const MAX_REVISED_ROOMS = 1024;
+export const MAX_QUERIED_ROOMS = 1024;

@@ -285,7 +285,7 @@ export const REFUSAL_TEXTS = {
   'conversation-ended': { 'conversation-ended': () => 'nobody else in this direct message is still in the chat' },
   'recipient-changed': {
     'recipient-changed': (nick: string) =>
-      `the username ${nick} now belongs to somebody else; send it again only if you mean that person`,
+      `the username ${nick} now belongs to somebody else; check whom you are writing to before you send it again`,
   },
   'no-such-nick': {
     'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,

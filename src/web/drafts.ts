@@ -106,9 +106,11 @@ export class Drafts {
   submit(pane: Pane): void {
     const { text, about, isEdit } = this.read(pane);
     const { name: room } = this.chat.model.current;
-    if (!isEdit && this.chat.attachments.waitingIn(this.keyOf(pane)).length > 0) return this.sendFiles(pane);
+    const isCommand = about === undefined && /^\/[a-z-]+(\s|$)/.test(text);
+    const hasFiles = this.chat.attachments.waitingIn(this.keyOf(pane)).length > 0;
+    if (hasFiles && !isEdit && !isCommand) return this.sendFiles(pane);
     if (text.trim() === '') return;
-    this.hasTypedCommand ||= about === undefined && /^\/[a-z]/.test(text);
+    this.hasTypedCommand ||= isCommand;
     if (isEdit) {
       const edit = this.edit as Edit;
       const action = post({ type: 'edit', room, index: edit.about, text });

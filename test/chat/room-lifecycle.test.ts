@@ -291,6 +291,12 @@ describe('a first direct message that names its recipients', () => {
       const done = world.does(ALICE, ...posts);
       expect(verdicts(done)).toEqual(['recipient-changed', 'recipient-changed', 'ok']);
       expect(world.state.conversations(keyFor(CAROL))).toEqual([]);
+      const withUnknown = [recipients, [999_999]].map((known) => ({
+        ...post,
+        room: '@bob,rob',
+        recipients: [...known, 0],
+      }));
+      expect(verdicts(world.does(ALICE, ...withUnknown))).toEqual(['ok', 'recipient-changed']);
     },
   );
 });

@@ -854,6 +854,8 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
     { name: 'wrong.txt', mimeType: 'text/plain', buffer: sound },
   ]);
   await press(page, 'Remove wrong.txt');
+  // A command is no caption, so the files keep waiting.
+  await say(page, '/join lobby');
   await say(page, 'listen');
   await sees(page, 'logo.png');
   expect([await shown(page), await shown(page, '.file bdi')]).toEqual(['listen', 'beep\nlogo.png']);

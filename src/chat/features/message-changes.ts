@@ -20,7 +20,7 @@ import {
   MAX_EDIT_BYTES,
   MAX_EDIT_BYTES_OF_ONE,
   MAX_EDITED_STRETCHES,
-  MAX_REVISED_ROOMS,
+  MAX_QUERIED_ROOMS,
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
 } from '../limits';
@@ -105,8 +105,8 @@ function hasCapacityToDelete({ state, person }: Request): boolean {
 /** Only members get a room's events. This tells other readers when their copies of its messages may be outdated. */
 const revisions = query('revisions', {
   summary:
-    'for the rooms with these IDs that you may read: the position of the last edit or deletion, and the last expired index',
-  args: { ids: listOf(count, MAX_REVISED_ROOMS) },
+    'for the rooms with these IDs that you may read, without conversations: the position of the last edit or deletion, and the last expired index',
+  args: { ids: listOf(count, MAX_QUERIED_ROOMS) },
   row: { id: count, name: text, position: count, floor: count },
   answer: ({ state, person }, { ids }) =>
     ids

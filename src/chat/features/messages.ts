@@ -4,7 +4,7 @@ import { checked, count, flag, nameOrId, type Of, oneOf, optional, text, textTo,
 import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
 import { type Application, roomOfKey } from '../application';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
-import { ALERT_SENDER, Name } from '../ids';
+import { ALERT_SENDER, Name, type PersonKey } from '../ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { Attachment } from '../messages/attachments';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../messages/replies';
@@ -122,9 +122,16 @@ export function destinationOf(
   if (person.role === 'webhook') return refuse('webhook-only-posts');
   const key = refuseMuted(state, person.key) ?? conversationFor(state, person, which);
   if (typeof key !== 'string') return key;
-  const partners = partnersIn(key, person.key).flatMap((one) => state.people.get(one) ?? []);
-  const stranger = recipients && partners.find(({ number }) => !recipients.includes(number));
-  return stranger ? refuse('recipient-changed', stranger.nick) : (refuseRoom(state, key, person) ?? key);
+  return refuseStrangers(state, partnersIn(key, person.key), recipients) ?? refuseRoom(state, key, person) ?? key;
+}
+
+function refuseStrangers(state: ChatState, partners: readonly PersonKey[], recipients: Recipients): Result {
+  if (!recipients) return undefined;
+  const people = partners.flatMap((one) => state.people.get(one) ?? []);
+  const strangers = people.filter(({ number }) => !recipients.includes(number));
+  const unknown = recipients.filter((number) => number === 0);
+  if (strangers.length > unknown.length)
+    return refuse('recipient-changed', strangers.map(({ nick }) => nick).join(' or '));
 }
 
 /**

@@ -14,7 +14,7 @@ export interface RoomRef {
 /** The room that a command or query is about: its name or its ID. */
 export type WhichRoom = Of<typeof nameOrId>;
 
-/** The numbers of the people whom a direct message is meant for. It is refused if its nicks now include somebody else. */
+/** The numbers of the people whom a direct message is meant for, with 0 for each unknown one. It is refused if it would reach others. */
 export const Recipients = optional(listOf(count, MAX_IN_CONVERSATION));
 export type Recipients = Of<typeof Recipients>;
 

@@ -51,8 +51,13 @@ export function mergeDrafts(drafts: Drafts): Drafts {
 }
 
 /** The saved form of a room's or thread's draft. */
-export function draftOf({ id, name, lostName, root }: RoomModel, text: string): RoomDraft {
-  return { name: lostName ?? name, text, ...(root && { thread: { roomId: id, root } }) };
+export function draftOf({ id, name, lostName, root, recipients }: RoomModel, text: string): RoomDraft {
+  return {
+    name: lostName ?? name,
+    text,
+    ...(recipients && { recipients }),
+    ...(root && { thread: { roomId: id, root } }),
+  };
 }
 
 /** An import numbers rooms and messages anew, so the draft of a thread whose room ID is gone moves to the room with its name. */

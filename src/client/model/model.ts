@@ -163,6 +163,7 @@ interface PendingConfirmation {
 export interface RoomDraft {
   readonly name: string;
   readonly text: string;
+  readonly recipients?: RoomModel['recipients'];
   /** Set for the draft of a thread. `roomId` is 0 if the room's ID was not known. */
   readonly thread?: { readonly roomId: number; readonly root: number } | undefined;
 }

@@ -81,7 +81,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [sendQuery({ type: 'query', what: 'similar', args: { room: model.joining.room } })] };
       }
-      if (event.code === 'recipient-changed') return noEffects(onError(forgetRecipients(model, event.id), event));
+      if (event.code === 'recipient-changed') return noEffects(onError(forgetRecipients(model, event), event));
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
       return noEffects(onAnswer(model, event));

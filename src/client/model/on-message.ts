@@ -163,7 +163,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const moved = changeMessages(model, { place: event, apply: (message) => ({ ...message, room: name }) });
     return noEffects(nameRoom(moved, { ...event, room: name }));
   }
-  if (event.event === 'nick') return noEffects(followNick(model, event.nick, event.text));
+  if (event.event === 'nick') return noEffects(followNick(model, event));
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = [querySidebar(event.room)];
   if (room?.wasEntered) return { model, effects };

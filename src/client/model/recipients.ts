@@ -1,21 +1,22 @@
 /**
- * A conversation has no ID before its first message, and its nicks may change hands while the user writes or is offline. So the
- * model notes who had them when it was opened, and the servers refuse a post that would reach somebody else (ADR 66). Pure.
+ * A conversation has no ID before its first message, and a draft is saved by name. The nicks may change hands before it is sent. So
+ * the model notes who has them, and the servers refuse a post that would reach somebody else (ADR 66). Pure.
  */
 
+import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { queryOf } from '../../chat/queries';
-import type { ClientEvent } from '../session/events';
+import type { ClientEvent, ErrorEvent } from '../session/events';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { findRoom, replaceRoom, roomsOf } from './rooms';
+import { findRoom, replaceRoom, requestedRoom, roomsOf } from './rooms';
 
-/** Finds the people of a new conversation among the loaded members, and asks the server for the others. */
+/** Finds the people of a conversation that is new or has a draft among the loaded members, and asks the server for the others. */
 export function identifyRecipients(model: ChatModel, name = model.current.name): Updated {
   const room = isConversation(name) ? findRoom(model, name) : undefined;
-  if (!room || room.id > 0 || room.recipients) return noEffects(model);
+  if (!room || room.recipients || room.lostName || (room.id > 0 && room.draft === '')) return noEffects(model);
   const members = roomsOf(model).flatMap(({ people }) => people);
-  const nicks = nicksIn(name).map(fold);
+  const nicks = nicksIn(name).slice(0, MAX_IN_CONVERSATION).map(fold);
   const recipients = nicks.map((nick) => members.find((one) => fold(one.name) === nick)?.person ?? 0);
   const effects = nicks.flatMap((nick, at) =>
     recipients[at] ? [] : queryFor({ type: 'recipient', key: room.key, at }, queryOf('profile', { nick })),
@@ -30,8 +31,9 @@ export function onRecipient(model: ChatModel, { key, at }: PurposeOf<'recipient'
   return replaceRoom(model, room, { ...room, recipients: room.recipients.with(at, found.person) });
 }
 
-/** The refusal of the post or upload with this ID has warned the user, so their next one goes to whoever has the nicks now. */
-export function forgetRecipients(model: ChatModel, id: string | undefined): ChatModel {
-  const room = roomsOf(model).find(({ echoes }) => echoes.some((echo) => echo.id === id)) ?? model.current;
-  return room.recipients ? replaceRoom(model, room, { ...room, recipients: undefined }) : model;
+/** The refusal of a post or upload has warned the user, so their next one goes to whoever has the nicks now. */
+export function forgetRecipients(model: ChatModel, { id, uploadedTo }: ErrorEvent): ChatModel {
+  const postedIn = [...roomsOf(model), model.thread].find((one) => one?.echoes.some((echo) => echo.id === id));
+  const room = requestedRoom(model, uploadedTo ?? postedIn?.name ?? '');
+  return room?.recipients ? replaceRoom(model, room, { ...room, recipients: room.recipients.map(() => 0) }) : model;
 }

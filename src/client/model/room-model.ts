@@ -16,7 +16,7 @@ export interface RoomModel {
   readonly name: string;
   /** The room's last known name, if that may now mean another room or person. `name` is then only a label. */
   readonly lostName?: string | undefined;
-  /** For a conversation that was opened by name: the number of each person who had one of its nicks then; 0 while it is unknown. */
+  /** The numbers of the people whom the user means by a conversation's nicks (recipients.ts); 0 for an unknown one. */
   readonly recipients?: readonly number[] | undefined;
   /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
   readonly root?: number;

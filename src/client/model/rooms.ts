@@ -2,6 +2,7 @@
 
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
 import type { Recipients, RoomRef, WhichRoom } from '../../chat/rooms/address';
+import type { RoomEvent } from '../session/events';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, entryAt } from './messages';
 import type { ChatModel } from './model';
@@ -37,18 +38,19 @@ export function idOrName(model: ChatModel, which: WhichRoom): WhichRoom {
   return (room && !room.isKicked && room.id) || which;
 }
 
-/** The field that protects a post to a conversation which was opened by name (recipients.ts); none until its people are known. */
+/** The field that protects a post to a conversation (recipients.ts); none while all its people are unknown. */
 export function recipientsOf(model: ChatModel, which: WhichRoom): { readonly recipients?: Recipients } {
   const { recipients } = requestedRoom(model, which) ?? {};
-  return recipients?.every((number) => number > 0) ? { recipients } : {};
+  return recipients?.some((number) => number > 0) ? { recipients } : {};
 }
 
 /** Builds a room's initial state from its saved draft and notification level. Does not add it to the model. */
 export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string, id = 0): RoomModel {
   if (name === current.name) return current;
   const room = newRoom(name, draftIds);
-  const draft = sanitizeWithTabs(drafts.find((each) => !each.thread && fold(each.name) === fold(name))?.text ?? '');
-  return { ...room, id, draft, cursor: draft.length, level: levels.get(fold(name)) ?? room.level };
+  const { text = '', recipients } = drafts.find((each) => !each.thread && fold(each.name) === fold(name)) ?? {};
+  const draft = sanitizeWithTabs(text);
+  return { ...room, id, recipients, draft, cursor: draft.length, level: levels.get(fold(name)) ?? room.level };
 }
 
 /** Stores an updated room in the model, and opens it if necessary. All updates of a room go through this function. */
@@ -133,10 +135,11 @@ export function nameRoom(model: ChatModel, { room: name, roomId: id }: RoomRef):
 }
 
 /** A conversation has no ID before its first message, so it follows the nicks of its people. */
-export function followNick(before: ChatModel, oldNick: string, newNick: string): ChatModel {
+export function followNick(before: ChatModel, { author, nick: oldNick, text: newNick }: RoomEvent): ChatModel {
   const isRenamed = (nick: string) => fold(nick) === fold(oldNick);
   return roomsOf(before)
     .filter(({ id, name }) => id === 0 && isConversation(name) && nicksIn(name).some(isRenamed))
+    .filter(({ recipients = [0] }) => recipients.some((number) => number === author || number === 0))
     .reduce((model, room) => {
       const name = conversationName(nicksIn(room.name).map((nick) => (isRenamed(nick) ? newNick : nick)));
       const isTaken = (findRoom(model, name) ?? room) !== room;

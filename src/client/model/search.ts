@@ -1,6 +1,6 @@
 /** The state and results of the latest search. Pure. */
 
-import { MAX_REVISED_ROOMS } from '../../chat/limits';
+import { MAX_QUERIED_ROOMS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { searchFor } from '../commands/queries';
 import type { AnswerEvent, ClientEvent, ListedMessage } from '../session/events';
@@ -42,12 +42,13 @@ export function refreshSearch(model: ChatModel): Updated {
   const { search } = model;
   const [newest, oldest] = [search?.messages[0], search?.messages.at(-1)];
   if (!search || search.isRequested || !newest || !oldest) return noEffects(model);
-  if (oldest.position < search.before) return requestPage(model, search);
+  const isHalfDone = oldest.position < search.before;
+  if (isHalfDone) return requestPage(model, search);
   if (search.lastRevision <= search.checkedThrough) return noEffects(model);
   return requestPage(model, { ...search, before: newest.position + 1, checkedThrough: search.lastRevision });
 }
 
-/** Applies the state of the rooms that the user is not in. One that they may no longer read has no row. */
+/** Applies the state of the rooms that the user is not in. Results from one without a row go, as nothing keeps them current. */
 export function onRevisions(model: ChatModel, { args, rows }: AnswerEvent<'revisions'>): ChatModel {
   const { search } = model;
   if (!search) return model;
@@ -71,7 +72,7 @@ export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>,
   const messages = [...newer, ...event.messages, ...older];
   const unjoined = event.messages.filter((one) => !isConversation(one.room) && !isMember(model, one));
   const ids = new Set([...search.unjoinedRooms, ...unjoined.flatMap(({ roomId }) => roomId ?? [])]);
-  const unjoinedRooms = [...ids].slice(0, MAX_REVISED_ROOMS);
+  const unjoinedRooms = [...ids].slice(0, MAX_QUERIED_ROOMS);
   return { ...model, search: { ...search, ...event, messages, unjoinedRooms, isRequested: false } };
 }
 

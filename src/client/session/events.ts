@@ -10,7 +10,7 @@ import type { Range } from '../../chat/messages/search-words';
 import type { MentionDetails } from '../../chat/notifications/notified';
 import type { FullName } from '../../chat/people/display-names';
 import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
-import type { RoomRef } from '../../chat/rooms/address';
+import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
 import type { SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
@@ -204,6 +204,8 @@ export interface ErrorEvent {
   readonly id?: string;
   /** The input line number, from 1. */
   readonly line?: number;
+  /** The destination of a failed upload that named its recipients. */
+  readonly uploadedTo?: WhichRoom;
 }
 
 export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;

@@ -155,7 +155,9 @@ export class Transfers {
     } catch (error) {
       this.post({ type: 'cancel-upload', file: id }).catch(() => {});
       const { code = 'bad-file', message } = error as Partial<TransferError>;
-      if (!upload.isCancelled) this.end(upload, { type: 'error', code, message: `${name}: ${message}` });
+      const destination = recipients && { uploadedTo: room };
+      if (!upload.isCancelled)
+        this.end(upload, { type: 'error', code, message: `${name}: ${message}`, ...destination });
     }
   }
 

@@ -26,7 +26,7 @@ import { onLookup } from './input/switcher';
 import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
 import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
 import { paneOf } from './view/layout';
-import { CLUSTER_PANE_ID, endClusterQuery, openInbox, queryCluster } from './view/overlay';
+import { CLUSTER_PANE_ID, endClusterQuery, keepSelection, openInbox, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 import { hasConnectionProblem } from './view/status';
 
@@ -72,7 +72,7 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   const now = 'time' in event ? { ...before, chat: { ...before.chat, time: event.time } } : before;
   const updated = andThen(now.chat.thread ? handleWithThread(now, event) : handle(now, event), (handled) => {
     const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
-    const state = isOver ? { ...handled, overlay: undefined } : handled;
+    const state = isOver ? { ...handled, overlay: undefined } : keepSelection(before, handled);
     const chat = withCoverage(state);
     const cause = event.type === 'client' ? event.event : undefined;
     const after = afterChange(before.chat, chat, visibleIn(state), cause);

@@ -14,7 +14,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { nameIn } from '../../chat/rooms/address';
+import { nameIn, Recipients } from '../../chat/rooms/address';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
@@ -96,7 +96,12 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
   maxBytes: 8 * 1024 * 1024,
   schema: listOf(
     checked(
-      record({ name: textTo(MAX_NAME_UNITS), text, thread: optional(record({ roomId: count, root: count })) }),
+      record({
+        name: textTo(MAX_NAME_UNITS),
+        text,
+        thread: optional(record({ roomId: count, root: count })),
+        recipients: Recipients,
+      }),
       ({ name, text }) => name.isWellFormed() && text.isWellFormed(),
       'not well-formed Unicode',
     ),

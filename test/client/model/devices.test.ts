@@ -1,5 +1,6 @@
 /** Starting a client, and what the user does on another device. */
 
+import { draftsOf } from '../../../src/client/model/drafts';
 import { passToSession, type SessionOfView } from '../../../src/client/model/effects';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { ignoring, members, message, OTHER, OWN, roomEvent, sidebar } from '../events';
@@ -153,13 +154,34 @@ describe('a direct conversation', () => {
     expect(client.purposes.map(({ type }) => type)).not.toContain('recipient');
   });
 
-  test('asks who has the nick when it is opened, and asks again only after a refusal has warned the user', () => {
+  test('asks who has the nick when it is opened, and stops naming that person once a refusal has warned the user', () => {
     const holder = (person: number) => ({ type: 'answer', what: 'profile', rows: [{ person }] }) as never;
     const client = TestClient.online().enter('/query bob').answer('recipient', holder(7));
     client.hear(members([personRow('carol')], 'lobby'));
     expect(posted(client.enter('secret'))).toMatchObject([{ recipients: [7] }]);
-    client.hear({ type: 'error', code: 'recipient-changed', message: '', id: '1' }).answer('recipient', holder(8));
-    expect(posted(client.enter('/retry'))).toMatchObject([{ text: 'secret', recipients: [8] }]);
+    client.hear({ type: 'error', code: 'recipient-changed', message: '', id: '1' });
+    expect(posted(client.enter('/retry'))).toEqual([expect.not.objectContaining({ recipients: expect.anything() })]);
+  });
+
+  const withBob = (person: number, client = TestClient.online()) =>
+    client.hear(members([personRow('bob', { person }), personRow('carol', { person: 9 })], 'lobby'));
+
+  test.each([0, 2])('with %i messages keeps the recipient of its draft through a restart', (count) => {
+    const before = withBob(7).hear(...messages('@bob', 1, count));
+    const drafts = draftsOf(before.enter('/query bob').type('secret').chat);
+    const client = withBob(8, new TestClient({ drafts }));
+    expect(posted(client.enter('/query bob').enter()).at(-1)).toMatchObject({ text: 'secret', recipients: [7] });
+  });
+
+  test('keeps its recipient when an upload to another conversation is refused', () => {
+    const client = withBob(7).enter('/query bob').enter('/query carol');
+    client.hear({ type: 'error', code: 'recipient-changed', message: '', id: 'upload', uploadedTo: '@bob' });
+    expect(client.rooms.slice(1)).toMatchObject([{ recipients: [0] }, { recipients: [9] }]);
+  });
+
+  test("does not follow a nick change of the nick's next holder", () => {
+    const client = withBob(7).enter('/query bob');
+    expect(client.hear({ ...renamed, room: 'lobby', roomId: idOfRoom('lobby'), author: 8 }).current).toBe('@bob');
   });
 
   test('is listed once if the other person is renamed before its first message comes back', () => {

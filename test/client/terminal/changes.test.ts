@@ -87,6 +87,14 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   expect(rows(story).join('\n')).not.toMatch(/servers|Message deleted/);
 });
 
+test('the selected search result stays selected when one above it is deleted', () => {
+  const messages = [4, 3, 2].map((index) => ({ ...message({ index }), matches: [] }));
+  const story = withMessages().enter('/search hi');
+  story.answer('search', { type: 'found', room: '', text: 'hi', messages, before: 0 }).press('down');
+  expect(story.state.overlay).toMatchObject({ at: 1 });
+  expect(story.hear(change('delete', 4)).state.overlay).toMatchObject({ at: 0 });
+});
+
 test('deleting a message shows the notice "Message deleted"', () => {
   const story = withMessages().hear({ ...change('delete', 2), session: OWN });
   expect(rows(story).at(-1)).toMatch(/-- Message deleted$/);

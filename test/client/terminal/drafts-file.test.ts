@@ -50,7 +50,7 @@ describe('the drafts file', () => {
 
   test.each([
     ['{', 'the file is not JSON'],
-    [JSON.stringify({ version: 5, content: [['lobby', 7, []]] }), 'text: not a text'],
+    [JSON.stringify({ version: 5, content: [['lobby', 7, [], []]] }), 'text: not a text'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
   ])('is moved aside if it has the damaged content %.40s', (content, why) => {
     open().save(DRAFTS);

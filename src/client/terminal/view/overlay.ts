@@ -127,6 +127,18 @@ function isNew({ opened }: WindowState, item: InboxItem): boolean {
   return Boolean(item.unread) && !('position' in item && opened.includes(item.position));
 }
 
+/** Keeps the same message selected in a list when items above it have come or gone. */
+export function keepSelection(before: WindowState, state: WindowState): WindowState {
+  const { overlay } = state;
+  if (!overlay || overlay !== before.overlay || !('at' in overlay) || overlay.type === 'switcher') return state;
+  const positionsIn = ({ chat }: WindowState) =>
+    ITEMS[overlay.type](chat).map((item) => 'position' in item && item.position);
+  const selected = positionsIn(before)[overlay.at];
+  const at = selected ? positionsIn(state).indexOf(selected) : -1;
+  if (at < 0 || at === overlay.at) return state;
+  return { ...state, overlay: { ...overlay, at, top: Math.max(0, overlay.top + at - overlay.at) } };
+}
+
 /** Scrolls an overlay, or moves its selection if it is a list. @param by a number of rows; positive for down */
 export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
