@@ -43,9 +43,10 @@ export class Binding {
 
   /** Rebinds the port, which closes all its connections. @throws if the port cannot be bound again */
   reopen(): void {
-    if (this.endpoint === undefined || this.socket.closed) return;
+    const { socket, endpoint } = this;
+    if (endpoint === undefined || socket.closed) return;
     // `disconnect` unbinds synchronously. `unbind` would run on another thread, while this thread may be reading.
-    this.socket.disconnect(this.endpoint);
+    retryInterrupted(() => socket.disconnect(endpoint));
     this.endpoint = undefined;
     this.bindAgain(MAX_REBINDS);
   }
@@ -155,10 +156,10 @@ export class Connection {
 
   /** Closes the previous connection, if any, and connects to `endpoint` with the current keys. */
   private connectTo(endpoint: string | undefined): void {
-    const { socket, options } = this;
+    const { socket, options, endpoint: previous } = this;
     this.cancelRetry();
     if (socket.closed || endpoint === undefined) return;
-    if (this.endpoint !== undefined) socket.disconnect(this.endpoint);
+    if (previous !== undefined) retryInterrupted(() => socket.disconnect(previous));
     this.endpoint = endpoint;
     if (options.security !== INSECURE) {
       const { own, theirs } = options.security.connecting(this.address);
@@ -169,10 +170,21 @@ export class Connection {
     }
     socket.ipv6 = isIpv6(endpoint);
     try {
-      socket.connect(endpoint);
+      retryInterrupted(() => socket.connect(endpoint));
     } catch (cause) {
       socket.close();
       throw addressError(this.address, cause);
+    }
+  }
+}
+
+/** zeromq.js repeats a send, receive or bind that a signal has interrupted. Its other calls fail with EINTR. */
+function retryInterrupted<Result>(call: () => Result): Result {
+  for (;;) {
+    try {
+      return call();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EINTR') throw error;
     }
   }
 }
@@ -214,7 +226,7 @@ const CONNECTION_LOST: readonly EventType[] = ['disconnect', 'connect:delay'];
  * be a test file that has already ended.
  */
 export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<void> {
-  const monitor = socket.events;
+  const monitor = retryInterrupted(() => socket.events);
   while (!monitor.closed) {
     const event = await monitor.receive();
     onEvent(event.type, 'error' in event ? (event.error as NodeJS.ErrnoException).code : undefined);
