@@ -8,7 +8,7 @@ import type { ClientEvent, ErrorEvent } from '../../src/client/session/events';
 import type { Query } from '../../src/client/session/queries';
 import { deferred } from '../../src/lib/deferred';
 import { endWith, progress } from '../../test/harness/command';
-import { quantile } from '../../test/harness/figures';
+import { figure, quantile } from '../../test/harness/figures';
 import { modulesOf } from '../against/modules';
 import { Filling, nickOf } from '../history/filling';
 import type { BenchCluster } from '../lib/cluster';
@@ -22,6 +22,7 @@ export type Figure = readonly [name: string, value: number];
 const LIVE_ROOM = 'live';
 const MENTIONS = 20;
 const SIDEBAR_VERSION = 18;
+const STARTS = 7;
 const QUERY_TURNS = 21;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
@@ -90,10 +91,15 @@ async function measure(): Promise<void> {
 }
 
 async function measureStart(): Promise<void> {
-  const id = await stopFollower();
+  let id = 0;
   const cpuSeconds = () => cpuMsOf(cluster.pidOf(`server ${id}`)) / 1000;
-  await startFollower(id);
-  report('start, until it serves: CPU s', cpuSeconds());
+  const starts: number[] = [];
+  while (starts.length < STARTS) {
+    id = await stopFollower();
+    await startFollower(id);
+    starts.push(cpuSeconds());
+  }
+  report('start, until it serves: CPU s', figure(starts).median);
   await sleep(INDEX_DELAY_MS);
   await untilIdle();
   report('start, with the index check: CPU s', cpuSeconds());

@@ -3,7 +3,6 @@
  * log order, and gets the same state and the same digest.
  */
 
-import { pushTo } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
@@ -150,15 +149,21 @@ export class ChatMachine extends ChatState {
 
 /** Sets the members of each room, in the order of joining. */
 function restoreMembers(people: Iterable<Person>, rooms: ReadonlyMap<string, EditableRoom>): void {
-  const byRoom = new Map<string, Person[]>();
-  for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
-  for (const [room, members] of byRoom) {
-    // Sorting indexes avoids an object for each membership, which would raise the peak memory of a start.
-    const joins = members.map((person) => person.rooms.get(room) as number);
+  // Two lists avoid an object for each membership, which would raise the peak memory of a start.
+  const byRoom = new Map<string, { readonly members: string[]; readonly joins: number[] }>();
+  for (const person of people) {
+    person.rooms.forEach((join, room) => {
+      const lists = byRoom.get(room) ?? { members: [], joins: [] };
+      if (lists.joins.length === 0) byRoom.set(room, lists);
+      lists.members.push(person.key);
+      lists.joins.push(join);
+    });
+  }
+  for (const [room, { members, joins }] of byRoom) {
     const order = joins.map((_, at) => at).sort((a, b) => (joins[a] as number) - (joins[b] as number));
     // The references in a snapshot with parts are not checked, and a broken one must not keep all servers from starting.
     const found = rooms.get(room);
-    if (found) found.members = order.map((at) => (members[at] as Person).key);
+    if (found) found.members = order.map((at) => members[at] as string);
   }
 }
 
