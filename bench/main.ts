@@ -28,10 +28,11 @@ interface Flags {
   readonly json?: boolean;
 }
 
-const CROWDS = ['crowd', 'team'];
+const CROWDS = ['crowd', 'host', 'team'];
 /** Defaults that differ by workload. */
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   crowd: { clients: 2000, rooms: 3 },
+  host: { clients: 3000, rooms: 3, every: 60, way: 'web' },
   team: { clients: 25, rooms: 3, members: 25 },
   balancers: { window: 1 },
   http: { clients: 64, peers: true },

@@ -52,7 +52,11 @@ function clientModulesOf(bin: string): ClientModules {
 
 export class Synod extends RealCluster implements Chat {
   private port = 0;
-  private gateway: readonly string[] = [];
+  /** The numbers of the hosts whose gateways run, from 1. */
+  private hosts: readonly number[] = [];
+  /** The host to which each browser last connected. */
+  private readonly hostOf = new Map<Visitor, number>();
+  private connections = 0;
   private way: Way = 'irc';
   private readonly accounts = new Map<string, { readonly key: string; readonly password: string }>();
 
@@ -61,18 +65,18 @@ export class Synod extends RealCluster implements Chat {
     super(temporaryFolder('bench'));
   }
 
-  static async start(bin: string, isSupervised = false): Promise<Synod> {
+  /** @param hosts how many of the three servers have a balancer and a gateway beside them */
+  static async start(bin: string, { isSupervised = false, hosts = 1 } = {}): Promise<Synod> {
     const synod = new Synod(isSupervised);
     synod.bin = bin;
-    await synod.init(3, isSupervised ? 2 : 1);
+    await synod.init(3, isSupervised ? 2 : hosts);
     synod.configure((config) => {
       config.people = { ...config.people, anonymousUsers: true };
     });
     synod.startAll();
-    synod.port = await freePorts(2);
-    synod.gateway = ['gateway', '--port', String(synod.port), '--web-port', String(synod.port + 1)];
-    synod.start('gateway', synod.gateway);
-    await untilOpen(synod.port + 1);
+    synod.port = await freePorts(1 + hosts);
+    synod.hosts = Array.from({ length: hosts }, (_, at) => at + 1);
+    for (const host of synod.hosts) await synod.startGateway(host);
     while ((await synod.leader()) === 0) await sleep(100);
     return synod;
   }
@@ -111,8 +115,33 @@ export class Synod extends RealCluster implements Chat {
   enter(visitor: Visitor): Seat {
     const { key, password } = this.accounts.get(visitor.nick) ?? {};
     if (key && this.way === 'web')
-      return webSeat(clientModulesOf(this.bin).Client, this.port + 1, visitor, signerOfKey(key));
+      return webSeat(clientModulesOf(this.bin).Client, () => this.webPortFor(visitor), visitor, signerOfKey(key));
     return ircSeat(this.port, visitor, password);
+  }
+
+  /** Spreads connections over the gateways that run, as a load balancer does. */
+  private webPortFor(visitor: Visitor): number {
+    this.connections += 1;
+    const host = this.hosts[this.connections % this.hosts.length] as number;
+    this.hostOf.set(visitor, host);
+    return this.port + host;
+  }
+
+  /** Only the first gateway serves IRC. Resolves when it listens. */
+  private async startGateway(host: number): Promise<void> {
+    const ports = ['--port', String(host === 1 ? this.port : 0), '--web-port', String(this.port + host)];
+    this.start(`gateway ${host}`, ['gateway', ...ports]);
+    await untilOpen(this.port + host);
+  }
+
+  /** Kills the leader with its balancer and its gateway, for good. @returns the browsers that were connected there */
+  async killHost(): Promise<ReadonlySet<Visitor>> {
+    const host = await this.leader();
+    const displaced = [...this.hostOf.keys()].filter((visitor) => this.hostOf.get(visitor) === host);
+    this.hosts = this.hosts.filter((one) => one !== host);
+    const names = [`server ${host}`, host === 1 ? 'balancer' : `balancer ${host}`, `gateway ${host}`];
+    await Promise.all(names.map((name) => this.signal(name, 'SIGKILL')));
+    return new Set(displaced);
   }
 
   pids(): readonly number[] {
@@ -121,9 +150,8 @@ export class Synod extends RealCluster implements Chat {
 
   /** Ends the gateway, and starts it again. Resolves when it listens. */
   async restartGateway(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    await this.signal('gateway', signal);
-    this.start('gateway', this.gateway);
-    await untilOpen(this.port);
+    await this.signal('gateway 1', signal);
+    await this.startGateway(1);
   }
 
   /** Kills a process, and starts it again. */

@@ -1,4 +1,4 @@
-/** `--workload crowd` and `team`: the load of a real chat, on this build, on another one, and on Ergo, one after the other. */
+/** `--workload crowd`, `host` and `team`: the load of a real chat, on this build, on another one, and on Ergo, one after the other. */
 
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,7 +21,7 @@ const WARM_UP = 6;
 const STARTS = 9;
 
 export interface CrowdSettings extends Shape {
-  /** `team`: one server under `synod run`, instead of three servers. */
+  /** `team`: one server under `synod run`, instead of three servers. `host`: three hosts, of which one is killed. */
   readonly workload: string;
   readonly seconds: number;
   readonly way: Way;
@@ -70,6 +70,7 @@ export function showCrowd({ settings: { clients, rooms, members, every, way }, c
 
 async function ofSynod(bin: string, settings: CrowdSettings): Promise<Figures> {
   if (settings.workload === 'team') return ofChat(await startHost(bin), settings);
+  if (settings.workload === 'host') return ofKilledHost(bin, settings);
   const synod = await Synod.start(bin);
   await synod.expect(settings.clients, settings.way);
   return { ...(await ofChat(synod, settings)), ...(settings.against !== undefined && (await ofEmptyCluster(bin))) };
@@ -112,7 +113,7 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
       await (chat as Synod).kill(whom);
       people.offlineNotices = 0;
       await timed(`until all hear again after a killed ${whom}`, async () => {
-        figures[`slowest probe after a killed ${whom}, ms`] = Math.round(await people.allHear());
+        figures[`slowest probe after a killed ${whom}, ms`] = (await people.allHear()).stayed;
       });
       await talking;
       await people.settle();
@@ -130,11 +131,40 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
   } catch (error) {
     figures.failed = (error as Error).message;
   }
+  return { ...figures, ...(await stop(chat, people)) };
+}
+
+async function ofKilledHost(bin: string, settings: CrowdSettings): Promise<Figures> {
+  const synod = await Synod.start(bin, { hosts: 3 });
+  await synod.expect(settings.clients, 'web');
+  const people = new People(settings, (visitor) => synod.enter(visitor));
+  const figures: Figures = {};
+  try {
+    progress('until all are in');
+    await people.come(AT_ONCE);
+    await people.talk(WARM_UP);
+    progress('a host is killed');
+    const talking = people.talk(4);
+    const displaced = await synod.killHost();
+    people.offlineNotices = 0;
+    const { moved, stayed } = await people.allHear((one) => displaced.has(one));
+    figures['slowest probe for those who move, ms'] = moved;
+    figures['slowest probe for the others, ms'] = stayed;
+    await talking;
+    await people.settle();
+    figures['false offline notices'] = people.offlineNotices;
+  } catch (error) {
+    figures.failed = (error as Error).message;
+  }
+  return { ...figures, ...(await stop(synod, people)) };
+}
+
+/** @returns the faults of the whole run */
+async function stop(chat: Chat, people: People): Promise<Figures> {
   const { missing, wrong, cutOff } = people.faults;
   people.drop();
   await chat.stop();
   return {
-    ...figures,
     'messages missing': missing,
     'doubled, misdelivered or out of order': wrong,
     'people cut off': cutOff,
@@ -164,7 +194,7 @@ async function chatter(chat: Chat, { size }: CrowdSettings): Promise<() => Figur
 /** The processes of `npm start`, without foreman. */
 async function ofEmptyCluster(bin: string): Promise<Figures> {
   progress('an empty cluster');
-  const synod = await Synod.start(bin, true);
+  const synod = await Synod.start(bin, { isSupervised: true });
   const startOf = async (...command: readonly string[]) => {
     const times: number[] = [];
     for (let turn = 0; turn < STARTS; turn += 1) {

@@ -47,7 +47,7 @@ interface Post {
   readonly sentMs: number;
   /** The recipients who have not received the post yet. */
   readonly owed: Set<Person>;
-  readonly times: number[];
+  onHeard(ms: number, reader: Person): void;
 }
 
 export class People {
@@ -102,12 +102,23 @@ export class People {
     await this.allHear();
   }
 
-  /** Posts a probe in each room, and waits for all messages, later ones included. @returns the slowest delivery of a probe, in ms */
-  async allHear(): Promise<number> {
-    const times: number[] = [];
-    for (const [room, [first]] of this.members) this.post(first as Person, room, times);
+  /**
+   * Posts a probe in each room, and waits for all messages, later ones included.
+   * @param moves selects the people who have lost their gateway. They post no probes
+   * @returns the slowest delivery of a probe to them, and to the others, in ms
+   */
+  async allHear(moves = (_: Visitor) => false): Promise<Record<'moved' | 'stayed', number>> {
+    const slowest = { moved: 0, stayed: 0 };
+    const onHeard = (ms: number, reader: Person) => {
+      const group = moves(reader) ? 'moved' : 'stayed';
+      slowest[group] = Math.max(slowest[group], Math.round(ms));
+    };
+    for (const [room, members] of this.members) {
+      const author = members.find((one) => !moves(one));
+      if (author) this.post(author, room, onHeard);
+    }
     await this.settle();
-    return times.reduce((slowest, ms) => Math.max(slowest, ms), 0);
+    return slowest;
   }
 
   /** @throws Error if messages stay missing */
@@ -123,7 +134,7 @@ export class People {
     for (let dueMs = performance.now() + pauseMs(); dueMs < endMs; dueMs += pauseMs()) {
       if (dueMs > performance.now()) await sleep(dueMs - performance.now());
       const author = all[randomInt(random, 0, all.length)] as Person;
-      this.post(author, author.rooms[randomInt(random, 0, author.rooms.length)] as string, times);
+      this.post(author, author.rooms[randomInt(random, 0, author.rooms.length)] as string, (ms) => times.push(ms));
     }
     return times;
   }
@@ -132,12 +143,12 @@ export class People {
     for (const { seat } of this.all) seat?.drop();
   }
 
-  private post(author: Person, room: string, times: number[]): void {
+  private post(author: Person, room: string, onHeard: Post['onHeard']): void {
     const owed = new Set(this.members.get(room));
     owed.delete(author);
     this.faults.missing += owed.size;
     const text = `${this.posts.length}${PADDING}`.slice(0, this.shape.size).trimEnd();
-    this.posts.push({ author, sentMs: performance.now(), owed, times });
+    this.posts.push({ author, sentMs: performance.now(), owed, onHeard });
     author.seat?.post(room, text);
   }
 
@@ -148,7 +159,7 @@ export class People {
     if (number < (reader.last.get(post.author) ?? 0)) this.faults.wrong += 1;
     reader.last.set(post.author, number);
     this.faults.missing -= 1;
-    post.times.push(performance.now() - post.sentMs);
+    post.onHeard(performance.now() - post.sentMs, reader);
     if (post.owed.size === 0) this.posts[number] = undefined;
   }
 }

@@ -11,10 +11,10 @@ import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;
 
-/** @param BuildsClient the client of the build that the gateway runs */
+/** @param BuildsClient the client of the build that the gateway runs @param nextPort is asked before each connection */
 export function webSeat(
   BuildsClient: typeof Client,
-  port: number,
+  nextPort: () => number,
   { nick, rooms, onText, onOffline }: Visitor,
   signer: Signer,
 ): Seat {
@@ -53,6 +53,7 @@ export function webSeat(
     for (const room of rooms) client.post({ type: 'join', room });
   };
   const dial = () => {
+    const port = nextPort();
     socket = new WebSocket(`ws://127.0.0.1:${port}/`, 'synod', { origin: `http://127.0.0.1:${port}` });
     socket.on('error', () => {});
     socket.on('message', (data) => {
