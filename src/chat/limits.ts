@@ -161,3 +161,6 @@ export function differingLimits(one: ChatLimits, other: ChatLimits): readonly (k
 
 /** How many rooms the query `revisions` takes. It is more than the search results that a client keeps. */
 export const MAX_QUERIED_ROOMS = 1024;
+
+/** How many members of a room a window loads without being asked to. */
+export const MAX_LOADED_MEMBERS = 1000;

@@ -44,7 +44,7 @@ export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
 /** What the server sends when the members of a room have changed. */
 export function members(people: readonly (string | RowOf<'names'>)[], room = 'lobby'): ClientEvent {
   const rows = people.map((one) => (typeof one === 'string' ? personRow(one) : one));
-  return { type: 'answer', what: 'names', args: { room }, rows, isNews: true };
+  return { type: 'answer', what: 'names', args: { room, capped: true }, rows, isNews: true };
 }
 
 export const ignoring = (...nicks: string[]) =>

@@ -66,7 +66,6 @@ const IN_MODEL = ['own-settings', 'branding', 'pins'];
 /** What a dialog can subscribe to: each public query that needs no arguments, or only a room or a username. */
 function dialogQueries(room: number): readonly QueryCall[] {
   return PUBLIC_QUERIES.filter(({ what }) => !IN_MODEL.includes(what)).flatMap(({ what }) => {
-    // The dialog of the members shares its subscription with the model.
     if (what === 'names') return { what, args: { room } };
     const calls = [{}, { room: 'dev' }, { nick: 'cat' }].map((args) => ({ what, args }) as QueryCall);
     return calls.find((call) => !problemIn(call)) ?? [];

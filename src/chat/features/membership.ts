@@ -25,7 +25,7 @@ import {
   roomChange,
 } from '../feature';
 import type { PersonKey } from '../ids';
-import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
+import { DIRECTORY_ROWS, MAX_LOADED_MEMBERS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
 import { removeStrayBots } from '../people/bot-owners';
@@ -142,15 +142,16 @@ export function formatPerson(row: PersonRow | MemberRow): string {
 }
 
 const names = query('names', {
-  summary: 'the members of a room in the order of joining, or the people of a conversation',
-  args: { room: nameOrId },
+  summary: `the members of a room in the order of joining, or the people of a conversation; if capped, at most ${MAX_LOADED_MEMBERS}`,
+  args: { room: nameOrId, capped: optional(flag) },
   row: MEMBER_ROW,
   abridged: 'away',
   advice: "/whois shows a person's rooms",
-  answer: (context, { room: name }) => {
+  answer: (context, { room: name, capped }) => {
     const room = readableRoom(context, name);
     if (!room) return noSuchRoom(name);
-    return listenersOf(room)
+    const isCapped = capped && room.members.length > MAX_LOADED_MEMBERS;
+    return (isCapped ? foremostMembers(context.state, room) : listenersOf(room))
       .filter((key) => context.state.people.has(key))
       .map((key) => memberRow(context.state, key, room.moderators.includes(key)));
   },
@@ -162,6 +163,16 @@ const names = query('names', {
   scans: (context, { room }) => readableRoom(context, room)?.members.length ?? 0,
   format: (rows, { room }) => listed(`in ${roomLabel(nameIn(room))}`, rows, formatPerson),
 });
+
+/** The moderators, then those who are online, then others. */
+function foremostMembers(state: ChatState, { members, moderators }: Room): readonly PersonKey[] {
+  const chosen = new Set<PersonKey>();
+  const moderatorKeys = new Set(moderators);
+  for (const key of members) if (chosen.size < MAX_LOADED_MEMBERS && moderatorKeys.has(key)) chosen.add(key);
+  for (const key of members) if (chosen.size < MAX_LOADED_MEMBERS && state.isOnline(key)) chosen.add(key);
+  for (const key of members) if (chosen.size < MAX_LOADED_MEMBERS) chosen.add(key);
+  return members.filter((key) => chosen.has(key));
+}
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 const ROOM_LIST = { row: ROOM_ROW, abridged: 'topic', advice: 'search for a room by its name' } as const;

@@ -17,6 +17,7 @@ import { setDraft } from './drafts';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { messagesIn } from './messages';
 import type { Candidate, ChatModel, Menu, Typed } from './model';
+import { hasUnloadedMembers } from './room';
 import { findRoom, roomsOf } from './rooms';
 
 /** Max candidates in a menu. More emoji than this may match, but a longer menu would be useless. */
@@ -129,9 +130,14 @@ export function accept(model: ChatModel, { before, after, candidates, at }: Menu
 }
 
 /** The nicks of the other people in the current room. Those who posted most recently come first. */
-function rankedNicks({ current: { entries, people }, person }: ChatModel): readonly string[] {
-  const nicks = new Map(people.filter((one) => one.person !== person).map((one) => [one.person, one.name]));
-  const authors = messagesIn(entries.last(RECENT_MESSAGES)).flatMap(({ author = 0 }) => nicks.get(author) ?? []);
+function rankedNicks({ current, person, profiles }: ChatModel): readonly string[] {
+  const nicks = new Map(current.people.map((one) => [one.person, one.name]));
+  // Those on the screen, and those whom the servers find for the typed text, may be members too.
+  if (hasUnloadedMembers(current)) for (const one of profiles?.search().values() ?? []) nicks.set(one.person, one.nick);
+  nicks.delete(person);
+  const authors = messagesIn(current.entries.last(RECENT_MESSAGES)).flatMap(
+    ({ author = 0 }) => nicks.get(author) ?? [],
+  );
   return [...new Set([...authors.reverse(), ...nicks.values()])];
 }
 

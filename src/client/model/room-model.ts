@@ -37,7 +37,7 @@ export interface RoomModel {
   readonly level: Level;
   /** The indexes of the long messages that the user has expanded. */
   readonly unfolded: readonly number[];
-  /** The people in the room, in the order of joining. Empty unless rows.ts has subscribed to them. */
+  /** The people in the room, in the order of joining, up to `MAX_LOADED_MEMBERS`. Empty unless rows.ts has subscribed to them. */
   readonly people: readonly MemberRow[];
   /** Whether the members have been loaded since the last kick. A further join, as after a restore, is then not announced. */
   readonly wasEntered: boolean;

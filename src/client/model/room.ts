@@ -1,5 +1,6 @@
 /** How events update one room or direct conversation. Pure. */
 
+import { MAX_LOADED_MEMBERS } from '../../chat/limits';
 import { isConversation, nicksIn } from '../../chat/names';
 import { usualLevel } from '../../chat/notifications/notification-levels';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
@@ -170,4 +171,14 @@ export function asPast(entry: RoomEntry): RoomEntry {
   if (entry.type !== 'message') return entry;
   const { nick, fullName, ambiguous, bot = false } = entry;
   return { type: 'past', nick, fullName, ambiguous, bot, text: shownText(entry), ...marksOf(kindOf(entry)), time };
+}
+
+/** Whether the room may have more members than are loaded. */
+export function hasUnloadedMembers({ people }: RoomModel): boolean {
+  return people.length >= MAX_LOADED_MEMBERS;
+}
+
+/** The number of members, such as `12` or `1000+`. @param shown how many of them to leave out */
+export function formatMemberCount(room: RoomModel, shown = 0): string {
+  return `${room.people.length - shown}${hasUnloadedMembers(room) ? '+' : ''}`;
 }

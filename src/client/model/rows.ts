@@ -9,7 +9,7 @@ import { answerLines } from '../text/events';
 import { onLevels } from './attention';
 import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { isJoined } from './room';
+import { hasUnloadedMembers, isJoined } from './room';
 import type { RoomModel } from './room-model';
 import { changeRooms, idOrName, NO_ROOM, notice, replaceRoom, requestedRoom } from './rooms';
 import { onRevisions } from './search';
@@ -28,7 +28,9 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
   const watchedRooms = [...new Set([current.id, first.id, ...(before ?? [])])]
     .filter((id) => {
       const room = requestedRoom(model, id);
-      return id > 0 && room && isJoined(room) && !isConversation(room.name);
+      if (id === 0 || !room) return false;
+      // In a smaller chat, the first room's members tell whether a partner is online.
+      return isConversation(room.name) ? id === current.id && hasUnloadedMembers(first) : isJoined(room);
     })
     .slice(0, MAX_WATCHED_ROOMS);
   const isSameList = callsOfList(previous).map(keyOfCall).join() === callsOfList(model).map(keyOfCall).join();
@@ -36,7 +38,11 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
   const next = changeRooms(model, (room) =>
     room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
-  const calls = [queryOf('threads'), queryOf('erasures'), ...watchedRooms.map((room) => queryOf('names', { room }))];
+  const calls = [
+    queryOf('threads'),
+    queryOf('erasures'),
+    ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
+  ];
   return {
     model: { ...next, watchedRooms },
     effects: [{ type: 'subscribe', calls: [...calls, ...callsOfList(model)] }],
@@ -63,8 +69,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'threads':
       return { ...model, followed: event.rows };
     case 'names':
-      // A dialog may still subscribe to a room from which the user was kicked.
-      if (requestedRoom(model, event.args.room)?.isKicked) return model;
+      // The whole list is for a dialog.
+      if (!event.args.capped || requestedRoom(model, event.args.room)?.isKicked) return model;
       return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':
       return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });

@@ -1,6 +1,7 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
+import { MAX_LOADED_MEMBERS } from '../../chat/limits';
 import type { ReplyFields } from '../../chat/messages/replies';
 import { utf8Length } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
@@ -115,7 +116,7 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
     findMentions(text, () => undefined).everyone !== 'channel'
   )
     return '';
-  const whom = people === 0 ? 'everybody' : `all ${people} people`;
+  const whom = people === 0 || people >= MAX_LOADED_MEMBERS ? 'everybody' : `all ${people} people`;
   return `Notify ${whom} in ${roomLabel(room)}? Send the message again to confirm.`;
 }
 

@@ -12,11 +12,17 @@ import { Directory, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
+/** All members of the current room. The model may have only some. */
+function useMembers() {
+  const { model } = useDialogContext().chat;
+  return useRows('names', { room: idOrName(model, model.current.name) });
+}
+
 export function Members() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
   const { rows: [settings] = [], refusal } = useSettings();
-  const members = useRows('names', { room: idOrName(model, model.current.name) });
+  const members = useMembers();
   const invited = useRows('invited', model.current.isPrivate ? { room: model.current.name } : undefined).rows ?? [];
   const sorted = useMemo(
     () =>
@@ -75,11 +81,11 @@ export function Members() {
 
 export function AddPeople() {
   const { chat } = useDialogContext();
-  const { people } = chat.model.current;
+  const { rows: people } = useMembers();
   const { rows: [settings] = [], refusal } = useSettings();
   // Those who are added stay listed. Otherwise the next row would move under the pointer, and a double click would add them too.
-  const [inside] = useState(() => new Set(people.map(({ person }) => person)));
-  if (!settings) return <Placeholder refusal={refusal} />;
+  const inside = useMemo(() => new Set(people?.map(({ person }) => person)), [people === undefined]);
+  if (!settings || !people) return <Placeholder refusal={refusal} />;
   if (!mayAddMembers(settings))
     return <Placeholder refusal="This room is private. Only its moderators can add people." />;
   return (
@@ -87,15 +93,20 @@ export function AddPeople() {
       beside={<DialogButton chat={chat} to="invite" label="Invite someone new" class="primary" />}
       keeps={({ person, state, bot }) => state !== 'removed' && !bot && !inside.has(person)}
     >
-      {(row) => <AddToRoom room={settings.name} row={row} {...personSummary(row)} />}
+      {(row) => <AddToRoom room={settings.name} row={row} members={people} {...personSummary(row)} />}
     </Directory>
   );
 }
 
 /** An entry with a button that adds somebody to a room. The servers may only invite them instead. */
-export function AddToRoom({ room, row, ...summary }: { room: string; row: Person } & ComponentProps<typeof Entry>) {
+export function AddToRoom({
+  room,
+  row,
+  members,
+  ...summary
+}: { room: string; row: Person; members?: readonly Person[] } & ComponentProps<typeof Entry>) {
   const { requests, model } = useDialogContext().chat;
-  const isIn = model.current.people.some((one) => one.person === row.person);
+  const isIn = (members ?? model.current.people).some((one) => one.person === row.person);
   const [isSent, setSent] = useState(false);
   const add = async () => {
     const outcome = await requests.post({ type: 'add-to-room', room, nick: row.person });

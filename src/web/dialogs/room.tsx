@@ -4,6 +4,7 @@ import { DAY_MS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { leaveRoom } from '../../client/model/drafts';
+import { formatMemberCount } from '../../client/model/room';
 import { NO_ROOM } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
@@ -54,7 +55,10 @@ export function Room() {
         </Group>
       )}
       <Group>
-        <DialogLink to="members" detail={counted(people.length, 'member')} />
+        <DialogLink
+          to="members"
+          detail={people.length === 1 ? '1 member' : `${formatMemberCount(model.current)} members`}
+        />
         <DialogLink to="bots" detail="Let programs post here" />
         <DialogLink to="locks" detail="Who is using what" />
       </Group>

@@ -2,6 +2,7 @@
 
 import { isConversation, isGroup } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
+import { formatMemberCount } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { chatName } from '../branding';
 import type { Chat } from '../chat';
@@ -47,7 +48,7 @@ export function Header({ chat }: { chat: Chat }) {
       {isRoom && people.length > 0 && (
         <button type="button" class="icon-button members" title="Members" onClick={() => chat.show('members')}>
           <Icon name="people" label="Members" />
-          <small>{people.length}</small>
+          <small>{formatMemberCount(model.current)}</small>
         </button>
       )}
       {name !== NO_ROOM && <IconButton icon="pin" label="Pinned messages" onClick={() => showPanel(chat, 'pins')} />}

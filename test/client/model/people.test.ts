@@ -1,7 +1,10 @@
 /** The model tells people apart by number, whatever happens to their nicks. Alice has the number 1, and Bob 2. */
 
+import { MAX_LOADED_MEMBERS } from '../../../src/chat/limits';
 import { addOutsiders, formatTyping } from '../../../src/client/model/attention';
-import { message, roomEvent } from '../events';
+import { menuFor } from '../../../src/client/model/completion';
+import { members, message, roomEvent } from '../events';
+import { personRow } from '../rows';
 import { TestClient } from './driver';
 
 test("a room stays open when an earlier holder of the user's nick leaves it", () => {
@@ -32,4 +35,25 @@ test('a mentioned outsider is added to the room by number', () => {
     rows,
   });
   expect(client.act(addOutsiders).effects()).toMatchObject([{ command: { type: 'add-to-room', nick: 2 } }]);
+});
+
+describe('in a room with more members than are loaded', () => {
+  const crowd = Array.from({ length: MAX_LOADED_MEMBERS }, (_, at) => personRow(`u${at}`, { person: 100 + at }));
+
+  test('a nick that the servers have found is completed', () => {
+    const profiles = {
+      of: () => undefined,
+      search: () => new Map([['zed', { nick: 'zed', person: 9, name: '' } as never]]),
+    };
+    const client = TestClient.online().change({ profiles }).type('@ze');
+    expect(menuFor(client.chat)).toBeUndefined();
+    expect(menuFor(client.hear(members(crowd)).chat)?.candidates).toMatchObject([{ text: '@zed' }]);
+  });
+
+  test("a partner's presence is loaded while their conversation is shown", () => {
+    const client = TestClient.online().hear(members(crowd), message({ room: '@bob', roomId: 7 }));
+    const call = { type: 'query', what: 'names', args: { room: 7, capped: true } };
+    expect(client.show(2).subscribed).toContainEqual(call);
+    expect(client.show(1).subscribed).not.toContainEqual(call);
+  });
 });

@@ -6,7 +6,7 @@ import type { ThemeName } from '../../../config/preferences';
 import { countsOf } from '../../model/attention';
 import { messageAt } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
-import { nicksOf } from '../../model/room';
+import { formatMemberCount, nicksOf } from '../../model/room';
 import type { RoomModel } from '../../model/room-model';
 import { roomsOf } from '../../model/rooms';
 import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
@@ -178,7 +178,9 @@ function peopleRows(
   const rows = sorted
     .slice(0, height)
     .map((person) => personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
-  return sorted.length <= height ? rows : [...rows.slice(0, height - 1), `and ${sorted.length - height + 1} more`];
+  return sorted.length <= height
+    ? rows
+    : [...rows.slice(0, height - 1), `and ${formatMemberCount(room, height - 1)} more`];
 }
 
 function personRow(profiles: ChatModel['profiles'], person: MemberRow, width: number, colour: string): string {
