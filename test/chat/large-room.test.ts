@@ -7,7 +7,7 @@ import { ALICE, id, World } from './world';
 
 test('a capped list of members prefers moderators and people who are online, and keeps the order of joining', () => {
   const world = World.withTwo({ people: 2000, sessions: 2000 });
-  const join = { type: 'join', room: 'hall', create: true } as const;
+  const join = { type: 'join', room: 'hall' } as const;
   world.does(ALICE, join);
   const nicks = [...Array.from({ length: MAX_LOADED_MEMBERS }, (_, at) => `offline${at}`), 'moderator', 'online'];
   for (const [at, nick] of nicks.entries()) {

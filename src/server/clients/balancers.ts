@@ -67,10 +67,7 @@ export class Balancers {
   /** Handles a heartbeat reply. A restarted balancer numbers its assignments from scratch, so its old ones are dropped. */
   onBeat(at: number, instance: string, nowMs: number): void {
     const balancer = this.get(at);
-    if (instance !== balancer.instance && balancer.instance !== '') {
-      this.dropClients(at);
-      balancer.unassigned.clear();
-    }
+    if (instance !== balancer.instance && balancer.instance !== '') this.dropClients(at);
     for (const [assignment, repeats] of balancer.unassigned) {
       this.context.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       if (repeats > 1) balancer.unassigned.set(assignment, repeats - 1);
@@ -125,15 +122,17 @@ export class Balancers {
     for (const [at, balancer] of this.all.entries()) {
       if (balancer.isAbandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
       balancer.isAbandoned = true;
-      for (const assignment of this.dropClients(at)) this.onUnassigned(assignment);
+      this.dropClients(at);
       this.context.log('warn', `${balancer.name} has not answered for ${ABANDONED_MS / 1000} s`);
     }
   }
 
-  private dropClients(at: number): readonly Assignment[] {
-    const assignments = this.clientsOf(at).map(({ assignment }) => assignment);
-    for (const assignment of assignments) this.housekeeping.onGone(assignment, false);
-    return assignments;
+  /** The balancer is told, because it still has these clients if its heartbeats were only late or lost. */
+  private dropClients(at: number): void {
+    for (const { assignment } of this.clientsOf(at)) {
+      this.housekeeping.onGone(assignment, false);
+      this.onUnassigned(assignment);
+    }
   }
 
   private beat(at: number, nowMs: number): void {

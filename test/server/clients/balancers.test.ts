@@ -62,7 +62,7 @@ test('a server pads every fourth heartbeat to test large packets, and all of the
   expect([0, 1].map(paddedShareOf)).toEqual([1 / 4, 1]);
 });
 
-test("a server resends `unassign` at the balancer's next heartbeat, unless the balancer has restarted", () => {
+test("a server resends `unassign` at the balancer's next heartbeat", () => {
   const server = new ServerHarness();
   const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance }, 0);
   const unassign = { type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } };
@@ -70,7 +70,12 @@ test("a server resends `unassign` at the balancer's next heartbeat, unless the b
   server.assign(8);
   server.open(8, 1, 'alice', { position: 1, resume: true });
   expect(beat('first')).toContainEqual(unassign);
-  expect(beat('second')).not.toContainEqual(unassign);
+});
+
+test("a late heartbeat of an earlier registration does not leave the balancer's clients without a server unnoticed", () => {
+  const { beat } = withTwo();
+  beat(0, 'earlier');
+  expect(beat(0)).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });
 });
 
 test('a balancer that has never answered is told to send no clients, until it answers', () => {
