@@ -143,7 +143,13 @@ export class ChatMachine extends ChatState {
 
   /** A digest of the whole state, for comparing servers. Equal on all that applied the same rounds. */
   digest(): string {
-    return new Digest().number(hashOfHead(this.head())).hex();
+    return this.deferredDigest()();
+  }
+
+  /** Returns a function that computes the present digest later. Few of the rounds are ever compared. */
+  deferredDigest(): () => string {
+    const head = this.head();
+    return () => new Digest().number(hashOfHead(head)).hex();
   }
 }
 

@@ -105,6 +105,7 @@ export type Editable<Row, Indexed extends keyof Row = never> = Pick<Row, Indexed
 } & { readonly [editable]: true };
 
 const NONE: readonly never[] = [];
+const MAX_RECENT_HASHES = 256;
 
 /** The rows of one table, in the order of insertion. */
 export class Table<Row = unknown, Name extends string = string, Custom = unknown> {
@@ -114,6 +115,8 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
   /** The keys that were written since the last commit, each with the row that it had then. */
   private readonly written = new Map<string, Row | undefined>();
   private readonly hash: (row: unknown) => number;
+  /** The hashes of recently committed rows, because a busy room or session is written in nearly every round. */
+  private readonly recentHashes = new Map<string, number>();
 
   readonly byKey: ReadonlyMap<string, Row> = this.stored;
   readonly customIndex: Custom;
@@ -305,8 +308,11 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     let next = sum;
     for (const [key, before] of this.written) {
       const after = this.stored.get(key);
-      if (before) next = addHashes(next, -this.hash(before));
-      if (after) next = addHashes(next, this.hash(after));
+      if (before) next = addHashes(next, -(this.recentHashes.get(key) ?? this.hash(before)));
+      const hash = after ? this.hash(after) : 0;
+      next = addHashes(next, hash);
+      if (this.recentHashes.size >= MAX_RECENT_HASHES) this.recentHashes.clear();
+      this.recentHashes.set(key, hash);
       if (before !== after) changes.push({ key, before, after });
     }
     this.written.clear();

@@ -28,7 +28,7 @@ type Digests = Pick<StateDigest, 'round' | 'digest' | 'values' | 'since'>;
 
 export class Divergence {
   /** The digests before each of the latest rounds. Those of round r are at index r modulo KEPT_ROUNDS. */
-  private readonly digests: Digests[] = [];
+  private readonly digests: (Omit<Digests, 'digest'> & { digest(): string })[] = [];
   /** The running digest of the rounds' values since the last checkpoint. */
   private values = new Digest();
   /** Digests of peers that are ahead of this server, to be compared when it gets there. */
@@ -46,7 +46,7 @@ export class Divergence {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
     const round = applied + 1;
-    const digest = this.context.chat.digest();
+    const digest = this.context.chat.deferredDigest();
     this.digests[round % KEPT_ROUNDS] = { round, digest, values, since };
   }
 
@@ -87,7 +87,7 @@ export class Divergence {
 
   private at(round: Round): Digests | undefined {
     const local = this.digests[round % KEPT_ROUNDS];
-    return local?.round === round ? local : undefined;
+    return local?.round === round ? { ...local, digest: local.digest() } : undefined;
   }
 
   private compareWith(from: ServerId, remote: StateDigest): void {
