@@ -99,7 +99,7 @@ async function measureStart(): Promise<void> {
     await startFollower(id);
     starts.push(cpuSeconds());
   }
-  report('start, until it serves: CPU s', figure(starts).median);
+  report('start, until it serves: CPU s', figure(starts, 2).median);
   await sleep(INDEX_DELAY_MS);
   await untilIdle();
   report('start, with the index check: CPU s', cpuSeconds());
