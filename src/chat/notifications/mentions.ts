@@ -83,7 +83,8 @@ export function findMentions(
   const mentions: Mention[] = [];
   let prefixesLeft = MAX_PREFIXES;
   let everyone: Resolution['everyone'];
-  const prose = text.search(CANDIDATE) < 0 ? '' : proseOf(text);
+  // Most texts have none of these signs, and `CANDIDATE` is slow to find that out.
+  const prose = /[@＠:：]/.test(text) && text.search(CANDIDATE) >= 0 ? proseOf(text) : '';
   for (const { index: from, 1: word = '', 2: leading = '' } of prose === '' ? [] : prose.matchAll(CANDIDATE)) {
     const addressed = leading && numberOf(leading);
     if (addressed) mentions.push({ person: addressed, from, to: leading.length });
