@@ -62,7 +62,7 @@ const withoutRules = {
 
 /** The properties of declarations that the web app does not read. */
 const SERVER_ONLY = new Map([
-  ['query', ['summary', 'advice', 'answer', 'scans', 'scope']],
+  ['query', ['summary', 'advice', 'answer', 'scans', 'scope', 'abridged']],
   ['feature', ['tables', 'triggers']],
 ]);
 

@@ -20,8 +20,10 @@ import {
   nameRoom,
   notIn,
   notice,
-  openRoomOf,
+  putRooms,
+  roomOf,
   roomsOf,
+  roomToOpen,
   showRoom,
 } from './rooms';
 import { closeThread } from './thread';
@@ -71,17 +73,19 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
   const listed = rooms.map((room, at) => ({ room, roomId: roomIds?.[at] }));
   // Tell the user if the server's nick for them differs from the local one. The web app starts with no local nick ('').
   const announced = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
+  const mayBeRenamed = (place: RoomRef) => roomOf(model, place) || findRoom(model, place.room)?.id;
   const next = {
-    ...listed.reduce(nameRoom, announced),
+    ...listed.filter(mayBeRenamed).reduce(nameRoom, announced),
     nick,
     person,
     session,
     position: Math.max(model.position, position),
   };
   // Conversations are opened by their rows of the sidebar.
-  const opened = listed
-    .filter(({ room }) => !isConversation(room) || findRoom(next, room))
-    .reduce(openJoinedRoom, next);
+  const opened = openJoinedRooms(
+    next,
+    listed.filter(({ room }) => !isConversation(room) || findRoom(next, room)),
+  );
   const joined = roomsOf(opened).filter((room) => isJoined(room) && !isConversation(room.name));
   const known = person === model.person ? joined.map(({ key }) => key) : model.assumedRooms;
   const confirmed = new Set(rooms.map((name) => findRoom(opened, name)));
@@ -89,11 +93,15 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
   return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(checked), rooms) : checked);
 }
 
-/** Opens a room that the user is in. */
-function openJoinedRoom(model: ChatModel, place: RoomRef): ChatModel {
-  return openRoomOf(model, place, (room) =>
-    room.readThrough === undefined ? { ...room, readThrough: 0, awaitsMarker: true } : room,
-  );
+/** Opens the rooms that the user is in, all in one step, because there may be hundreds. */
+function openJoinedRooms(model: ChatModel, places: readonly RoomRef[]): ChatModel {
+  let { draftIds } = model;
+  const rooms = places.map(({ room: name, roomId }) => {
+    const found = findRoom(model, name) ?? roomToOpen({ ...model, draftIds: draftIds++ }, name);
+    const room = { ...found, name, id: roomId ?? found.id };
+    return room.readThrough === undefined ? { ...room, readThrough: 0, awaitsMarker: true } : room;
+  });
+  return putRooms(model, rooms);
 }
 
 /** Closes the rooms that the user is no longer in, unless they have pending posts. A deleted room has no events that say so. */

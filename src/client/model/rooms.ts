@@ -53,17 +53,23 @@ export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, nam
   return { ...room, id, recipients, draft, cursor: draft.length, level: levels.get(fold(name)) ?? room.level };
 }
 
-/** Stores an updated room in the model, and opens it if necessary. All updates of a room go through this function. */
+/** Stores an updated room in the model, and opens it if necessary. */
 export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel): ChatModel {
-  const rooms = new Map(model.rooms).set(room.key, room);
+  if (!model.rooms.has(room.key) || room.id !== before.id || room.name !== before.name) return putRooms(model, [room]);
   const current = room.key === model.current.key ? room : model.current;
-  const next = { ...model, rooms, current };
-  if (rooms.size === model.rooms.size && room.id === before.id && room.name === before.name) return next;
+  return { ...model, rooms: new Map(model.rooms).set(room.key, room), current };
+}
+
+/** Stores or opens any number of rooms, and builds the index once. New rooms must have consecutive keys from `draftIds`. */
+export function putRooms(model: ChatModel, changed: readonly RoomModel[]): ChatModel {
+  const rooms = new Map(model.rooms);
+  for (const room of changed) rooms.set(room.key, room);
   const roomKeys = new Map<number | string, number>();
   for (const { key, id, name } of rooms.values()) roomKeys.set(id, key).set(fold(name), key);
-  if (rooms.size === model.rooms.size) return { ...next, roomKeys };
-  const drafts = model.drafts.filter(({ name, thread }) => thread || fold(name) !== fold(room.name));
-  return { ...next, roomKeys, drafts, draftIds: model.draftIds + 1 };
+  const opened = changed.filter(({ key }) => !model.rooms.has(key)).map(({ name }) => fold(name));
+  const drafts = model.drafts.filter(({ name, thread }) => thread || !opened.includes(fold(name)));
+  const current = changed.find(({ key }) => key === model.current.key) ?? model.current;
+  return { ...model, rooms, roomKeys, current, drafts, draftIds: model.draftIds + opened.length };
 }
 
 /** Changes a room, and opens it first if necessary. */
@@ -161,7 +167,7 @@ function absorb(model: ChatModel, room: RoomModel, duplicate: RoomModel): ChatMo
   const echoes = [...room.echoes, ...duplicate.echoes].filter(({ position }) => !entryAt(room, position));
   const merged = { ...room, draft, cursor: draft.length, echoes, failed: [...room.failed, ...duplicate.failed] };
   const shown = model.current === duplicate ? { ...model, current: room } : model;
-  return replaceRoom(closeRoom(shown, duplicate.name), room, merged);
+  return replaceRoom(closeRoom(shown, duplicate.name), model.rooms.get(room.key) as RoomModel, merged);
 }
 
 /** Closes a room. If it was shown, the one before it is shown instead. */

@@ -2,6 +2,7 @@
 
 import { draftsOf } from '../../../src/client/model/drafts';
 import { passToSession, type SessionOfView } from '../../../src/client/model/effects';
+import { findRoom } from '../../../src/client/model/rooms';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { ignoring, members, message, OTHER, OWN, roomEvent, sidebar } from '../events';
 import { idOfRoom, personRow } from '../rows';
@@ -115,7 +116,7 @@ describe('a direct conversation', () => {
     const client = TestClient.online().hear(...messages('@bob', 1, 2));
     client.show(2).type('one').show(1).enter('/query rob').type('two').hear(renamed);
     expect([client.current, names(client)]).toEqual(['@rob', ['lobby', '@rob']]);
-    expect(roomOf(client, '@rob').draft).toBe('one\ntwo');
+    expect(findRoom(client.chat, '@rob')?.draft).toBe('one\ntwo');
   });
 
   test.each(['/join lobby', '/close'])(

@@ -236,8 +236,8 @@ describe('a client that resumes a saved session', () => {
     expect(client.subscribed.map(({ args }) => args)).toEqual([
       {},
       {},
-      { room: idOfRoom('Lobby') },
-      { room: idOfRoom('dev') },
+      { room: idOfRoom('Lobby'), capped: true },
+      { room: idOfRoom('dev'), capped: true },
     ]);
     for (const name of rooms.slice(2, 20)) client.enter(`/join ${name}`);
     expect(client.chat.watchedRooms).toEqual(['r17', 'Lobby', 'r16', 'r15', 'r14', 'r13', 'r12', 'r11'].map(idOfRoom));
