@@ -1,12 +1,12 @@
 /** Searches the bytes of files. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { type Dirent, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { errorCode } from '../../src/lib/files';
 
 /** The files in a folder, and below it, that have a text. A running server may remove some meanwhile. */
 export function filesWith(folder: string, text: string): readonly string[] {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return files
+  return entriesBelow(folder)
+    .filter((entry) => entry.isFile())
     .map((entry) => path.join(entry.parentPath, entry.name))
     .filter((file) => {
       try {
@@ -17,4 +17,14 @@ export function filesWith(folder: string, text: string): readonly string[] {
       }
     })
     .sort();
+}
+
+/** Starts again if a folder disappears meanwhile, as that of the search index does when it is rebuilt. */
+function entriesBelow(folder: string): readonly Dirent[] {
+  try {
+    return readdirSync(folder, { recursive: true, withFileTypes: true });
+  } catch (error) {
+    if (errorCode(error) !== 'ENOENT' || !existsSync(folder)) throw error;
+    return entriesBelow(folder);
+  }
 }
