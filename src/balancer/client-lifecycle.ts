@@ -81,7 +81,7 @@ export class ClientLifecycle {
     if (client.stalled) return;
     if (client.server !== 0) client.preferred = client.server;
     client.reason = 'lagged';
-    // The queue of a channel is that of its whole gateway.
+    // The clients behind a gateway share one queue, so a full queue does not show that this client has left.
     this.placement.unassign(client, !isChannel(client.peer));
     this.stall(client, nowMs);
   }

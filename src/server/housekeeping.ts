@@ -18,7 +18,7 @@ import { Preload } from './disk/preload';
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
 
-/** While clients are still returning after a failure, the others get this multiple of `offlineAfterMs`. */
+/** `offlineAfterMs` is multiplied by this while clients are still reconnecting after a failure. */
 const RECOVERY_FACTOR = 4;
 
 const NO_MAJORITY = 'too few servers are connected; your messages will be sent when they are back';
@@ -102,7 +102,7 @@ export class Housekeeping {
   onGone(assignment: Assignment, hasLeft: boolean): void {
     const client = this.context.clients.unassign(assignment);
     if (!client || client.session === '') return;
-    // A client that gives up on a slow `open` tries another balancer.
+    // A client that disconnects before its session is open has probably timed out, and is trying another balancer.
     const isExpectedBack = !hasLeft || client.opening !== undefined;
     // Another gateway can send push notifications only once this one's session is offline.
     if (isExpectedBack && !maySend(this.context.chat, client.session)) return;

@@ -211,7 +211,7 @@ export interface Destination {
 export interface Search extends SearchResults {
   /** Whether a query is pending. */
   readonly isRequested: boolean;
-  /** The IDs of the rooms with results that the user was not in. No events report changes there. */
+  /** The IDs of the unjoined rooms that have results. Only members get a room's edits and deletions as events. */
   readonly unjoinedRooms: readonly number[];
   /** The position of the last edit or deletion in those rooms, and the position up to which the results include such changes. */
   readonly lastRevision: number;

@@ -167,7 +167,7 @@ function absorb(model: ChatModel, room: RoomModel, duplicate: RoomModel): ChatMo
   const echoes = [...room.echoes, ...duplicate.echoes].filter(({ position }) => !entryAt(room, position));
   const merged = { ...room, draft, cursor: draft.length, echoes, failed: [...room.failed, ...duplicate.failed] };
   const shown = model.current === duplicate ? { ...model, current: room } : model;
-  return replaceRoom(closeRoom(shown, duplicate.name), model.rooms.get(room.key) as RoomModel, merged);
+  return putRooms(closeRoom(shown, duplicate.name), [merged]);
 }
 
 /** Closes a room. If it was shown, the one before it is shown instead. */

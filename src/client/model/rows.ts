@@ -29,7 +29,7 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
     .filter((id) => {
       const room = requestedRoom(model, id);
       if (id === 0 || !room) return false;
-      // In a smaller chat, the first room's members tell whether a partner is online.
+      // A partner's presence comes from the first room's member list, unless that list is incomplete.
       return isConversation(room.name) ? id === current.id && hasUnloadedMembers(first) : isJoined(room);
     })
     .slice(0, MAX_WATCHED_ROOMS);
@@ -69,7 +69,7 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'threads':
       return { ...model, followed: event.rows };
     case 'names':
-      // The whole list is for a dialog.
+      // An uncapped list belongs to a dialog's subscription, and stays out of the model.
       if (!event.args.capped || requestedRoom(model, event.args.room)?.isKicked) return model;
       return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':

@@ -48,7 +48,7 @@ export function refreshSearch(model: ChatModel): Updated {
   return requestPage(model, { ...search, before: newest.position + 1, checkedThrough: search.lastRevision });
 }
 
-/** Applies the state of the rooms that the user is not in. Results from one without a row go, as nothing keeps them current. */
+/** Updates the search results from unjoined rooms. Removes expired ones, and those of rooms that the server no longer reports. */
 export function onRevisions(model: ChatModel, { args, rows }: AnswerEvent<'revisions'>): ChatModel {
   const { search } = model;
   if (!search) return model;

@@ -38,7 +38,7 @@ export function advanceRead(room: RoomModel, index: number): RoomModel {
   return { ...room, readThrough: index, unreadSet: { ...room.unreadSet, ranges, mentions } };
 }
 
-/** Decides again which of these messages are unread. By default they are all loaded ones after the read position. */
+/** Recomputes which of `messages` are unread. @param messages defaults to the loaded messages after the read position */
 export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonly MessageEvent[]): RoomModel {
   const { readThrough, row } = room;
   if (readThrough === undefined || room.awaitsMarker) return room;

@@ -204,7 +204,7 @@ export interface ErrorEvent {
   readonly id?: string;
   /** The input line number, from 1. */
   readonly line?: number;
-  /** The destination of a failed upload that named its recipients. */
+  /** For a failed upload with `recipients`: the conversation that the file was meant for. */
   readonly uploadedTo?: WhichRoom;
 }
 
