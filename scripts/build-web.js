@@ -60,6 +60,18 @@ const withoutRules = {
     }),
 };
 
+/** Messages that only gateways exchange with servers. They keep their places in the unions, but need no fields. */
+const withoutGatewayMessages = {
+  name: 'without the messages of gateways',
+  setup: (build) =>
+    build.onLoad({ filter: /src\/protocol\/wire\/(relay|pushes)\.ts$/ }, ({ path: file }) => {
+      const messages = readFileSync(file, 'utf8').match(/^export const \w+ = typed\('\w+'/gm);
+      return {
+        contents: `import { typed } from '../../lib/schema'; ${messages.map((one) => `${one}, {});`).join('')}`,
+      };
+    }),
+};
+
 /** The properties of declarations that the web app does not read. */
 const SERVER_ONLY = new Map([
   ['query', ['summary', 'advice', 'answer', 'scans', 'scope', 'abridged']],
@@ -121,7 +133,7 @@ async function buildWebApp(outdir) {
     format: 'esm',
     splitting: true,
     loader: { '.html': 'copy', '.svg': 'copy', '.png': 'copy', '.json': 'copy' },
-    plugins: [withoutNode, withoutUnused, withoutRules, oneFirstPart],
+    plugins: [withoutNode, withoutUnused, withoutRules, withoutGatewayMessages, oneFirstPart],
     // With this hint, Chromium compiles everything on another thread while it loads.
     banner: { js: '//# allFunctionsCalledOnLoad' },
     outdir,

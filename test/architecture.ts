@@ -138,7 +138,13 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
     'config/keys': ['token'],
-    'protocol/wire': ['bundles', 'frames'],
+    'protocol/wire': 'types',
+  },
+  'gateway/multiplexer': {
+    lib: 'all',
+    config: 'types',
+    client: ['session/session', 'session/retry', 'session/balancers'],
+    'protocol/wire': ['frames', 'client', 'proof', 'relay'],
     'protocol/transport': 'types',
   },
   'gateway/sign-in': {
@@ -274,6 +280,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'gateway/irc': 'all',
     'gateway/http': 'all',
     'gateway/push': 'all',
+    'gateway/multiplexer': 'all',
     'gateway/sign-in': 'all',
     'gateway/slack': ['ids'],
     'store/data-folder': 'all',

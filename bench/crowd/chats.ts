@@ -31,12 +31,13 @@ export interface Chat {
 }
 
 const run = promisify(execFile);
+/** Each account is created over a connection of its own, which works with every build. */
+const REGISTERED_AT_ONCE = 100;
 
 type ClientModules = typeof import('../../src/client/session/chat-session') &
   typeof import('../../src/client/session/client') &
   typeof import('../../src/gateway/accounts') &
-  typeof import('../../src/gateway/cluster-connection') &
-  typeof import('../../src/gateway/shared-connection');
+  typeof import('../../src/gateway/cluster-connection');
 
 /** The client code of the build with this `bin`, which may speak another protocol version than this one. */
 function clientModulesOf(bin: string): ClientModules {
@@ -46,7 +47,6 @@ function clientModulesOf(bin: string): ClientModules {
     ...load('client/session/client'),
     ...load('gateway/accounts'),
     ...load('gateway/cluster-connection'),
-    ...load('gateway/shared-connection'),
   };
 }
 
@@ -85,21 +85,20 @@ export class Synod extends RealCluster implements Chat {
   async expect(count: number, way: Way): Promise<void> {
     this.way = way;
     if (way === 'irc') return;
-    const { ChatSession, connectOver, GatewayConnection, keyOfPassword } = clientModulesOf(this.bin);
+    const { ChatSession, connectOver, keyOfPassword } = clientModulesOf(this.bin);
     const config = loadConfig(this.file);
     const { limits, cluster, balancers } = config;
     const { security } = statusKeys(config);
     const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
     const endpoints = balancers.map(({ clients }) => clients);
     const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-    const sharedConnection = new GatewayConnection(where);
     // In 0.3.0, the file has another name.
     const secretFile = readdirSync(config.keys).find((name) => name.endsWith('.secret')) as string;
     const secret = readGatewaySecret(path.join(config.keys, secretFile));
     const register = async (nick: string) => {
       const password = newCode('add-password', thisMachine);
       const key = way === 'web' ? newKey() : await keyOfPassword(secret, nick, password);
-      const connect = connectOver({ ...where, sharedConnection });
+      const connect = connectOver(where);
       const session = new ChatSession((hooks) => connect({ nick, key, anonymous: false }, hooks), {
         onEvent: () => {},
       });
@@ -107,8 +106,8 @@ export class Synod extends RealCluster implements Chat {
       await session.opened;
       await session.close();
     };
-    await Promise.all(Array.from({ length: count }, (_, number) => register(`u${number}`)));
-    sharedConnection.close();
+    const nicks = Array.from({ length: count }, (_, number) => `u${number}`);
+    while (nicks.length > 0) await Promise.all(nicks.splice(0, REGISTERED_AT_ONCE).map(register));
     await transport.close();
   }
 

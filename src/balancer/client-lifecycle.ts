@@ -8,11 +8,10 @@ import {
   RETRIES_PER_TICK,
 } from '../config/balancer-limits';
 import type { PeerKey } from '../protocol/transport/transport';
-import { type ClientFrame, isSupportedVersion, SUPPORTED_VERSIONS } from '../protocol/wire/frames';
+import { type ClientFrame, refuseHello } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
-import { isChannel } from './gateway-connections';
 import type { Placement } from './placement';
 import type { Startup } from './startup';
 
@@ -37,7 +36,7 @@ export class ClientLifecycle {
 
   onHello(peer: PeerKey, hello: Hello, nowMs: number): void {
     const known = this.clients.ofPeer(peer);
-    const refusal = this.refusalOf(hello, known);
+    const refusal = refuseHello(hello, this.cluster, known ? 0 : this.clients.size, this.limits.clients);
     if (refusal !== undefined) return this.out.answer(peer, { type: 'refused', reason: refusal });
     const client = known ?? this.admit(peer, hello.previous, nowMs);
     // A client repeats `hello` if the reply was late. Keep it on the same server.
@@ -55,7 +54,7 @@ export class ClientLifecycle {
     // Do not reply to a client that had stopped reading. `onRead` may assign it to a server anew, and the check below would then
     // reject this ping for carrying the old assignment number.
     const wasStalled = client?.stalled;
-    if (hasRead) for (const reader of client ? [client] : this.clients.onConnection(peer)) this.onRead(reader);
+    if (hasRead && client) this.onRead(client);
     if (wasStalled) return;
     if (client?.assignment === assignment) this.out.token(peer, 'pong');
     else this.out.answer(peer, { type: 'unknown' });
@@ -68,12 +67,11 @@ export class ClientLifecycle {
     this.flow.remove(peer);
   }
 
-  /** Removes a client and notifies its server. @param hasLeft false if the client has only lost its gateway */
-  forget(client: Client, hasLeft = true): void {
-    this.placement.unassign(client, hasLeft);
+  /** Removes a client and notifies its server. */
+  forget(client: Client): void {
+    this.placement.unassign(client, true);
     this.unstall(client);
     this.clients.remove(client);
-    if (isChannel(client.peer)) this.flow.onChannel(client.account, -1);
   }
 
   /** Handles a client whose queue is full: ends its assignment, and queues nothing more for it until it has caught up. */
@@ -81,8 +79,7 @@ export class ClientLifecycle {
     if (client.stalled) return;
     if (client.server !== 0) client.preferred = client.server;
     client.reason = 'lagged';
-    // The clients behind a gateway share one queue, so a full queue does not show that this client has left.
-    this.placement.unassign(client, !isChannel(client.peer));
+    this.placement.unassign(client, true);
     this.stall(client, nowMs);
   }
 
@@ -147,10 +144,7 @@ export class ClientLifecycle {
     client.stalled = true;
     this.retryAtMs.set(client, nowMs + client.backoffMs);
     client.backoffMs = Math.min(2 * client.backoffMs, LAST_RETRY_MS);
-    const { peer, account } = client;
-    // The clients behind a gateway share one connection, so one pending request for an acknowledgement covers them all.
-    const isRequested = isChannel(peer) && account.checked === account.sent;
-    if (!isRequested && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
+    if (!this.flow.hasCaughtUp(client.account)) this.out.token(client.peer, 'check');
   }
 
   private unstall(client: Client): void {
@@ -158,20 +152,8 @@ export class ClientLifecycle {
     this.retryAtMs.delete(client);
   }
 
-  private refusalOf(hello: Hello, known: Client | undefined): string | undefined {
-    if (!isSupportedVersion(hello.version)) {
-      return `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not ${hello.version}; reload the web app, or update synod`;
-    }
-    if (hello.cluster !== '' && hello.cluster !== this.cluster) {
-      return `this is cluster ${this.cluster}, not ${hello.cluster}`;
-    }
-    const { size } = this.clients;
-    return !known && size >= this.limits.clients ? `the cluster is full: ${size} clients` : undefined;
-  }
-
   private admit(peer: PeerKey, previous: number, nowMs: number): Client {
-    const client = this.clients.add(this.flow.of(peer), nowMs, peer);
-    if (isChannel(peer)) this.flow.onChannel(client.account, 1);
+    const client = this.clients.add(this.flow.of(peer), nowMs);
     if (previous === 0) return client;
     const isSticky = this.startup.isSticky(nowMs);
     client.preferred = isSticky ? previous : 0;

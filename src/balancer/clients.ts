@@ -1,11 +1,10 @@
 /** The balancer's registry of clients, and the server to which each is assigned. */
 
 import { FIRST_RETRY_MS } from '../config/balancer-limits';
-import { addTo, removeFrom } from '../lib/multimap';
+import { addTo } from '../lib/multimap';
 import type { PeerKey } from '../protocol/transport/transport';
 import type { Assignment, AssignReason } from '../protocol/wire/frames';
 import type { Account } from './flow-control';
-import { isChannel } from './gateway-connections';
 
 export interface Client {
   readonly peer: PeerKey;
@@ -32,9 +31,8 @@ const MAX_ASSIGNMENT = 0xffff_ffff;
 export class Clients {
   private readonly byPeer = new Map<PeerKey, Client>();
   private readonly byAssignment = new Map<Assignment, Client>();
-  /** The directly connected clients, which time out individually. Clients behind a gateway time out with its connection. */
-  private readonly connected = new Set<Client>();
-  private readonly byConnection = new Map<PeerKey, Set<Client>>();
+  /** How many clients each gateway hosts, as its server last reported. */
+  private readonly hosted = new Map<Client, number>();
   private readonly byServer = new Map<number, Set<Client>>();
 
   /**
@@ -55,42 +53,50 @@ export class Clients {
     return this.byAssignment.get(assignment);
   }
 
-  /** The number of clients assigned to a server. */
+  /** The number of clients assigned to a server, including those behind gateways. */
   occupancy(server: number): number {
-    return this.byServer.get(server)?.size ?? 0;
+    let count = this.byServer.get(server)?.size ?? 0;
+    for (const [gateway, clients] of this.hosted) if (gateway.server === server) count += clients;
+    return count;
+  }
+
+  /** The number of all clients, including those behind gateways. */
+  get total(): number {
+    return [...this.hosted.values()].reduce((sum, clients) => sum + clients, this.size);
+  }
+
+  setHosted(gateway: Client, clients: number): void {
+    gateway.account.isGateway = true;
+    this.hosted.set(gateway, clients);
   }
 
   assignedTo(server: number): readonly Client[] {
     return [...(this.byServer.get(server) ?? [])];
   }
 
-  onConnection(connection: PeerKey): readonly Client[] {
-    return [...(this.byConnection.get(connection) ?? [])];
-  }
-
   waiting(): readonly Client[] {
     return [...this.byPeer.values()].filter((client) => client.assignment === 0 && !client.stalled);
   }
 
-  /** The oldest `lastHeardMs` of all directly connected clients, which determines the next timeout; infinity if there are none. */
+  /** The oldest `lastHeardMs` of all clients, which determines the next timeout; infinity if there are none. */
   get firstHeardMs(): number {
     let firstMs = Number.POSITIVE_INFINITY;
-    for (const { lastHeardMs } of this.connected) firstMs = Math.min(firstMs, lastHeardMs);
+    for (const { lastHeardMs } of this.byPeer.values()) firstMs = Math.min(firstMs, lastHeardMs);
     return firstMs;
   }
 
   silentSince(beforeMs: number): readonly Client[] {
-    return [...this.connected].filter(({ lastHeardMs }) => lastHeardMs < beforeMs);
+    return [...this.byPeer.values()].filter(({ lastHeardMs }) => lastHeardMs < beforeMs);
   }
 
   /** Extends the clients' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
   ignorePause(ms: number, nowMs: number): void {
-    for (const client of this.connected) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
+    for (const client of this.byPeer.values()) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
   }
 
-  add(account: Account, nowMs: number, peer: PeerKey): Client {
+  add(account: Account, nowMs: number): Client {
     const client: Client = {
-      peer,
+      peer: account.peer,
       account,
       assignment: 0,
       server: 0,
@@ -101,9 +107,7 @@ export class Clients {
       stalled: false,
       backoffMs: FIRST_RETRY_MS,
     };
-    this.byPeer.set(peer, client);
-    if (isChannel(peer)) addTo(this.byConnection, account.peer, client);
-    else this.connected.add(client);
+    this.byPeer.set(client.peer, client);
     return client;
   }
 
@@ -131,7 +135,6 @@ export class Clients {
   remove(client: Client): void {
     this.unassign(client);
     this.byPeer.delete(client.peer);
-    this.connected.delete(client);
-    removeFrom(this.byConnection, client.account.peer, client);
+    this.hosted.delete(client);
   }
 }

@@ -4,8 +4,7 @@
  * register again.
  *
  * This file receives all events and forwards messages. `client-lifecycle.ts` and `server-lifecycle.ts` handle arrivals and
- * departures, and `gateway-connections.ts` the clients behind gateways. `placement.ts` chooses each client's server, and
- * `startup.ts` decides when assignment may begin.
+ * departures. `placement.ts` chooses each client's server, and `startup.ts` decides when assignment may begin.
  */
 
 import {
@@ -19,7 +18,6 @@ import {
 } from '../config/balancer-limits';
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
-import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
 import type {
   Addressee,
   Addresses,
@@ -29,12 +27,10 @@ import type {
   ServerFrame,
   Token,
 } from '../protocol/wire/frames';
-import { decodeClient } from '../protocol/wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
 import { type BalancerEffect, EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
-import { channelKey, GatewayConnections } from './gateway-connections';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';
@@ -66,9 +62,6 @@ export interface BalancerFigures extends BalancerInfo {
 export class Balancer {
   private readonly flow: FlowControl;
   private readonly frameLimiter: FrameLimiter;
-  /** Rate limit on the frames that each gateway relays for clients that have not registered with `hello`. */
-  private readonly newcomers: FrameLimiter;
-  private readonly connections = new GatewayConnections();
   private readonly out: EffectQueue;
   private readonly servers: Servers;
   private readonly clients: Clients;
@@ -92,12 +85,7 @@ export class Balancer {
     const { cluster, serverIds, instance, limits } = options;
     this.flow = new FlowControl(limits, options.newToken);
     this.frameLimiter = new FrameLimiter(limits);
-    this.newcomers = new FrameLimiter({
-      ...limits,
-      framesPerSec: 4 * limits.framesPerSec,
-      framesAtOnce: limits.framesAtOnce + 4 * limits.clients,
-    });
-    this.out = new EffectQueue(this.flow, this.connections);
+    this.out = new EffectQueue(this.flow);
     const { out, flow } = this;
     this.servers = new Servers(cluster, serverIds, instance);
     this.clients = new Clients(Number.parseInt(instance.slice(8), 16));
@@ -120,60 +108,11 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** Handles a bundle from a gateway: a numbered batch of messages from the clients behind it, or a heartbeat if it is empty. */
-  onBundle(connection: PeerKey, bundle: Bundle, nowMs: number): readonly BalancerEffect[] {
-    this.ignoreOwnPause(nowMs);
-    const { connectionId, number, parcels } = bundle;
-    const isNext = this.connections.accepts(connection, bundle, nowMs);
-    if (isNext && parcels.length > 0) {
-      if (!parcels.every((parcel) => this.onParcel(connection, parcel, nowMs))) this.endConnection(connection);
-      return this.out.take();
-    }
-    if (!isNext) this.endConnection(connection);
-    const bytes = parcels.reduce((sum, parcel) => sum + bytesOf(parcel), 0);
-    const pace = this.frameLimiter.onFrame(connection, bytes, nowMs);
-    if (pace !== 'ok') this.onTooFast(connection, 0, 'drop', nowMs);
-    // An empty bundle is a gateway's heartbeat. One with sequence number 1 also restarts the connection's numbering.
-    else if (isNext || (number === 1 && parcels.length === 0)) {
-      if (!isNext) this.connections.begin(connection, connectionId, nowMs);
-      this.out.beat(connection);
-    } else this.out.refuseConnection(connection, connectionId);
-    return this.out.take();
-  }
-
-  /** Whether messages for gateways are buffered. If so, call `flush` at the end of this turn of the event loop. */
-  get hasGathered(): boolean {
-    return this.connections.hasGathered;
-  }
-
-  flush(): readonly BalancerEffect[] {
-    return this.connections.take().map((one) => ({ type: 'toConnection', ...one }));
-  }
-
-  /** Handles a client message relayed by a gateway. @returns false if it is malformed, or unregistered clients send too fast */
-  private onParcel(connection: PeerKey, { routes, payload }: Parcel, nowMs: number): boolean {
-    // A message from a gateway comes from exactly one client. Only messages to a gateway may name several.
-    const [first, second] = routes;
-    if (!first || second) return false;
-    const peer = channelKey(connection, first.channel);
-    const client = this.clients.ofPeer(peer);
-    if (!client && this.newcomers.onFrame(connection, payload.length, nowMs) !== 'ok') return false;
-    const frame = decodeClient(first.route);
-    if (client && first.route.length === 0) this.clientLifecycle.forget(client);
-    // From an unregistered client, accept only `hello`. Its gateway was already told that the client has been dropped.
-    else if (client || frame?.type === 'hello') this.onFrame(peer, frame, payload, nowMs);
-    return true;
-  }
-
-  private endConnection(connection: PeerKey): void {
-    for (const client of this.clients.onConnection(connection)) this.clientLifecycle.forget(client, false);
-    this.connections.end(connection);
-  }
-
   private onFrame(peer: PeerKey, frame: ClientFrame | undefined, payload: Uint8Array, nowMs: number): void {
     const client = this.clients.ofPeer(peer);
     if (client) client.lastHeardMs = nowMs;
-    const pace = this.frameLimiter.onFrame(peer, payload.length, nowMs);
+    // A gateway applies the rate limit to each of its own clients.
+    const pace = client?.account.isGateway ? 'ok' : this.frameLimiter.onFrame(peer, payload.length, nowMs);
     if (pace !== 'ok') return this.onTooFast(peer, payload.length, pace, nowMs);
     switch (frame?.type) {
       case 'hello':
@@ -222,6 +161,9 @@ export class Balancer {
     else if (server && frame.type === 'refund') {
       const client = this.clients.ofAssignment(frame.assignment);
       if (client?.server === server.id) this.frameLimiter.refund(client.peer, frame.bytes, nowMs);
+    } else if (server && frame.type === 'gateway') {
+      const client = this.clients.ofAssignment(frame.assignment);
+      if (client?.server === server.id) this.clients.setHosted(client, frame.clients);
     }
     return this.out.take();
   }
@@ -233,7 +175,6 @@ export class Balancer {
     reason: 'gone' | 'full',
     nowMs: number,
   ): readonly BalancerEffect[] {
-    if (side === 'client') this.endConnection(peer);
     if (side === 'server') {
       // Ignore `full`: a server that does not read soon misses its heartbeats too, and clients retry unanswered requests.
       const server = this.servers.ofPeer(peer);
@@ -269,11 +210,9 @@ export class Balancer {
   tick(nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     this.serverLifecycle.tick(nowMs);
-    for (const connection of this.connections.silentSince(nowMs - this.options.limits.clientDeadAfterMs))
-      this.endConnection(connection);
     this.clientLifecycle.tick(nowMs);
     const { deadAfterMs, clientDeadAfterMs } = this.options.limits;
-    const goneMs = Math.min(this.clients.firstHeardMs, this.connections.firstHeardMs) + clientDeadAfterMs;
+    const goneMs = this.clients.firstHeardMs + clientDeadAfterMs;
     const dueInMs = Math.ceil(Math.min(goneMs, this.serverLifecycle.dueMs) - nowMs);
     // Cap the sleep: `ignoreOwnPause` would mistake a longer one for a pause of this process.
     this.sleepMs = Math.max(TICK_MS, Math.min(dueInMs, 0.4 * deadAfterMs, LONGEST_SLEEP_MS));
@@ -315,7 +254,7 @@ export class Balancer {
       cluster: this.options.cluster,
       pid: this.options.pid,
       phase: !this.startup.isOpen ? 'starting' : waits ? 'waiting' : 'serving',
-      clients: this.clients.size,
+      clients: this.clients.total,
       uptimeMs: Math.floor(nowMs - this.startedAtMs),
       connected: this.servers.all().map(({ id }) => id),
     };
@@ -328,7 +267,6 @@ export class Balancer {
     if (pausedMs < this.options.limits.deadAfterMs / 2) return;
     this.servers.ignorePause(pausedMs, nowMs);
     this.clients.ignorePause(pausedMs, nowMs);
-    this.connections.ignorePause(pausedMs, nowMs);
     this.startup.startStickyPeriod(nowMs);
   }
 

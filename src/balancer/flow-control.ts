@@ -5,20 +5,18 @@
  * their size. The balancer periodically sends a random token, and by returning it the client acknowledges everything sent before.
  * Acknowledgements are cumulative, so a lost token does no harm.
  *
- * Each connection has one account of these counters. It survives a repeated `hello`, because ZeroMQ's queue does too. All clients
- * behind a gateway share the account of its connection.
+ * Each connection has one account of these counters. It survives a repeated `hello`, because ZeroMQ's queue does too.
  */
 
-import { type BalancerLimits, CONNECTION_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';
+import { type BalancerLimits, GATEWAY_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';
 import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { countedFrames, type Token } from '../protocol/wire/frames';
-import { connectionOf } from './gateway-connections';
 
 export interface Account {
   readonly peer: PeerKey;
-  /** How many clients share this connection, if it is a gateway's; otherwise 0. */
-  channels: number;
+  /** Whether a server has reported that the peer has the gateways' key. */
+  isGateway: boolean;
   /** Total bytes sent on this connection. */
   sent: number;
   /** Total bytes that the peer has acknowledged. */
@@ -36,7 +34,6 @@ export class FlowControl {
   /** The byte counters of each connection. The connection that was least recently probed for liveness comes first. */
   private readonly accounts = new Map<PeerKey, Account>();
   private totalUnread = 0;
-  private channels = 0;
 
   /** @param newToken returns an unguessable random number, never 0 */
   constructor(
@@ -49,20 +46,13 @@ export class FlowControl {
     return this.accounts.size;
   }
 
-  of(key: PeerKey): Account {
-    const peer = connectionOf(key);
+  of(peer: PeerKey): Account {
     let account = this.accounts.get(peer);
     if (!account) {
-      account = { peer, channels: 0, sent: 0, read: 0, checked: 0, checks: [] };
+      account = { peer, isGateway: false, sent: 0, read: 0, checked: 0, checks: [] };
       this.accounts.set(peer, account);
     }
     return account;
-  }
-
-  /** Counts a client joining (1) or leaving (-1) a gateway connection. */
-  onChannel(account: Account, change: 1 | -1): void {
-    account.channels += change;
-    this.channels += change;
   }
 
   /** Drops the byte counters of a closed connection. Its unread bytes no longer count, since ZeroMQ has discarded its queue. */
@@ -110,16 +100,13 @@ export class FlowControl {
    * Whether nothing more may be queued for this peer: either it has too many unread bytes, or the total for all peers is over its
    * limit and this peer has more than its share.
    */
-  isFull({ sent, read, channels }: Account): boolean {
+  isFull({ sent, read, isGateway }: Account): boolean {
     const { clientQueueBytes, allQueuesBytes, checkBytes } = this.limits;
     const unread = sent - read;
     // Hard limit on total memory. The per-peer shares below are not enough: a queue may have filled when there were fewer peers.
     if (this.totalUnread > 2 * allQueuesBytes && unread > checkBytes) return true;
-    if (unread > clientQueueBytes * Math.min(1 + channels, CONNECTION_QUEUES)) return true;
-    return (
-      this.totalUnread > allQueuesBytes &&
-      unread > (allQueuesBytes * (1 + channels)) / (this.accounts.size + this.channels)
-    );
+    if (isGateway) return unread > GATEWAY_QUEUES * clientQueueBytes;
+    return unread > clientQueueBytes || (this.totalUnread > allQueuesBytes && unread > allQueuesBytes / this.size);
   }
 
   /** Whether the peer has at most `checkBytes` unread. */

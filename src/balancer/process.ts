@@ -6,11 +6,12 @@ import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
-import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../protocol/wire/bundles';
+import { bundled, type Message, unbundled } from '../protocol/wire/bundles';
 import { decodeClient, decodeServer, encodeToClient, encodeToServer } from '../protocol/wire/frames';
 import { Balancer, type BalancerFigures } from './core';
-import { type BalancerEffect, NO_PAYLOAD } from './effects';
+import type { BalancerEffect } from './effects';
 
+const NO_PAYLOAD = new Uint8Array(0);
 const LINGER_MS = 100;
 /** The size of a flow-control token. Six bytes fit exactly in a JavaScript number. */
 const TOKEN_BYTES = 6;
@@ -57,7 +58,6 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
   let routers: { clients: Router; servers: Router } | undefined;
   /** Effects produced before both sockets were bound, to be performed afterwards. */
   const early: Performed[] = [];
-  let willFlush = false;
   let alarm: Alarm | undefined;
   const perform = (effects: readonly BalancerEffect[]) => {
     const toServers = new Map<PeerKey, Message[]>();
@@ -70,12 +70,6 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
     for (const [peer, messages] of toServers)
       for (const frames of bundled(messages)) routers?.servers.send(peer, frames);
     alarm?.within(core.tickMs);
-    if (willFlush || !core.hasGathered) return;
-    willFlush = true;
-    machine.timers.soon(() => {
-      willFlush = false;
-      perform(core.flush());
-    });
   };
   /** Set while reading from clients is paused; resolves when the pause ends. */
   let pause: Promise<void> | undefined;
@@ -89,9 +83,7 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
   };
   const ofClients: RouterHandlers = {
     onMessage: (peer, frames) => {
-      const bundle = decodeBundle(frames);
-      if (bundle) perform(core.onBundle(peer, bundle, now()));
-      else perform(core.onClient(peer, frameOf(frames, decodeClient), payloadOf(frames), now()));
+      perform(core.onClient(peer, frameOf(frames, decodeClient), payloadOf(frames), now()));
       return pause;
     },
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('client', peer, reason, now())),
@@ -131,9 +123,6 @@ function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, 
   switch (effect.type) {
     case 'toClient':
       clients.send(effect.peer, [encodeToClient(effect.frame), NO_PAYLOAD]);
-      break;
-    case 'toConnection':
-      clients.send(effect.peer, encodeBundle(effect.bundle));
       break;
     case 'toServer':
       pushTo(toServers, effect.peer, [encodeToServer(effect.frame), NO_PAYLOAD]);

@@ -43,7 +43,7 @@ import { isAbandoned } from './rooms/rooms';
 import { applyAdvance, applyOnce } from './sessions/exactly-once';
 import { applyAccess, applyOpen } from './sessions/open-session';
 import { pushOutcome } from './sessions/outcomes';
-import type { EditableSession, Session } from './sessions/sessions';
+import { type EditableSession, type Session, serverOf } from './sessions/sessions';
 import type { ChatState } from './state/state';
 
 /** What the server that received a group has added to it. */
@@ -321,7 +321,7 @@ const WEBHOOK_COMMANDS = new Set(['upload', 'share', 'cancel-upload', 'close']);
 function applyTouch(application: Application, { server, sessions }: Touch): void {
   const { state, monotonicTime } = application;
   for (const id of sessions) {
-    if (state.sessions.get(id)?.server !== server) continue;
+    if (serverOf(state.sessions, id) !== server) continue;
     const session = state.edit(id);
     application.comeOnline(session);
     session.lastActive = monotonicTime;

@@ -29,7 +29,7 @@ import { type Messages, Say } from './features/messages';
 import { Rescue } from './features/people';
 import { Active } from './features/push';
 import { UploadedChunk } from './features/uploads';
-import { ID, Name, PersonKey, SessionId } from './ids';
+import { ID, Name, PersonKey, SessionId, Via } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
 import { MAX_MEMBERS, MemberChange } from './log/cluster';
 import { seen } from './log/epochs';
@@ -243,6 +243,7 @@ const Open = typed('open', {
   visit: optional(Visit),
   /** Whether the request came through a gateway's web port, which anybody can reach without the client key. */
   isRelayed: optional(flag),
+  via: optional(Via),
 });
 export type Open = Of<typeof Open>;
 

@@ -1,6 +1,6 @@
 /** The identifiers of sessions, people and rooms. */
 
-import { textLike, textTo } from '../lib/schema';
+import { count, record, textLike, textTo } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
 import { MAX_NAME_UNITS } from './limits';
 
@@ -9,6 +9,8 @@ export const ID = /^[0-9a-f]{16}$/;
 /** Identifies a client across reconnects: 16 hexadecimal digits, derived from its device key and bytes that the client chose. */
 export const SessionId = textLike(ID, 'a session id');
 export type SessionId = string;
+/** Where a hosted session is connected: the session of its gateway, and its channel there (ADR 41). */
+export const Via = record({ gateway: SessionId, channel: count });
 /** The session of events that no command caused. */
 export const NO_SESSION: SessionId = '0000000000000000';
 

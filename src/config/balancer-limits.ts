@@ -45,8 +45,8 @@ export const DROPS_BEFORE_PAUSE = 16;
 export const DROPPED_BYTES = 2048;
 export const PAUSE_MS = 2;
 export const MAX_PAUSE_MS = 8;
-/** A gateway connection may have up to this many times `clientQueueBytes` unread, since it carries many clients. */
-export const CONNECTION_QUEUES = 8;
+/** A gateway may have up to this many times `clientQueueBytes` unread, since it carries many clients. */
+export const GATEWAY_QUEUES = 8;
 
 /** Max outstanding flow-control tokens, which a client echoes to confirm what it read. At the limit, the last one is reused. */
 export const MAX_CHECKS = 64;

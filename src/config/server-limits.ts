@@ -11,7 +11,7 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     /** The interval between heartbeats to each balancer, milliseconds. */
     beatMs: Math.min(250, deadAfterMs / 4),
     /** Requests to open a session that are processed per second. Each needs a signature verification. */
-    opensPerSecond: 1000,
+    opensPerSecond: 3000,
     /**
      * The maximum bytes queued for the journal, including the write in progress. Above it, the server assumes a stuck disk and
      * exits. Also limits chat history not yet written to segment files: at this size the server delays new posts, and at twice

@@ -1,6 +1,6 @@
-/** The gateway as a client of the cluster: each user has a session, and all sessions share one connection to a balancer. */
+/** The gateway as a client of the cluster: each user has a session, and all sessions share one connection (multiplexer/). */
 
-import type { Balancers, SharedConnection } from '../client/session/balancers';
+import type { Balancers } from '../client/session/balancers';
 import type { SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
 import type { ClientLimits } from '../config/client-limits';
@@ -9,7 +9,6 @@ import type { Addresses } from '../protocol/wire/frames';
 import type { Credentials } from './authenticator';
 
 export interface ClusterConnection extends Balancers {
-  readonly sharedConnection: SharedConnection;
   readonly limits: ClientLimits;
   /** Returns the part that all invitation links of this cluster share (config/keys/invitation-link.ts). */
   readonly baseLink?: () => string;

@@ -14,6 +14,7 @@ import { hasDevice } from '../chat/people/people';
 import { payerOf } from '../chat/quotas/budgets';
 import { COMMAND_BYTES } from '../chat/quotas/work-budget';
 import { type Refusal, wordsOf } from '../chat/refusals';
+import { serverOf } from '../chat/sessions/sessions';
 import { BRANDING, OWN_SETTINGS } from '../chat/subscriptions';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
@@ -99,7 +100,7 @@ export class Applier {
       this.context.sendToAll(clients, { type: 'deliver', epoch, runs });
     }
     sendSidebarChanges(this.context, result);
-    this.presence.onChanged(result.changed);
+    this.presence.onApplied(result);
     this.pushes.onApplied(result);
     this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.context.pending.forget(session);
@@ -122,7 +123,7 @@ export class Applier {
     const nowMs = this.context.nowMs();
     for (const [at, entry] of entries.entries()) {
       const group = 'group' in entry ? entry.group : entry;
-      if (group.type !== 'group' || (chat.sessions.get(group.session)?.server ?? options.id) === options.id) continue;
+      if (group.type !== 'group' || (serverOf(chat.sessions, group.session) ?? options.id) === options.id) continue;
       const payer = rateLimiter.payerOf(group.session);
       if (payer) rateLimiter.charge(payer, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
     }

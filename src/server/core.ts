@@ -32,9 +32,10 @@ import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
 import type { StorageError } from '../store/journal/storage';
 import type { IndexResult } from '../store/search/tasks';
 import { Applier } from './applier';
-import { AssignedClients, address, assignmentOf } from './clients/assigned';
+import { AssignedClients, assignmentOf } from './clients/assigned';
 import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
+import { Gateways } from './clients/gateways';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
 import { checkLimits, QueryQueue } from './clients/query-queue';
@@ -83,7 +84,11 @@ export class ServerCore {
   readonly members: Members;
   private readonly replica: Replica;
   private readonly context: ServerContext;
-  private readonly clients = new AssignedClients((client) => this.sync.onClosed(client));
+  private readonly clients = new AssignedClients((client) => {
+    this.sync.onClosed(client);
+    this.gateways.detach(client);
+  });
+  private readonly gateways: Gateways;
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;
@@ -158,13 +163,13 @@ export class ServerCore {
       nowMs: () => clock.monotonicMs(),
       startedAtMs: clock.monotonicMs(),
       send,
-      sendTo: (client, message) => send({ type: 'toClients', to: [address(client)], message }),
-      sendToAll: (clients, message) => {
-        if (clients.length > 0) send({ type: 'toClients', to: clients.map(address), message });
-      },
+      sendTo: (client, message) => this.gateways.route([client], message),
+      sendToAll: (clients, message) => this.gateways.route(clients, message),
       log: (level, text) => send({ type: 'log', level, text }),
       unassign: (assignment) => {
-        if (this.clients.unassign(assignment)) this.balancers.onUnassigned(assignment);
+        const client = this.clients.unassign(assignment);
+        if (client?.via) return this.gateways.endChannel(client.via.gateway, client.via.channel);
+        if (client) this.balancers.onUnassigned(assignment);
         send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       },
       cut: (below) => this.execute(this.replica.cut(below, this.nowMs())),
@@ -188,6 +193,8 @@ export class ServerCore {
     this.applier = new Applier(this.context, this.checkpoints, this.presence, this.sync, this.indexer, pushes, applied);
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
+    this.housekeeping = new Housekeeping(this.context);
+    this.gateways = new Gateways(this.context, this.housekeeping, this.presence, this.sync);
     this.requests = new ClientRequests(
       this.context,
       this.openings,
@@ -196,8 +203,8 @@ export class ServerCore {
       this.indexer,
       pushes,
       this.sync,
+      this.gateways,
     );
-    this.housekeeping = new Housekeeping(this.context);
     this.leases = new Leases(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping);
     this.members = new Members(this.context, () =>
@@ -377,7 +384,8 @@ export class ServerCore {
 
   /** A client's request, or the reason why it could not be decoded. */
   onClient(assignment: Assignment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
-    this.isActive = true;
+    const isHeartbeat = 'items' in request && request.items.length === 0;
+    this.isActive ||= !isHeartbeat;
     this.requests.onRequest(assignment, request);
     return this.take();
   }
@@ -401,6 +409,7 @@ export class ServerCore {
     this.members.tick(this.nowMs(), this.restoring.permille !== undefined);
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.openings.tick();
+    this.gateways.tick();
     this.presence.tick(this.nowMs());
     this.sync.tick(this.nowMs());
     this.typing.tick(this.nowMs());
@@ -510,6 +519,7 @@ export class ServerCore {
   private take(): readonly ServerEffect[] {
     this.uploads.settle();
     if (!this.checkpoints.isFarBehind) this.context.pending.proposeTo(this.replica, this.context.propose, this.nowMs());
+    this.gateways.flush();
     const effects = this.out;
     this.out = [];
     return effects;

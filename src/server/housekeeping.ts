@@ -8,6 +8,7 @@ import { signInRules } from '../chat/access/identity-state';
 import { maySend } from '../chat/features/push';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log/log-id';
+import { serverOf } from '../chat/sessions/sessions';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
@@ -122,7 +123,7 @@ export class Housekeeping {
     const { options, clients, chat, propose, logClock } = this.context;
     this.touchDueMs = now + options.limits.server.touchMs;
     const isWrong = (id: string) =>
-      chat.sessions.get(id)?.online === false && chat.sessions.get(id)?.server === options.id;
+      chat.sessions.get(id)?.online === false && serverOf(chat.sessions, id) === options.id;
     const sessions = clients.openSessions().filter(isWrong).slice(0, MAX_SESSIONS);
     if (sessions.length > 0) propose([encodeEntry({ type: 'touch', server: options.id, sessions })]);
     // A leader waits before it expires sessions, so that all servers can first report which ones are alive. They could not do so
@@ -144,12 +145,13 @@ export class Housekeeping {
     const heardAfterMs = now - options.limits.server.touchMs;
     const serving = peers.filter((peer) => peer.lastHeardMs > heardAfterMs && peer.clients > 0).map(({ id }) => id);
     const isRecovering = [...this.missed].some(
-      ([assignment, { session }]) => (chat.sessions.get(session)?.assignment ?? assignment) !== assignment,
+      ([assignment, { session }]) => chat.sessions.get(session)?.assignment !== assignment,
     );
     const timeoutMs = chat.limits.offlineAfterMs * (isRecovering ? RECOVERY_FACTOR : 1);
     const missed: Housekeeping['missed'] = new Map();
     const entries: Uint8Array[] = [];
-    for (const { id, online, server, assignment } of majority ? chat.sessions.values() : []) {
+    for (const { id, online, assignment } of majority ? chat.sessions.values() : []) {
+      const server = serverOf(chat.sessions, id) ?? 0;
       if (!online || (server === options.id ? clients.ofSession(id) : !leads || serving.includes(server))) continue;
       const sinceMs = this.missed.get(assignment)?.sinceMs ?? heardAfterMs;
       missed.set(assignment, { session: id, sinceMs });
@@ -161,11 +163,15 @@ export class Housekeeping {
   }
 
   private unassignDisconnected(now: number): void {
-    if (now - this.unavailableAtMs < this.context.options.limits.server.unassignGraceMs) return;
+    const { options, chat, clients } = this.context;
+    if (now - this.unavailableAtMs < options.limits.server.unassignGraceMs) return;
     for (const [assignment, { session, dueMs }] of this.disconnected) {
       if (now < dueMs) break;
       this.disconnected.delete(assignment);
-      if (this.context.chat.sessions.get(session)?.assignment !== assignment) continue;
+      if (chat.sessions.get(session)?.assignment !== assignment) continue;
+      // A session that has moved with its gateway keeps its assignment.
+      const hasMoved = (serverOf(chat.sessions, session) || options.id) !== options.id;
+      if (hasMoved || clients.ofSession(session)?.openId === assignment) continue;
       this.context.propose([encodeEntry({ type: 'unassign', session, assignment })]);
     }
   }

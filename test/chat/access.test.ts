@@ -123,6 +123,7 @@ const COMMANDS = `
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   unsubscribe        yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
+  stop-gateway        .       .      .        .        .     .    .     .      .        .      .       .
   announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
@@ -200,6 +201,8 @@ const QUERIES = `
   may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
   claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
+  attach              .       .      .        .        .     .    .     .      .        .      .       .
+  relay               .       .      .        .        .     .    .     .      .        .      .       .
   terminal-stage      .       .      .        .        .     .    .     .      .        .      .       .
   active              .       .      .        .        .     .    .     .      .        .      .       .
   history:audit      yes      .      .        .        .     .    .     .      .        .      .       .
@@ -429,6 +432,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'add-join-link', days: 1, uses: 1, rooms: [], ...hash },
     { type: 'revoke-join-link', number: 1 },
     { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
+    { type: 'stop-gateway', gateway: '0'.repeat(16) },
     { type: 'announce-terminal', code: 'DDDDDDDDDDDD', hash: hash.code, device: text },
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
@@ -698,6 +702,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'pushes':
     case 'active':
       return runQuery({ type: kind, id: 1, after: 0, busy: new Uint8Array(), on: true }).length > 0;
+    case 'attach':
+    case 'relay':
+      return runQuery({ type: kind, items: [], position: 0, epoch: '' }).length > 0;
     case 'history:audit':
       return runQuery({ type: 'history', ...page, room: '!audit' }).length > 0;
     case 'history:by-key': {

@@ -14,7 +14,7 @@ import type { GatewaySession } from '../../src/gateway/gateway-session';
 import { HttpService } from '../../src/gateway/http/service';
 import { webService } from '../../src/gateway/http/web-connection';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
-import { GatewayConnection } from '../../src/gateway/shared-connection';
+import { Multiplexer } from '../../src/gateway/multiplexer/multiplexer';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { signerOfKey } from '../../src/lib/secret-keys';
@@ -27,12 +27,14 @@ import { LocalCluster } from '../server/local-cluster';
 /** Shorter timers only pace the work, and run in real time. */
 const MIN_TIMEOUT_MS = 1000;
 
+const GATEWAY = 99;
+
 let cluster: LocalCluster;
 /** Counts the tests, so that each has its own nicks. */
 export let runs = 0;
 
 beforeAll(async () => {
-  const access = { ...OPEN_TO_ALL, firstAdmin: personKey(0) };
+  const access = { ...OPEN_TO_ALL, firstAdmin: personKey(0), gatewayKey: personKey(GATEWAY) };
   const noLoss = () => ({ random: seededRandom(1), loss: 0, reorder: 0, late: 0 });
   cluster = await LocalCluster.start(1, noLoss, undefined, {}, access);
   await cluster.until('it serves', ({ balancer }) => balancer.phase === 'serving');
@@ -185,7 +187,8 @@ export class TestGateway {
       cluster: 'test',
       limits: limits.client,
     };
-    const fixed = { ...where, sharedConnection: new GatewayConnection(where), device: 'irc', history: 0, tags: true };
+    const sharedConnection = new Multiplexer({ ...where, signer: person(GATEWAY) }, limits.balancer);
+    const fixed = { ...where, sharedConnection, device: 'irc', history: 0, tags: true };
     const options: IrcOptions = {
       name: 'gateway',
       network: 'test',
@@ -213,10 +216,10 @@ export class TestGateway {
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
     const view = {
       addresses: () => ({ balancers: where.endpoints, gateways: this.gateways }),
-      problem: () => fixed.sharedConnection.problem,
+      problem: () => sharedConnection.upstream.problem,
     };
     this.http = new HttpService(
-      { ...where, sharedConnection: fixed.sharedConnection, baseLink: () => files.url },
+      { ...where, sharedConnection, baseLink: () => files.url },
       { ...files, view, sealingKey: Buffer.alloc(32), gatewaySession: {} as GatewaySession },
       cluster.log,
     );

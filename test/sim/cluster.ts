@@ -27,6 +27,7 @@ import { configOf, FIRST_ADMIN, NEXT_VERSION, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
 import { formatMessage } from './format-message';
+import { GatewayLink, VirtualGateway } from './gateways';
 import { partsIn, provisionalSegments } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
@@ -61,6 +62,8 @@ export interface ServerSlot {
 const JOURNAL_FILE_BYTES = 16_384;
 /** The share of clients that are another device of somebody who is or was here. */
 const RETURNING = 0.4;
+/** The share of clients that connect through a gateway, if there is one. */
+const HOSTED = 0.75;
 /** The delay before a process that exited by itself is restarted. */
 const RESTART_MS = { min: 200, max: 1500 };
 
@@ -104,6 +107,7 @@ export class VirtualCluster {
   /** False once there are several logs (restores.ts). */
   checksRounds = true;
   readonly balancers: BalancerSlot[] = [];
+  readonly gateways: VirtualGateway[] = [];
   private readonly codec = createPeerCodec('sim', NEXT_VERSION);
   private readonly bytes: Random;
   private readonly chance: Random;
@@ -142,6 +146,7 @@ export class VirtualCluster {
     for (const self of this.config.balancers) this.balancers.push({ self, host: new Host(`balancer-${self.id}`) });
     for (const balancer of this.balancers) this.startBalancer(balancer);
     for (const server of this.servers) this.startServer(server);
+    for (let id = 1; id <= this.plan.gateways; id += 1) this.gateways.push(new VirtualGateway(this, `gateway-${id}`));
     for (let count = 0; count < this.plan.clients; count += 1) this.addMember();
   }
 
@@ -477,7 +482,9 @@ export class VirtualCluster {
     const random = streamOf(this.plan.seed, 1000 + this.memberCount);
     const nick =
       known.length > 0 && random.next() < RETURNING ? (known[randomInt(random, 0, known.length)] as string) : name;
+    const isHosted = this.gateways.length > 0 && random.next() < HOSTED;
     const member = new Member({
+      ...(isHosted && { sharedConnection: new GatewayLink(this, process, random) }),
       name,
       person: nick,
       process,

@@ -9,6 +9,8 @@ import type { Plan } from './plan';
 
 /** The first admin (first-admin.ts), its private room, and the members whom it makes admins. */
 export const FIRST_ADMIN = { nick: 'warden', number: 9100 };
+/** The number of the gateways' key. */
+export const GATEWAY = 9200;
 export const PRIVATE_ROOM = 'vault';
 export const ADMINS = ['c1', 'c2'];
 /**
@@ -32,7 +34,7 @@ export function configOf(plan: Plan): ClusterConfig {
     storage: plan.storage,
     maxBackupAgeHours: 0,
     keys: '',
-    access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number) },
+    access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number), gatewayKey: personKey(GATEWAY) },
     // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.
     limits: structuredClone(limits(plan)),
   };

@@ -20,8 +20,8 @@ export function formatMessage(from: string, to: string, channel: Channel, frames
   const [route = payload] = frames;
   // Requests go from clients over the balancer to servers.
   const isRequest = to.startsWith('server') || (to.startsWith('balancer') && !from.startsWith('server'));
-  const said =
-    payload.length === 0 ? '' : json(isRequest ? clients.decodeRequest(payload) : clients.decodeMessage(payload));
+  const decode = isRequest ? clients.decodeRequest : clients.decodeMessage;
+  const said = payload.length === 0 ? '' : json(decode(payload), decode);
   return `${json(routeOf(from, to, route))} ${said}`;
 }
 
@@ -36,8 +36,10 @@ function messageOf(payload: Uint8Array): object {
   return 'bad' in envelope ? envelope : envelope.message;
 }
 
-function json(message: object | undefined): string {
-  return JSON.stringify(message, (_, value) => {
+/** @param decode decodes the payloads that a gateway relays */
+function json(message: object | undefined, decode?: (payload: Uint8Array) => object): string {
+  return JSON.stringify(message, (key, value) => {
+    if (key === 'payload' && decode) return decode(Buffer.from(value));
     if (value instanceof Uint8Array || value?.type === 'Buffer') return `${(value.data ?? value).length} bytes`;
     return value;
   });

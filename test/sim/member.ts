@@ -1,6 +1,7 @@
 /** A client of the virtual cluster: a device of a person who joins rooms, talks, and remembers what was said and shown. */
 
 import type { Command } from '../../src/chat/commands';
+import type { SharedConnection } from '../../src/client/session/balancers';
 import { Client } from '../../src/client/session/client';
 import { type ClientEvent, isOtherLog, type MessageEvent } from '../../src/client/session/events';
 import { NOT_UPGRADED } from '../../src/client/session/posts';
@@ -60,6 +61,7 @@ export interface MemberOptions {
   readonly process: VirtualProcess;
   readonly signer: Signer;
   readonly transport: Transport;
+  readonly sharedConnection?: SharedConnection;
   readonly config: ClusterConfig;
   /** The first nicks of all people who have logged in, including those whose client was killed. */
   readonly nicks: () => readonly string[];
@@ -116,6 +118,7 @@ export class Member {
       history,
       limits: config.limits.client,
       transport,
+      ...(options.sharedConnection && { sharedConnection: options.sharedConnection }),
       machine: process,
       onEvent: (event) => this.onEvent(event),
       ready: () => this.readyPromise,

@@ -435,6 +435,36 @@ export const mutants: readonly Mutant[] = [
     from: 'this.fetching.add(parts);',
     to: 'this.fetching.add(parts.slice(1));',
   }),
+  mutant('a-gateway-ignores-a-lost-batch', {
+    path: 'src/gateway/multiplexer/upstream.ts',
+    from: "if (ahead > 1 || 'bad' in message)",
+    to: "if ('bad' in message)",
+  }),
+  mutant('a-replay-skips-its-first-event', {
+    path: 'src/server/clients/replay.ts',
+    from: '[cursor.position, 0]',
+    to: '[cursor.position + 1, 0]',
+  }),
+  mutant('a-replay-gives-all-readers-one-view', {
+    path: 'src/server/clients/replay.ts',
+    from: 'isConversation(run.room) || chat.isGuest(person)',
+    to: 'false',
+  }),
+  mutant('a-gateway-resumes-after-a-rollback', {
+    path: 'src/server/clients/replay.ts',
+    from: '!cursor || !chat.epochs.has(seen, chat.position)',
+    to: '!cursor',
+  }),
+  mutant('a-gateway-resumes-the-sessions-of-others', {
+    path: 'src/chat/sessions/sessions.ts',
+    from: 'one.via?.gateway === gateway',
+    to: 'one.via !== undefined',
+  }),
+  mutant('a-resumed-session-gets-no-events', {
+    path: 'src/server/clients/gateways.ts',
+    from: 'client.live = !chat.isWebhook(session.person);',
+    to: '',
+  }),
   // These mutants are real bugs that the simulator found.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',

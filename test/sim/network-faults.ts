@@ -145,7 +145,7 @@ export class NetworkFaults {
     if (how === 'reaches nobody')
       this.separate(
         [name],
-        cluster.members.map((member) => member.name),
+        [...cluster.members, ...cluster.gateways].map(({ process }) => process.host.name),
         { forMs },
       );
     return how;

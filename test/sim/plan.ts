@@ -65,6 +65,7 @@ export const CONDITIONS = [
   'greedy',
   'restores',
   'versions',
+  'gateways',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -89,6 +90,8 @@ export interface Plan {
   readonly seed: number;
   readonly servers: number;
   readonly balancers: number;
+  /** If there are any, most clients connect through them. */
+  readonly gateways: number;
   readonly clients: number;
   readonly storage: 'disk' | 'memory';
   /** How long faults come and clients post, milliseconds. */
@@ -152,10 +155,11 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   greedy: 0.25,
   restores: 0.2,
   versions: 0.2,
+  gateways: 0.5,
 };
 
 /** These conditions are drawn from streams of their own, so that they change nothing else of a seed's plan. */
-const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62 };
+const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62, gateways: 70 };
 
 /** How many rounds a leader has under way. */
 const ROUNDS = [
@@ -195,6 +199,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     ...size,
     seed,
     balancers: pick(streamOf(seed, 24), [1, 2]),
+    gateways: wanted.has('gateways') ? pick(streamOf(seed, 71), [1, 2]) : 0,
     storage: wanted.has('memory') ? 'memory' : 'disk',
     durationMs,
     minEvents: share * MIN_EVENTS,

@@ -8,13 +8,12 @@ import { webMessage } from '../../src/gateway/push/web-message';
 import { createLogger } from '../../src/lib/log';
 import { VAPID } from '../chat/subscribing';
 import { RULES } from '../chat/vouching';
-import { person, personKey } from '../people';
+import { person } from '../people';
 import { VirtualCluster } from './cluster';
+import { GATEWAY } from './config';
 import { FAULT_KINDS, planOf, streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
 import { Trace } from './trace';
-
-export const GATEWAY = 9200;
 
 export class PushRun {
   readonly cluster: VirtualCluster;
@@ -30,10 +29,10 @@ export class PushRun {
     readonly plan = planOf(seed, { servers: 3, kinds: FAULT_KINDS.filter((_, at) => (at + seed) % 3 === 0) }),
     limits?: Limits,
   ) {
-    this.cluster = new VirtualCluster({ ...plan, clients: 0 }, new Trace(false));
+    this.cluster = new VirtualCluster({ ...plan, clients: 0, gateways: 0 }, new Trace(false));
     const config = { ...this.cluster.config, ...(limits && { limits }) };
     const signIn = { oidc: {} as OidcConfig, rules: { ...RULES, checkIntervalMs: 1000 } };
-    this.cluster.config = { ...config, signIn, access: { ...config.access, gatewayKey: personKey(GATEWAY) } };
+    this.cluster.config = { ...config, signIn };
     this.random = streamOf(seed, 46);
     this.cluster.start();
   }
@@ -68,7 +67,7 @@ export class PushRun {
     const log = createLogger('gateway', 'error', () => {});
     const connect = (hooks: Pick<ConnectOptions, 'onEvent'>) =>
       this.client(machine, GATEWAY, { ...hooks, visit: 'reading' });
-    new PushSender({ connect, gatewayKey: '', vapid: VAPID, write: webMessage, deliver, machine, log });
+    new PushSender({ connect, vapid: VAPID, write: webMessage, deliver, machine, log });
   }
 
   /** Runs the cluster until the condition holds, or for at most `ms`. */

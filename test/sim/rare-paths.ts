@@ -52,6 +52,7 @@ export const RARE_PATHS = [
   'several chunks of a file in one round',
   'a page with omitted events',
   'commands out of order refused as a gap',
+  'a session moved with its gateway',
   'the members changed',
   'a backup restored',
   'accepted values void after a change',

@@ -7,9 +7,10 @@ import { subscribing } from '../chat/subscribing';
 import { identityOf, issuer, vouching } from '../chat/vouching';
 import { id } from '../chat/world';
 import { personKey } from '../people';
+import { GATEWAY } from './config';
 import { FaultInjector } from './fault-injector';
 import { Host } from './process';
-import { GATEWAY, PushRun } from './push-run';
+import { PushRun } from './push-run';
 
 test('no refresh token is used twice, and a suspension ends sessions and pushes', async () => {
   const run = new PushRun(1);

@@ -1,10 +1,11 @@
 /** One run: clients post while a seed's faults hit the cluster; then the faults stop and the result is checked. */
 
-import { randomInt } from '../../src/lib/prng';
+import { type Random, randomInt } from '../../src/lib/prng';
 import { Author } from './author';
 import { VirtualCluster } from './cluster';
 import { FaultInjector } from './fault-injector';
 import { FirstAdmin } from './first-admin';
+import { disturbGateway } from './gateways';
 import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
 import type { Member } from './member';
@@ -29,6 +30,8 @@ const MAX_EVENTS = 500_000;
 const LONGEST = 60;
 /** How often copying all servers is retried while one of them has lost data. */
 const COPY_AGAIN_MS = 200;
+/** The mean time between two faults of gateways. */
+const GATEWAY_FAULT_MS = 1000;
 /** The end condition is evaluated once per this many events. */
 const POLL_EVERY = 64;
 /** Its `then` queues a microtask, at less cost than `queueMicrotask`. */
@@ -88,6 +91,7 @@ class Run {
     cluster.start();
     for (const fault of plan.faults) this.injector.plan(fault);
     this.talk();
+    if (plan.gateways > 0) this.disturbGateways(streamOf(plan.seed, 72));
     const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
     const firstAdmin = new FirstAdmin(cluster, plan.seed);
     const author = new Author(cluster, plan.seed);
@@ -148,6 +152,13 @@ class Run {
       cluster.scheduler.after((2 * random.next() * plan.postEveryMs) / plan.clients, next);
     };
     cluster.scheduler.after(500, next);
+  }
+
+  private disturbGateways(random: Random): void {
+    this.injector.later(2 * GATEWAY_FAULT_MS * random.next(), () => {
+      this.cluster.note('fault', disturbGateway(this.cluster, random));
+      this.disturbGateways(random);
+    });
   }
 
   /** Checks that the other servers keep committing while one has a lasting fault. */

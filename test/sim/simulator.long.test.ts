@@ -22,7 +22,7 @@ test.each([
   ['a server votes while no peer is subscribed to it, and is rolled back to a copy later', 11_638_872],
   ['the only other copy of a segment is left from an interrupted catch-up', 839_856_727],
 ])('the simulator reports no violation when %s', async (_, seed) => {
-  expect((await simulate(planOf(seed))).violation).toBeUndefined();
+  expect((await simulate({ ...planOf(seed), gateways: 0 })).violation).toBeUndefined();
 });
 
 test.each([4, 11])("posts go on while one host's links drop large packets, with seed %i", async (seed) => {

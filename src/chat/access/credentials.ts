@@ -107,7 +107,7 @@ function onlyReads(state: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' || (visit === 'command' && !state.isFirstAdmin(key));
 }
 
-/** Whether this is a gateway that connects to send push notifications. It gets no account. */
+/** Whether this is a gateway's own session. It gets no account. */
 export function isGateway({ access }: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' && key === access.gatewayKey;
 }

@@ -5,7 +5,7 @@
  */
 
 import { ALERT_SENDER, type PersonKey, type PersonRef } from '../ids';
-import type { ChatEvent } from '../messages/events';
+import type { ChatEvent, EventRun } from '../messages/events';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { isBot, type Membership, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
@@ -121,7 +121,8 @@ export function missedRanges(state: ChatState, person: PersonKey, after: number)
  * Whether a person gets an event of their `missedRanges`. Of a room that they may no longer read, they get only what their client
  * needs to learn that: their own arrival and departure, and the changes of the room's name and of their own nick in between.
  */
-export function mayReplay(state: ChatState, key: PersonKey, { kind, room, position, author }: ChatEvent): boolean {
+export function mayReplay(state: ChatState, key: PersonKey, event: ChatEvent | EventRun): boolean {
+  const { kind, room, position, author } = event;
   if (mayRead(state, key, room) || kind === 'renamed' || kind === 'room-deleted') return true;
   const reader = state.people.get(key);
   // The author of a kick is the moderator, so the reader's own kick is recognized by its position.

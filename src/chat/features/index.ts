@@ -5,6 +5,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { gateways } from './gateways';
 import { guests } from './guests';
 import { identities } from './identities';
 import { inbox } from './inbox';
@@ -70,4 +71,5 @@ export const FEATURES = [
   pictures,
   lookups,
   alerts,
+  gateways,
 ] as const;

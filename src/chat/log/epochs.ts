@@ -72,7 +72,7 @@ export class Epochs {
    * Whether the log has everything that a client saw, as far as that is known.
    * @param end the log's last position
    */
-  has({ position, epoch }: Seen, end: number): boolean {
+  has({ position, epoch }: Omit<Seen, 'settled'>, end: number): boolean {
     if (position > end) return false;
     const known = this.at(position);
     return epoch === '' || known === '' || epoch === known;

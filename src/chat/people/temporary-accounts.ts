@@ -15,7 +15,7 @@ import type { EditablePerson, Person } from './people';
 /** How many direct conversations a person keeps whose other participants have all been deleted. The oldest are removed first. */
 export const MAX_ORPHANED = 256;
 /** The maximum number of expired accounts that one periodic clean-up deletes. */
-const MAX_FORGOTTEN = 2000;
+export const MAX_FORGOTTEN = 2000;
 
 /** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
 export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {

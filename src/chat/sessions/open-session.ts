@@ -53,12 +53,21 @@ export function applyOpen(application: Application, open: Open): void {
   const session = state.edit(id);
   session.server = server;
   session.assignment = assignment;
+  session.via = open.via;
   session.lastActive = monotonicTime;
   session.read = Math.max(session.read, open.position);
   application.comeOnline(session);
+  if (!known && open.via && !open.isRelayed) endOrphans(application, session);
   if (state.people.has(person)) forgetPast(state, state.editPerson(person));
   // For a new session, send events from its creation on: this may be a retry by a client that never got the first reply.
   opened.push({ session: id, server, assignment, nick, position: resume ? before : session.since });
+}
+
+/** Ends the sessions that a stopped gateway ran for this device. They have kept the person online, and nobody can resume them. */
+function endOrphans(application: Application, { id: own, person, device }: Session): void {
+  const { state } = application;
+  for (const { id, via, device: used } of state.sessionsOf(person))
+    if (id !== own && used === device && via && !state.sessions.has(via.gateway)) application.end(state.edit(id));
 }
 
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */
@@ -101,14 +110,14 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
 
 /** Refuses another session if the cluster or the person has as many as allowed. */
 function refuseSession(state: ChatState, open: Open, identity: Identity): Refusal | undefined {
+  if (isGateway(state, open)) return undefined;
   const { sessions, limits } = state;
   const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
   // Anybody can open many anonymous or read-only sessions, so they are refused once the cluster is at half its session limit.
   const isTemporary =
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
-  if (isTemporary && !isGateway(state, open) && sessions.size >= limits.sessions / 2)
-    return refuse('no-anonymous-sessions');
+  if (isTemporary && sessions.size >= limits.sessions / 2) return refuse('no-anonymous-sessions');
   // Admins can always get in, even if somebody fills the cluster.
   const isPrivileged = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isPrivileged) return refuse('cluster-full-of-sessions', limits.sessions);
@@ -222,9 +231,9 @@ export function applyAccess(application: Application, rules: AccessRules): void 
   const text = `access is ${mode}, ${anonymousUsers ? 'with' : 'without'} anonymous users; ${unlimited.length} unlimited`;
   application.audit(withoutCommand('configuration'), text);
   makeFirstAdmin(application);
-  for (const { id, person: key } of [...state.sessions.values()]) {
+  for (const { id, person: key, device } of [...state.sessions.values()]) {
     const person = state.people.get(key);
-    if (person ? !mayStay(rules, person) : mode === 'closed')
+    if (person ? !mayStay(rules, person) : mode === 'closed' && device !== rules.gatewayKey)
       application.end(state.edit(id), person ? refuse('no-anonymous-users') : refuse('not-invited'));
   }
 }

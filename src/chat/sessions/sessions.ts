@@ -2,8 +2,8 @@
  * A session is one client of a person. It survives reconnects, and records which of its commands are in the log. (This is the
  * session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
-import { count, flag, type Of, rebuilt, record, text } from '../../lib/schema';
-import { PersonKey, SessionId } from '../ids';
+import { count, flag, type Of, optional, rebuilt, record, text } from '../../lib/schema';
+import { PersonKey, SessionId, Via } from '../ids';
 import { type Editable, table } from '../state/table';
 import { OutcomeList, Outcomes } from './outcomes';
 
@@ -16,6 +16,7 @@ const SessionFields = record({
   since: count,
   /** The position up to which the client had read when it last connected. */
   read: count,
+  /** The server that last opened the session. `serverOf` gives the present one. */
   server: count,
   assignment: text,
   online: flag,
@@ -27,6 +28,7 @@ const SessionFields = record({
   messages: count,
   /** The outcomes of the latest commands. */
   outcomes: Outcomes,
+  via: optional(Via),
 });
 export type Session = Of<typeof SessionFields>;
 export const Session = rebuilt(SessionFields, copySession);
@@ -54,6 +56,17 @@ export const EndedSessions = table('endedSessions', {
   bounds: () => ({ rows: MAX_ENDED }),
 });
 
+/** The server that serves a session, directly or through its gateway; 0 if that gateway's session has ended. */
+export function serverOf(sessions: ReadonlyMap<SessionId, Session>, id: SessionId): number | undefined {
+  const session = sessions.get(id);
+  return session?.via ? (sessions.get(session.via.gateway)?.server ?? 0) : session?.server;
+}
+
+/** The sessions that were last opened through the gateway with this session. */
+export function hostedBy(sessions: ReadonlyMap<SessionId, Session>, gateway: SessionId) {
+  return [...sessions.values()].filter((one): one is Session & { via: Of<typeof Via> } => one.via?.gateway === gateway);
+}
+
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
@@ -77,5 +90,6 @@ export function copySession(session: Session): Session {
     lastActive,
     messages: session.messages,
     outcomes: outcomes.copy(),
+    via: session.via,
   };
 }

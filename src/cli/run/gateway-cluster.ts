@@ -20,9 +20,11 @@ import { GatewaySession } from '../../gateway/gateway-session';
 import { webService } from '../../gateway/http/web-connection';
 import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
+import { Multiplexer } from '../../gateway/multiplexer/multiplexer';
+import { AS_GATEWAY } from '../../gateway/multiplexer/upstream';
 import { type Deliver, PushSender } from '../../gateway/push/sender';
 import { webMessage } from '../../gateway/push/web-message';
-import { GatewayConnection } from '../../gateway/shared-connection';
+import { EXIT, ExitError } from '../../lib/exit';
 import { type Logger, logOf } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { connectionTo, type Target } from '../chat/target';
@@ -41,11 +43,12 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const balancers = { ...connectionTo(target, namesTo(log)), addressBook };
   const baseLink = () => gatewayLinkOf(target.baseLink(), flags);
   const url = baseLink();
-  const connection = { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink };
-  const view: ClusterView = { addresses: () => addresses.reported, problem: () => connection.sharedConnection.problem };
-  connection.sharedConnection.connect();
-  const name = flags.name ?? `${cluster}.synod`;
   const secret = secretOf(flags);
+  const multiplexer = new Multiplexer({ ...balancers, signer: gatewaySigner(secret) }, limits.balancer);
+  const { upstream } = multiplexer;
+  const connection = { ...balancers, sharedConnection: multiplexer, baseLink };
+  const view: ClusterView = { addresses: () => addresses.reported, problem: () => upstream.problem };
+  const name = flags.name ?? `${cluster}.synod`;
   const pushes = pushSenderOf(connection, secret, url, name);
   const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));
   const irc = ircService({
@@ -89,9 +92,15 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     protocols: { irc: irc.open, web },
     /** Serves the web port; undefined without --web-port. */
     http,
-    problem: view.problem,
+    upstream,
+    failed: upstream.keyRefused.promise.then(() => wrongKeyError(secret)),
     close: () => Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]).then(() => gatewaySession.close()),
   };
+}
+
+function wrongKeyError(secret: Uint8Array): ExitError {
+  const remedy = `give it the cluster's gateway.secret file, or set people.gatewayKey to ${gatewayKeyOf(secret)} and restart the servers`;
+  return new ExitError(EXIT.config, `the servers refuse this gateway's key; ${remedy}`);
 }
 
 /** The base of the links that this gateway makes. If no web app URL is configured, they point to its web port on localhost. */
@@ -108,8 +117,8 @@ export function secretOf(flags: GatewayFlags): Uint8Array {
   return readGatewaySecret(file);
 }
 
-export function connectAsGateway(connection: Omit<ClusterConnection, 'sharedConnection'>, secret: Uint8Array) {
-  const visit = { signer: gatewaySigner(secret), nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
+export function connectAsGateway(connection: ClusterConnection, secret: Uint8Array) {
+  const visit = { signer: gatewaySigner(secret), ...AS_GATEWAY };
   return (hooks: SessionHooks) => new Client({ ...connection, ...visit, ...hooks });
 }
 
@@ -120,7 +129,6 @@ function pushSenderOf(connection: ClusterConnection, secret: Uint8Array, url: st
     (await import('../../gateway/push/deliver')).deliver({ publicKey, privateKey, origin }, ...push);
   return new PushSender({
     connect: connectAsGateway(connection, secret),
-    gatewayKey: gatewayKeyOf(secret),
     vapid: publicKey,
     write: (push) => (push.form === 'web' ? webMessage(push) : ircMessage(push, server)),
     deliver,

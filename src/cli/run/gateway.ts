@@ -40,7 +40,9 @@ const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
 /** The interval between attempts to listen on a port that is in use. */
 const RETRY_MS = 3000;
 /** The time for in-flight work to finish at shutdown. Closing sockets takes up to 2 s more; a supervisor sends SIGKILL after 10 s. */
-const SHUTDOWN_MS = 7000;
+const SHUTDOWN_MS = 7500;
+/** The part of that time in which clients may finish their requests. */
+const DRAIN_MS = 6000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
 export async function gateway(flags: GatewayFlags): Promise<number> {
@@ -56,22 +58,24 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
   const log = logOf('gateway');
   const tls = tlsOf(flags, log);
   const watch = await monitor('gateway', flags, log);
-  const { url, protocols, problem, http, close } = await connectGateway(target, flags, log);
+  const { url, protocols, upstream, failed, http, close } = await connectGateway(target, flags, log);
   const connections = new Connections(protocols, thisMachine.timers);
   const listeners = await listen(flags, tls, (socket) => connections.accept(socket), http, log);
   if (flags.webPort && !isChildOfRun())
     log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
   watch({
-    health: () => gatewayHealth(problem()),
+    health: () => gatewayHealth(upstream.problem),
     metrics: async () => gatewayMetrics(connections.size),
   });
   return {
-    failed: new Promise<Error>(() => {}),
+    failed,
     clients: () => connections.size,
     reload: () => tls?.reread(),
     close: async () => {
       for (const listener of listeners) listener.stopAccepting();
-      await settledWithin(SHUTDOWN_MS, Promise.all([connections.close(), close()]));
+      const drained = settledWithin(DRAIN_MS, Promise.all([connections.close(), close()]));
+      const stopped = drained.then(() => upstream.stop());
+      await settledWithin(SHUTDOWN_MS, stopped);
       await Promise.all(listeners.map((listener) => listener.close()));
     },
   };

@@ -31,8 +31,11 @@ async function startAll(parts: readonly HostPart[], config: ClusterConfig): Prom
     if (part.kind === 'gateway') {
       checkGateway(part.flags);
       // Not awaited: the gateway waits while its ports are in use, and that must not keep the server from starting.
-      const starting = startGateway(part.flags, targetOf(part.flags)).then((gateway) => running.unshift(gateway));
-      failures.push(starting.then(() => new Promise<never>(() => {})));
+      const failed = startGateway(part.flags, targetOf(part.flags)).then((gateway) => {
+        running.unshift(gateway);
+        return gateway.failed;
+      });
+      failures.push(failed);
     } else {
       const started = await (part.kind === 'server'
         ? startServer(part.flags, config)

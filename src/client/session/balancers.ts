@@ -74,10 +74,12 @@ export interface BalancerConnection extends Dealer {
 
 /** A connection shared by many clients in one process. It detects a silent balancer on behalf of all of them. */
 export interface SharedConnection {
+  /** Set while the connection has no server, which its clients learn only later. It resolves when there is one again. */
+  readonly recovery?: Promise<void> | undefined;
   open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): BalancerConnection;
 }
 
-type OnFrames = (frames: Frames) => Promise<void> | undefined;
+export type OnFrames = (frames: Frames) => Promise<void> | undefined;
 
 /** Connects to one of the endpoints. The caller must send a `hello` frame at the start, and after each reconnect. */
 export function connectBalancers(

@@ -117,18 +117,22 @@ export class Connection {
   onAssigned({ assignment, server, reason, cluster }: FrameOf<'assigned'>): boolean {
     if (this.isCurrent(assignment)) return false;
     if (this.cluster === '') this.clusterName = cluster;
-    if (this.previousServer !== 0 && server !== this.previousServer) {
-      this.out.emitStatus('rerouted', server, `was on server ${this.previousServer}, now on server ${server}`);
-    } else if (reason === 'lagged') {
+    if (reason === 'lagged' && server === this.previousServer)
       this.out.emitStatus('rerouted', server, 'this client fell behind and is catching up');
-    }
+    this.setServer(server);
     this.phase = 'assigned';
     this.assignment = assignment;
     this.lastPayload = 0;
-    this.server = server;
-    this.previousServer = server;
     this.helloRetry.disarm();
     return true;
+  }
+
+  /** @param server 0 if the client's gateway has none yet */
+  setServer(server: number): void {
+    if (server && this.previousServer && server !== this.previousServer)
+      this.out.emitStatus('rerouted', server, `was on server ${this.previousServer}, now on server ${server}`);
+    this.server = server;
+    this.previousServer = server || this.previousServer;
   }
 
   /** Records the server's report of whether a majority of the servers follows a leader. */

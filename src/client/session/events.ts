@@ -13,6 +13,7 @@ import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
 import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
 import type { SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
+import type { OutageReason } from '../../protocol/wire/frames';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
@@ -139,12 +140,6 @@ export interface StatusEvent {
   /** How many servers are connected to the balancer; only while none of them serves this client. */
   readonly connected?: number;
 }
-
-/**
- * Why a session had no server: the server failed (`lost`), was stopped (`left`), had diverged from the others (`differed`) or
- * could not serve; the client read too slowly; its connection to the balancer broke; or it was moved to another server.
- */
-export type OutageReason = 'lost' | 'left' | 'differed' | 'cannot-serve' | 'too-slow' | 'connection' | 'moved';
 
 /** An outage is over: the session has a server again, and every command that was in flight has an outcome. */
 export interface OutageEvent {

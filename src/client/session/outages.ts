@@ -2,9 +2,8 @@
  * Summarizes each outage, a period in which the session had no server: its reason, its duration, and what happened to the
  * messages in flight. The summary is emitted once all those messages have an outcome.
  */
-import type { AssignReason } from '../../protocol/wire/frames';
+import type { AssignReason, OutageReason } from '../../protocol/wire/frames';
 import type { EffectQueue } from './effects';
-import type { OutageReason } from './events';
 import type { GapDetector } from './gaps';
 import type { Outstanding } from './outstanding';
 
@@ -94,6 +93,11 @@ export class Outages {
     // The server was healthy and the client had stopped reading, so the outage began with the last payload received.
     else if (why === 'lagged') outage.sinceMs = lastPayloadMs;
     else outage.sinceMs = outage.noticedMs - unservedMs;
+  }
+
+  /** Called when the client's gateway reports an outage of its own. */
+  onMoved(reason: OutageReason, sinceMs: number): void {
+    if (this.outage && !this.outage.reason) Object.assign(this.outage, { reason, sinceMs });
   }
 
   /** Records that this client's messages were resent. Each message is counted once. */

@@ -433,6 +433,9 @@ export class ClientSession {
           this.open();
         }
         break;
+      case 'moved':
+        if (this.stage !== 'unassigned') this.onMoved(frame);
+        break;
       case 'wait':
         this.connection.onWait(frame);
         this.onUnassigned();
@@ -474,6 +477,18 @@ export class ClientSession {
     if (this.outstanding.size > 0) return this.posts.slowDown(framesPerSec, this.nowMs);
     const message = `more than ${framesPerSec} requests a second were sent, so some were dropped; send more slowly`;
     this.out.emitError('too-fast', message);
+  }
+
+  /** The client's gateway has a new server, which knows the session, but not its requests and subscriptions. */
+  private onMoved({ server, reason, afterMs }: Extract<ToClientFrame, { readonly type: 'moved' }>): void {
+    this.onServerLost();
+    this.connection.setServer(server);
+    this.outages.onMoved(reason, this.nowMs - afterMs);
+    if (this.stage === 'opening') return this.open();
+    this.rows.onOpening();
+    this.resendRequests();
+    if (this.watched || !this.reader.live) this.reader.catchUp(this.nowMs);
+    else this.onLive();
   }
 
   private onUnassigned(balancerGoneMs?: number): void {
@@ -518,16 +533,20 @@ export class ClientSession {
     if (!resumes) this.reader.restart(Math.min(position, this.after));
     this.after = Number.POSITIVE_INFINITY;
     const { nick } = this.identity;
-    this.connection.onMajority(true, '');
     this.stage = 'reading';
     this.openRetry.disarm();
     const listed = { rooms: rooms.map(({ name }) => name), roomIds: rooms.map(({ id }) => id) };
     this.out.emit({ type: 'welcome', session, server, nick, person, position, ...listed });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
+    this.resendRequests();
+    this.reader.catchUp(this.nowMs);
+  }
+
+  private resendRequests(): void {
+    this.connection.onMajority(true, '');
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
     this.queries.resendAll();
-    this.reader.catchUp(this.nowMs);
     if (this.nowMs - this.activeMs < ACTIVE_WAIT_MS) this.connection.request({ type: 'active', on: true }, this.nowMs);
   }
 

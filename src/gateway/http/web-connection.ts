@@ -11,7 +11,7 @@ import { memoizeLast } from '../../lib/memoize';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../protocol/transport/transport';
-import { createClientCodec } from '../../protocol/wire/client';
+import { type ClientCodec, createClientCodec } from '../../protocol/wire/client';
 import {
   decodeClient,
   decodeToClient,
@@ -31,6 +31,7 @@ export interface WebGateway extends ClusterConnection {
   /** The maximum payload size. A larger frame would make the balancer close the connection that all clients share. */
   readonly frameBytes: number;
   readonly throttle: LoginThrottle;
+  readonly codec: ClientCodec;
 }
 
 /** The web app is disconnected after this long without a session, without sending, or without reading. It reconnects by itself. */
@@ -41,14 +42,15 @@ const HEARTBEAT_TICKS = 15;
 const PONG_TICKS = 20;
 const HELLOS_PER_SECOND = 1;
 const HELLO_BURST = 8;
-/** The bytes reserved for the headers that the gateway adds when it forwards a payload to the balancer (wire/bundles.ts). */
-const BUNDLING_BYTES = 64;
+/** The bytes reserved for the headers that the gateway adds when it forwards a payload to the balancer (wire/relay.ts). */
+const RELAY_BYTES = 128;
 const EMPTY = new Uint8Array(0);
 /** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
 const payloadText = memoizeLast(toBase64);
 
 export function webService(connection: ClusterConnection, view: ClusterView, frameBytes: number): OpenHandler {
-  const gateway = { ...connection, view, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
+  const [throttle, codec] = [new LoginThrottle(), createClientCodec(connection.cluster)];
+  const gateway = { ...connection, view, frameBytes: frameBytes - RELAY_BYTES, throttle, codec };
   return (address, output) => new WebConnection(gateway, address, output);
 }
 
@@ -56,16 +58,14 @@ export class WebConnection implements Handler {
   isAdmitted = false;
   isGone = false;
   private readonly dealer: Dealer;
-  private codec = createClientCodec('');
-  /** The ID of this client's assignment to a server by the balancer. 0 once the assignment ends; undefined before the first. */
-  private assignment: number | undefined;
   /** The device's public key, from its first `open` request. */
   private key = '';
   private isOpening = false;
   /** The client's login request (`open`), if the login rate limit has delayed it. It is retried at the next tick. */
   private throttledLine: string | undefined;
-  /** Whether a request for a server (`hello`) was sent to the balancer since the last tick, and is still unanswered. */
-  private hasSentHello = false;
+  /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
+  private isWaiting = false;
+  private problemTicks = 0;
   private silentTicks = 0;
   private lastActiveMs: number;
   private readonly hellos: TokenBucket;
@@ -75,27 +75,26 @@ export class WebConnection implements Handler {
     private readonly address: string,
     readonly output: Output,
   ) {
-    const { view, cluster, limits, machine } = gateway;
-    this.lastActiveMs = machine.clock.monotonicMs();
+    this.lastActiveMs = gateway.machine.clock.monotonicMs();
     this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLO_BURST, this.lastActiveMs);
     this.dealer = connectBalancers(
       gateway,
       (frames) => this.toWebApp(frames),
-      (state) => {
-        const { url, balancers } = view.addresses();
-        const greeting: GatewayGreeting<ClientLimits> = {
-          cluster,
-          balancerKey: balancerKeyOf(gateway),
-          limits,
-          // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
-          url: url && baseUrlOf(gateway.baseLink?.() ?? url),
-        };
-        this.hasSentHello = false;
-        if (state === 'up') output.send(JSON.stringify(greeting));
-        else if (balancers.length > 1) this.onBalancerLost();
-        else if (this.assignment !== undefined) this.onClose();
-      },
+      () => this.greet(),
     );
+  }
+
+  private greet(): void {
+    const { view, cluster, limits, baseLink } = this.gateway;
+    const { url } = view.addresses();
+    const greeting: GatewayGreeting<ClientLimits> = {
+      cluster,
+      balancerKey: balancerKeyOf(this.gateway),
+      limits,
+      // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
+      url: url && baseUrlOf(baseLink?.() ?? url),
+    };
+    this.output.send(JSON.stringify(greeting));
   }
 
   onLine(line: string): void {
@@ -105,16 +104,11 @@ export class WebConnection implements Handler {
     if (line !== 'pong') this.toBalancer(line);
   }
 
-  /** Tells the web app that it has lost its server, but keeps its WebSocket open until the gateway reaches another balancer. */
-  private onBalancerLost(): void {
-    this.assignment = undefined;
-    this.output.send(lineOf({ type: 'unknown' }));
-  }
-
   /** Answers as a balancer would, but with the state of this gateway, and without figures, as the client may be a stranger. */
   private onProbe(): void {
     const { view, cluster } = this.gateway;
-    const phase = view.problem() === '' ? 'serving' : 'waiting';
+    this.isWaiting = view.problem() !== '';
+    const phase = this.isWaiting ? 'waiting' : 'serving';
     const info = { cluster, phase, pid: 0, clients: 0, uptimeMs: 0, connected: [] } as const;
     if (!this.output.isFull) this.output.send(lineOf({ type: 'info', info }));
   }
@@ -126,18 +120,15 @@ export class WebConnection implements Handler {
     if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
     // The addresses follow the login, because those of the balancers are not for strangers.
     if (frame.type === 'addresses-request') return;
-    // Rate-limit requests for a server (`hello`) per client, because the balancer applies one limit to the whole gateway.
+    // Each `hello` begins a new channel, which gets a new allowance of logins at the server.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
-    if (frame.type === 'hello' && this.hasSentHello) return;
-    this.hasSentHello ||= frame.type === 'hello';
-    const passed =
-      frame.type === 'data' ? frame.assignment === (this.assignment || -1) && this.filterRequest(payload, line) : EMPTY;
+    const passed = frame.type === 'data' ? this.filterRequest(payload, line) : EMPTY;
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
   /** Filters a request from the web app. @returns the payload to forward to the server; undefined: drop it */
   private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
-    const request = this.codec.decodeRequest(payload);
+    const request = this.gateway.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
     if (request.type !== 'open') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.gateway;
@@ -148,26 +139,22 @@ export class WebConnection implements Handler {
     this.throttledLine = throttle.mayTry(exempt, this.address, machine.clock.monotonicMs()) ? undefined : line;
     if (this.throttledLine) return undefined;
     this.isOpening = true;
-    return this.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
+    return this.gateway.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
   }
 
   private toWebApp(frames: Frames): Promise<void> | undefined {
     const [route, payload] = frames;
     const frame = route && decodeToClient(route);
-    if (!frame || !payload || (frame.type === 'data' && frame.assignment !== this.assignment)) return undefined;
-    if (frame.type !== 'data') this.hasSentHello = false;
-    if (frame.type === 'assigned') {
-      this.assignment = frame.assignment;
-      this.codec = createClientCodec(frame.cluster);
-    } else if (frame.type === 'wait' || frame.type === 'unknown') this.assignment &&= 0;
-    else if (frame.type === 'data' && this.isOpening) this.onOpenResponse(payload);
+    if (!frame || !payload) return undefined;
+    if (frame.type === 'data' && this.isOpening) this.onOpenResponse(payload);
+    if (frame.type === 'moved' && this.isWaiting) this.onProbe();
     this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
     if (frame.type === 'refused') this.onClose();
     return this.output.isFull ? this.output.drained() : undefined;
   }
 
   private onOpenResponse(payload: Uint8Array): void {
-    const message = this.codec.decodeMessage(payload);
+    const message = this.gateway.codec.decodeMessage(payload);
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
     this.isOpening = false;
     this.isAdmitted = message.type === 'welcome';
@@ -187,7 +174,9 @@ export class WebConnection implements Handler {
     this.throttledLine = undefined;
     if (throttledLine) this.toBalancer(throttledLine);
     this.silentTicks += 1;
-    this.hasSentHello = false;
+    this.problemTicks = this.gateway.view.problem() === '' ? 0 : this.problemTicks + 1;
+    // A web app that only listens sends no probes, and must still look for another gateway if a problem lasts.
+    if (this.problemTicks > 1 || this.isWaiting) this.onProbe();
     const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
     if (isSilent || this.gateway.machine.clock.monotonicMs() - this.lastActiveMs > IDLE_TIMEOUT_MS) this.onClose();
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');

@@ -290,8 +290,9 @@ export class Connection implements Handler, Recipient {
     await this.waitBriefly(this.commands.drained());
     if (this.commands.hasUnfinished)
       this.notice('your last messages were not confirmed; check whether they have arrived');
-    this.end(RESTARTING);
-    await this.chat?.ended;
+    if (!this.isGone) this.disconnect(RESTARTING);
+    // The session is not closed: the user is expected back, and one command ends all anonymous users (`Upstream.stop`).
+    if (this.account !== '') await this.endSession((chat) => chat.marked);
   }
 
   /** Handles a lost connection. An anonymous user's session is left open if they can reconnect to it. */
@@ -301,6 +302,7 @@ export class Connection implements Handler, Recipient {
     const isAnonymous = this.isRegistered && this.account === '' && anonymous;
     if (!isAnonymous || !gateway.authenticator.onLost({ ...anonymous, nick }, address)) return this.end(reason);
     this.disconnect(reason);
+    this.receipts.mark();
     void this.endSession((chat) => this.waitBriefly(chat.marked).then(() => chat.drop()));
   }
 
@@ -326,7 +328,8 @@ export class Connection implements Handler, Recipient {
     const { chat, gateway } = this;
     if (chat) {
       await gateway.limiter.pass('out', () => {
-        this.receipts.mark();
+        // Closing the session of an anonymous user deletes their markers.
+        if (this.account !== '') this.receipts.mark();
         return end(chat);
       });
     }

@@ -112,6 +112,7 @@ export class Delivery {
         if (event.what === 'absent') connection.notice(...answerLines(event));
         return;
       case 'outage':
+        void connection.presence.refreshMonitored();
         return connection.notice(outageText(event));
       case 'status':
         if (event.state !== (this.isAvailable ? 'no-majority' : 'online')) return;

@@ -29,6 +29,15 @@ export class Presence {
     this.connection.session.watch([...this.monitored.values()]);
   }
 
+  /** Reports the changes that happened while no server had the MONITOR list. */
+  async refreshMonitored(): Promise<void> {
+    for (const [key, nick] of this.monitored) {
+      const [found] = (await this.connection.session.query('whois', { nick })) ?? [];
+      if (!found?.online) this.reportOffline(nick);
+      else if (this.monitored.has(key) && !this.online.has(key)) this.reportOnline({ nick, author: found.person });
+    }
+  }
+
   /** Subscribes to changes of profiles, if the client shows real names. */
   async watchNames(): Promise<void> {
     const { capabilities, session } = this.connection;

@@ -30,8 +30,6 @@ export type Deliver = (to: DuePush, payload: string, topic: number) => Promise<D
 
 export interface SenderOptions {
   readonly connect: (hooks: SessionHooks & { readonly onPushesDue: () => void }) => Client;
-  /** The public key with which the sender connects to the cluster. */
-  readonly gatewayKey: string;
   /** The public key with which `deliver` signs. */
   readonly vapid: string;
   readonly write: (push: DuePush) => PushMessage;
@@ -44,12 +42,6 @@ export interface SenderOptions {
 const MIN_POLL_INTERVAL_MS = 50;
 /** After this many events that notify nobody, the gateway saves its log position, so that a successor need not rescan them. */
 const UNSAVED_EVENTS = 2000;
-/** The base of the exponential backoff after a refused login. It is retried as the servers may not know the gateway's key yet. */
-const REFUSED_MS = 500;
-/** After this many refused logins, the retry delay stops doubling. */
-const TRIES = 7;
-/** Login errors that mean the gateway's key is wrong. It gives up after `TRIES` attempts, since each one writes to the log. */
-const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
 const ERROR_RETRY_MS = 5000;
 const CLOSE_TIMEOUT_MS = 1000;
 /** The minimum interval between warnings about push services. */
@@ -67,7 +59,6 @@ export class PushSender {
   /** Whether another poll is needed, because something changed after the last poll was sent. */
   private isStale = false;
   private isSending = false;
-  private refusals = 0;
   private cancelRetry: Cancel = () => {};
   private cancelQuery: Cancel = () => {};
   private sentMs = Number.NEGATIVE_INFINITY;
@@ -103,7 +94,8 @@ export class PushSender {
     const session: ChatSession = new ChatSession(connect, {
       onEvent: ({ type }) => {
         if (this.connection?.session !== session) return;
-        if (type === 'ended') this.onRefused(session.problem.code);
+        if (type === 'ended') this.onRefused();
+        if (type === 'outage') this.querySoon();
         if (type !== 'welcome') return;
         // Forget the saved log position, because the cluster may have been restored from a backup since the last session.
         this.after = 0;
@@ -113,16 +105,9 @@ export class PushSender {
     this.connection = { session, client };
   }
 
-  private onRefused(code: string): void {
-    const { machine, log, gatewayKey } = this.options;
+  private onRefused(): void {
     void this.close();
-    this.refusals = Math.min(TRIES, this.refusals + 1);
-    if (this.refusals < TRIES || !WRONG_KEY_CODES.includes(code)) {
-      this.cancelRetry = machine.timers.after(REFUSED_MS * 2 ** this.refusals, () => this.open());
-      return;
-    }
-    const remedy = `give it the cluster's gateway.secret file, or set people.gatewayKey to ${gatewayKey}, and start it again`;
-    log.warn(`this gateway cannot send push notifications: the servers refuse its key; ${remedy}`);
+    this.cancelRetry = this.options.machine.timers.after(ERROR_RETRY_MS, () => this.open());
   }
 
   private querySoon(afterMs = 0): void {
@@ -144,7 +129,7 @@ export class PushSender {
     let againMs: number | undefined = ERROR_RETRY_MS;
     if (answer?.type === 'pushes') againMs = await this.onAnswer(connection.session, answer);
     this.isQuerying = false;
-    if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused(answer.code);
+    if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused();
     else if (this.isStale) this.querySoon();
     else if (againMs !== undefined) this.querySoon(againMs);
   }
@@ -153,7 +138,6 @@ export class PushSender {
   private async onAnswer(session: ChatSession, answer: PushesAnswer): Promise<number | undefined> {
     const { sender, notifications, through, saved, pushes } = answer;
     const { vapid, log } = this.options;
-    this.refusals = 0;
     this.isInUse = answer.isInUse;
     if (sender === 'you' && !this.isSending) log.info('this gateway now sends the pushes of the cluster');
     this.isSending = sender === 'you';

@@ -49,6 +49,7 @@ import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
 import { packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
+import { AttachRequest, RelayMessage, RelayRequest } from './relay';
 import { SidebarAnswer, SidebarChanged, SidebarRequest } from './sidebar';
 import { SyncMessage, SyncRequest } from './sync';
 
@@ -151,6 +152,8 @@ export const ClientRequest = union(
   typed('thread', { id: count, room: nameOrId, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
   SyncRequest,
+  AttachRequest,
+  RelayRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -313,6 +316,7 @@ export const ServerMessage = union(
   SidebarAnswer,
   SidebarChanged,
   SyncMessage,
+  RelayMessage,
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -94,6 +94,19 @@ export type ClientFrame =
   /** Carries a payload, which the balancer forwards to the server that the client is assigned to. */
   | { readonly type: 'data'; readonly assignment: Assignment };
 
+/** Why a balancer or a gateway that has this many other clients refuses one; undefined if it does not. */
+export function refuseHello(
+  hello: Extract<ClientFrame, { readonly type: 'hello' }>,
+  cluster: string,
+  clients: number,
+  maxClients: number,
+): string | undefined {
+  if (!isSupportedVersion(hello.version))
+    return `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not ${hello.version}; reload the web app, or update synod`;
+  if (hello.cluster !== '' && hello.cluster !== cluster) return `this is cluster ${cluster}, not ${hello.cluster}`;
+  return clients >= maxClients ? `the cluster is full: ${clients} clients` : undefined;
+}
+
 /** Why a client got a new assignment. */
 const AssignReason = oneOf([
   'new',
@@ -111,6 +124,13 @@ const AssignReason = oneOf([
   'differed',
 ]);
 export type AssignReason = Of<typeof AssignReason>;
+
+/**
+ * Why a session had no server: the server failed (`lost`), was stopped (`left`), had diverged from the others (`differed`) or
+ * could not serve; the client read too slowly; its connection to the balancer broke; or it was moved to another server.
+ */
+const OutageReason = oneOf(['lost', 'left', 'cannot-serve', 'differed', 'too-slow', 'connection', 'moved']);
+export type OutageReason = Of<typeof OutageReason>;
 
 /** Why a client has no server. */
 const WaitReason = oneOf(['starting', 'no-server', 'no-majority']);
@@ -158,6 +178,8 @@ export const ToClient = union(
   typed('refused', { reason: textTo(255) }),
   typed('info', { info: BalancerInfo }),
   typed('addresses', { addresses: Addresses }),
+  /** From a gateway that was without a server for `afterMs`. The session has missed no event, but its requests may be lost. */
+  typed('moved', { server: ServerId, reason: OutageReason, afterMs: count }),
 );
 
 /** From the balancer to a client. */
@@ -193,6 +215,8 @@ export const FromServer = union(
   typed('leaving', { differs: flag }),
   /** Exempts `bytes` of accepted file chunks from this client's rate limit, because the server paces uploads itself. */
   typed('refund', { assignment: Assignment, bytes: count }),
+  /** This client has the gateways' key, and hosts `clients` clients, which count towards the server's occupancy. */
+  typed('gateway', { assignment: Assignment, clients: count }),
 );
 
 /** From a server to the balancer. */
@@ -221,7 +245,7 @@ export const ToServer = union(
    */
   typed('beat', { instance: Instance, padding: Padding }),
   typed('assign', { assignment: Assignment }),
-  /** The assignment has ended. `hasLeft`: because of the client itself, and not because it was moved or has lost its gateway. */
+  /** The assignment has ended. `hasLeft`: because of the client itself, and not because it was moved. */
   typed('gone', { assignment: Assignment, hasLeft: flag }),
   typed('refused', { reason: RefuseReason }),
 );

@@ -4,6 +4,7 @@ import type { PersonKey, SessionId } from '../../chat/ids';
 import { addTo, removeFrom } from '../../lib/multimap';
 import type { TokenBucket } from '../../lib/rate';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
+import type { ToGateway } from '../../protocol/wire/relay';
 
 /** An upper bound on the numbers that one balancer gives to its client-to-server assignments. */
 const PER_BALANCER = 2 ** 32;
@@ -22,8 +23,19 @@ export function onWire(assignment: Assignment): Assignment {
   return assignment % PER_BALANCER;
 }
 
+/** A gateway whose clients this server serves (gateways.ts). */
+export interface AttachedGateway {
+  readonly session: SessionId;
+  readonly channels: Map<number, AssignedClient>;
+  readonly outbox: ToGateway[];
+  /** The resumed clients that do not have their standard subscriptions yet. */
+  unsubscribed: AssignedClient[];
+}
+
 export interface AssignedClient {
   readonly assignment: Assignment;
+  /** Set for a client behind a gateway. */
+  readonly via: { readonly gateway: AttachedGateway; readonly channel: number } | undefined;
   /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
   /** Rate limit for the client's attempts to open a session. */
@@ -68,10 +80,10 @@ export class AssignedClients {
     return this.byAssignment.size;
   }
 
-  assign(assignment: Assignment): void {
-    if (this.byAssignment.has(assignment)) return;
-    this.byAssignment.set(assignment, {
+  assign(assignment: Assignment, via?: AssignedClient['via']): AssignedClient {
+    const client = this.byAssignment.get(assignment) ?? {
       assignment,
+      via,
       nonce: undefined,
       opens: undefined,
       session: '',
@@ -85,7 +97,9 @@ export class AssignedClients {
       scopes: new Map(),
       lastSyncId: 0,
       sent: 0,
-    });
+    };
+    this.byAssignment.set(assignment, client);
+    return client;
   }
 
   get(assignment: Assignment): AssignedClient | undefined {

@@ -44,8 +44,10 @@ import { authorsNamed, readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
+import type { Gateways } from './gateways';
 import { MessageChecks } from './message-checks';
 import { MATCHING_COST, SCAN_BYTES } from './query-queue';
+import { readAfterCursor } from './replay';
 import type { Openings } from './session-opening';
 import { SidebarPage } from './sidebar';
 import type { Sync } from './sync';
@@ -54,9 +56,8 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Query = RequestOf<
-  'read' | 'history' | 'thread' | 'search' | 'query' | 'place' | 'chunk' | 'pushes' | 'sidebar' | 'typing' | 'sync'
->;
+type SessionRequest = Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>;
+type Query = Exclude<SessionRequest, RequestOf<'submit' | 'active' | 'relay'>>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -94,6 +95,7 @@ export class ClientRequests {
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
     private readonly sync: Sync,
+    private readonly gateways: Gateways,
   ) {
     this.checks = new MessageChecks(context, this.onChecked.bind(this), this.sendSlowed.bind(this));
   }
@@ -140,18 +142,18 @@ export class ClientRequests {
     if (!queries.enqueue(key, start, key, { isUrgent: true })) this.sendTooMany(client, id);
   }
 
-  private onOpened(
-    client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
-  ): void {
+  private onOpened(client: AssignedClient, request: SessionRequest): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
     if (request.type !== 'read' && request.type !== 'chunk' && this.context.chat.isWebhook(client.person)) {
       return this.sendError(client, id, 'not-allowed', 'a webhook can only post, not read');
     }
-    const isForGateways =
-      request.type === 'query' ? QUERIES.get(request.what)?.isForGateways === true : request.type === 'pushes';
-    if (request.type !== 'read' && isForGateways !== maySend(this.context.chat, client.session)) {
+    const isGateway = maySend(this.context.chat, client.session);
+    if (request.type === 'attach' || request.type === 'relay') {
+      if (!isGateway || client.via)
+        return this.sendError(client, id, 'not-allowed', 'only a gateway may host sessions');
+      if (request.type === 'relay') return this.gateways.onRelay(client, request.items, this.onRequest.bind(this));
+    } else if (request.type !== 'read' && isForGateways(request) !== isGateway) {
       const message = 'only a gateway may ask about pushes and sign-ins, and its own session may ask nothing else';
       return this.sendError(client, id, 'not-allowed', message);
     }
@@ -178,6 +180,8 @@ export class ClientRequests {
     switch (request.type) {
       case 'read':
         return this.onRead(client, request, done);
+      case 'attach':
+        return this.onAttach(client, request, done);
       case 'history':
         return this.onHistory(client, request, done);
       case 'thread':
@@ -209,6 +213,9 @@ export class ClientRequests {
     if ('bad' in group) return this.sendError(client, 0, 'bad-request', group.bad);
     const { session, firstSeq, commands } = group;
     const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
+    // The session may have been resumed with its gateway after a rollback that took no event. Opening it again detects that.
+    if (client.via && group.settled > (this.context.chat.sessions.get(session)?.lastSeq ?? 0))
+      return this.context.unassign(client.assignment);
     if (session !== client.session) return refuse('bad-session', 'the submitted commands belong to another session');
     if (countOfAll(commands) > MAX_SUBMITTED) {
       return refuse('bad-request', `one request can have at most ${MAX_SUBMITTED} commands`);
@@ -250,6 +257,14 @@ export class ClientRequests {
     const reading = () => readMissed(this.context.history, missedRanges(this.context.chat, person, after), after, size);
     const answer = (missed: Missed) => this.sendMissed(client, after, missed);
     this.read(client, 0, done, reading, answer);
+  }
+
+  private onAttach(client: AssignedClient, request: RequestOf<'attach'>, done: Done): void {
+    const reading = () => readAfterCursor(this.context, request);
+    this.read(client, 0, done, reading, (missed) => {
+      this.gateways.attach(client, request.cursor, missed && this.shown(missed));
+      return 0;
+    });
   }
 
   /**
@@ -542,6 +557,10 @@ export class ClientRequests {
   private sendError(client: AssignedClient, id: number, code: string, message: string, seq = 0): void {
     this.context.sendTo(client, { type: 'error', id, seq, code, message });
   }
+}
+
+function isForGateways(request: ClientRequest): boolean {
+  return request.type === 'query' ? QUERIES.get(request.what)?.isForGateways === true : request.type === 'pushes';
 }
 
 function formatNotFound(room: string, index: number): string {

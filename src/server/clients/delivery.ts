@@ -13,6 +13,7 @@ import { hasNotified, storedDetails } from '../../chat/notifications/notified';
 import { detailsFor, reasonFor } from '../../chat/notifications/notify';
 import { wordsOf } from '../../chat/refusals';
 import type { ChatState } from '../../chat/state/state';
+import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
 import type { AssignedClient, AssignedClients } from './assigned';
@@ -47,7 +48,7 @@ export function deliveriesOf(applied: Applied, chat: ChatState, clients: Assigne
 /** Splits deliveries, so that the clients of each are notified by the same events for the same reasons. */
 function splitByReason(deliveries: readonly Delivery[], chat: ChatState): readonly Delivery[] {
   return deliveries.flatMap(({ clients, runs: all }) =>
-    inParts(all).flatMap((runs) => {
+    inBatches(all, PART_BYTES, sizeOfRun).flatMap((runs) => {
       const notifying = runs.filter(hasNotified);
       const alike = new Map<string, AssignedClient[]>();
       for (const client of clients) {
@@ -59,20 +60,9 @@ function splitByReason(deliveries: readonly Delivery[], chat: ChatState): readon
   );
 }
 
-/** Cuts a list of runs into parts of about `PART_BYTES`. */
-function inParts(runs: readonly EventRun[]): readonly EventRun[][] {
-  const parts: EventRun[][] = [];
-  let bytes = Number.POSITIVE_INFINITY;
-  for (const run of runs) {
-    const size = RUN_BYTES + run.texts.bytes.length + (run.details?.length ?? 0);
-    if (bytes + size > PART_BYTES) {
-      parts.push([]);
-      bytes = 0;
-    }
-    parts.at(-1)?.push(run);
-    bytes += size;
-  }
-  return parts;
+/** The approximate encoded size of a run. */
+export function sizeOfRun({ texts, details = '' }: EventRun): number {
+  return RUN_BYTES + texts.bytes.length + details.length;
 }
 
 /** Groups the clients by the events that they get. The events are still as stored. */

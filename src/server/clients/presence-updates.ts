@@ -6,12 +6,14 @@
 import { maySee } from '../../chat/access/visibility';
 import { Profiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
+import type { Applied } from '../../chat/messages/events';
 import { fold, isConversation } from '../../chat/names';
 import { listenersOf } from '../../chat/rooms/rooms';
+import { setBounded } from '../../lib/bounded-map';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
+import type { AssignedClient, AttachedGateway } from './assigned';
 
 const BATCH_INTERVAL_MS = 300;
 /** The maximum number of people in one batch of updates. The rest wait for the next batch. */
@@ -22,35 +24,64 @@ interface Change {
   readonly isProfile?: true;
   /** The nick before the first unsent change, which is the one that other clients still have. */
   readonly before: string;
-  /** The log's position at the latest change. */
+  /** The log's position and round at the latest change. */
   readonly position: number;
+  readonly round: number;
 }
 
 export class PresenceUpdates {
   private readonly changed = new Map<string, Change>();
+  /** The latest changes that were sent. */
+  private readonly recent = new Map<string, Change>();
+  private appliedRound = 0;
+  /** All changes up to this round were sent. */
+  sentRound = 0;
   private dueMs = 0;
   private edition = 0;
 
   constructor(private readonly context: ServerContext) {}
 
-  onChanged(people: ReadonlyMap<PersonKey, string>): void {
+  onApplied({ changed, round, erasure }: Applied): void {
     const { chat } = this.context;
     const { position } = chat;
-    for (const [key, nick] of people)
-      this.changed.set(key, { key, before: this.changed.get(key)?.before ?? nick, position });
+    if (erasure) this.recent.clear();
+    for (const [key, nick] of changed)
+      this.changed.set(key, { key, before: this.changed.get(key)?.before ?? nick, position, round });
     for (const { key } of chat.table(Profiles).changes)
-      this.changed.set(`profile ${key}`, { key, before: chat.nickOf(key), position, isProfile: true });
+      this.changed.set(`profile ${key}`, { key, before: chat.nickOf(key), position, round, isProfile: true });
+    this.appliedRound = round;
+    if (this.changed.size === 0) this.sentRound = round;
   }
 
   tick(nowMs: number): void {
     if (this.changed.size === 0 || nowMs < this.dueMs) return;
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
-    this.edition += 1;
-    const { chat, clients } = this.context;
+    const batch = [...this.changed].slice(0, MAX_AT_ONCE);
+    for (const [id, change] of batch) {
+      this.changed.delete(id);
+      setBounded(this.recent, id, change, MAX_AT_ONCE);
+    }
+    if (this.changed.size === 0) this.sentRound = this.appliedRound;
+    this.publish(batch.map(([, change]) => change));
+  }
+
+  /** Sends the changes after a round again, to the clients of a gateway that has moved here. */
+  repeat(afterRound: number, gateway: AttachedGateway): void {
+    const missed = [...this.recent.values()].filter(({ round }) => round > afterRound);
+    if (missed.length > 0) this.publish(missed, gateway);
+  }
+
+  private publish(changes: readonly Change[], only?: AttachedGateway): void {
+    const { chat, clients, sendToAll } = this.context;
+    // A client that moves with its gateway must not mistake this batch for the last one of its previous server.
+    this.edition = Math.max(this.edition + 1, chat.monotonicTime);
+    const send = (all: readonly AssignedClient[], people: readonly Presence[], outside = false) => {
+      const to = only ? all.filter(({ via }) => via?.gateway === only) : all;
+      sendToAll(to, { type: 'presence', position: chat.position, edition: this.edition, people, outside });
+    };
     const byRoom = new Map<string, Set<Presence>>();
     const byNick = new Map<string, Set<Presence>>();
-    for (const [id, { key, before, position, isProfile }] of [...this.changed].slice(0, MAX_AT_ONCE)) {
-      this.changed.delete(id);
+    for (const { key, before, position, isProfile } of changes) {
       const updates = this.presenceOf(key, before, isProfile);
       if (!updates) continue;
       // Skip rooms that the person joined after this change: the join already showed them as online. A join does not carry the
@@ -60,18 +91,18 @@ export class PresenceUpdates {
       );
       for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, updates);
       for (const nick of [before, updates.nick]) addTo(byNick, fold(nick), updates);
-      if (rooms.length === 0) this.send(clients.liveOf(key), [updates]);
+      if (rooms.length === 0) send(clients.liveOf(key), [updates]);
     }
     for (const [key, updates] of [...byRoom].sort(([a], [b]) => +isConversation(a) - +isConversation(b))) {
       const room = chat.roomsByKey.get(key);
       const listeners = room ? listenersOf(room).flatMap((person) => clients.liveOf(person)) : [];
-      this.send(listeners, [...updates], isConversation(key));
+      send(listeners, [...updates], isConversation(key));
     }
     for (const client of clients.all()) {
       const updates = client.watched
         .flatMap((nick) => [...(byNick.get(nick) ?? [])])
         .filter(({ person }) => maySee(chat, client.person, chat.personNumbered(person)?.key ?? ''));
-      if (client.live && updates.length > 0) this.send([client], [...new Set(updates)], true);
+      if (client.live && updates.length > 0) send([client], [...new Set(updates)], true);
     }
   }
 
@@ -90,10 +121,5 @@ export class PresenceUpdates {
       };
     // The person has been removed. Report their nick as offline, unless somebody else has taken it since.
     return chat.nicks.holderOf(before) ? undefined : { before, nick: before, person: 0, online: false, away: '' };
-  }
-
-  private send(clients: readonly AssignedClient[], people: readonly Presence[], outside = false): void {
-    const { chat, sendToAll } = this.context;
-    sendToAll(clients, { type: 'presence', position: chat.position, edition: this.edition, people, outside });
   }
 }

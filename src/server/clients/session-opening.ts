@@ -116,6 +116,7 @@ export class Openings {
       settled,
       visit,
       isRelayed,
+      via: client.via && { gateway: client.via.gateway.session, channel: client.via.channel },
     });
     client.opening = { bytes, proposedAtMs: this.context.nowMs(), retries: 0 };
     this.context.propose([bytes]);

@@ -156,8 +156,8 @@ export class Uploads {
     // Other people go first.
     const rank = (one: Waiting) => Number(one.payer === payer);
     this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
-    const frame = { type: 'refund', assignment: client.assignment, bytes } as const;
-    this.context.send({ type: 'toBalancer', frame });
+    if (client.via) client.via.gateway.outbox.push({ type: 'refund', channel: client.via.channel, bytes });
+    else this.context.send({ type: 'toBalancer', frame: { type: 'refund', assignment: client.assignment, bytes } });
     for (const chunk of chunks) this.finish(chunk);
   }
 

@@ -54,6 +54,7 @@ function assigned() {
     baseLink: () => 'https://chat.example.org/#cluster=test/key=KEY',
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
+    codec,
   };
   const connection = new WebConnection(gateway, '192.0.2.1', new Output(() => {}));
   receive([
@@ -61,9 +62,9 @@ function assigned() {
     Buffer.alloc(0),
   ]);
   connection.output.take();
-  const send = (payload: Buffer, assignment = 7) =>
+  const send = (payload: Buffer) =>
     connection.onLine(
-      `${Buffer.from(encodeClient({ type: 'data', assignment })).toString('base64')} ${payload.toString('base64')}`,
+      `${Buffer.from(encodeClient({ type: 'data', assignment: 7 })).toString('base64')} ${payload.toString('base64')}`,
     );
   return {
     connection,
@@ -103,11 +104,14 @@ test('the cluster is told when a browser leaves, but not when the gateway discon
   expect([left, disconnected].map(({ close }) => close.mock.calls.length)).toEqual([1, 0]);
 });
 
-test('frames for an outdated server assignment are dropped in both directions', () => {
-  const { connection, send, receive, requests } = assigned();
-  send(codec.encodeRequest(OPEN), 6);
-  receive([encodeToClient({ type: 'data', assignment: 6, number: 1 }), codec.encodeMessage({ type: 'alive' })]);
-  expect([requests(), connection.output.take().lines]).toEqual([[], []]);
+test('a browser that only listens is told of a lasting problem of its gateway, and of its end', () => {
+  const { connection, view } = assigned();
+  const told = ['no server', '', 'no server', 'no server', '', ''].map((problem) => {
+    view.problem = () => problem;
+    connection.tick();
+    return connection.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64')));
+  });
+  expect(told).toMatchObject([[], [], [], [{ info: { phase: 'waiting' } }], [{ info: { phase: 'serving' } }], []]);
 });
 
 test('an unauthenticated browser gets 200 login attempts, and is disconnected after a minute', () => {

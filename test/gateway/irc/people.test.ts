@@ -86,9 +86,11 @@ test("a person's display name is their IRC real name, and SETNAME changes it", (
     await ann.does('CAP REQ :setname extended-join', 'CAP END', ...enter('ann'));
     await bob.does(...login, 'CAP END', ...enter('bob'));
     expect((await bob.does('SETNAME :a@b')).join()).toContain('FAIL SETNAME INVALID_REALNAME');
-    await bob.does(`SETNAME :${name}`, `PART ${room}`, `JOIN ${room}`);
-    await ann.gets(`JOIN ${room} bob${runs} :${name}`);
+    await bob.does(`SETNAME :${name}`);
+    // The update is sent a moment later, to those who share a room with Bob then.
     await ann.gets(`SETNAME :${name}`);
+    await bob.does(`PART ${room}`, `JOIN ${room}`);
+    await ann.gets(`JOIN ${room} bob${runs} :${name}`);
     for (const line of [`WHO ${room}`, 'WHO bob*', `WHOIS bob${runs}`])
       expect((await ann.does(line)).join()).toContain(name);
   }));

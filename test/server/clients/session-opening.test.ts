@@ -63,7 +63,7 @@ test("opening a session fails before a challenge was requested, and a connection
 });
 
 test('a burst of logins is verified gradually, one per connection, in order of arrival', () => {
-  const many = Array.from({ length: 50 }, (_, at) => at + 1);
+  const many = Array.from({ length: 150 }, (_, at) => at + 1);
   const server = assigned(...many);
   const requests = many.map((number) => openRequest(number, server.nonce(number), { nick: `n${number}` }));
   for (const [at, request] of requests.entries()) server.request(many[at] as number, request);
@@ -78,15 +78,15 @@ test('a burst of logins is verified gradually, one per connection, in order of a
 });
 
 test('while logins are queued, an early request causes no error, and a disconnected client is skipped', () => {
-  const many = Array.from({ length: 40 }, (_, at) => at + 1);
+  const many = Array.from({ length: 100 }, (_, at) => at + 1);
   const server = assigned(...many);
   for (const number of many) {
     server.request(number, openRequest(number, server.nonce(number), { nick: `n${number}` }));
   }
-  server.request(40, { type: 'read', after: 0 });
-  server.gone(39);
+  server.request(100, { type: 'read', after: 0 });
+  server.gone(99);
   server.pass(200);
   const told = (type: ServerMessage['type'], assignment: number) => server.toldTo(assignment, type).length;
-  expect([told('error', 40), told('welcome', 40), told('welcome', 39)]).toEqual([0, 1, 0]);
-  expect(server.core.status().clients).toBe(39);
+  expect([told('error', 100), told('welcome', 100), told('welcome', 99)]).toEqual([0, 1, 0]);
+  expect(server.core.status().clients).toBe(99);
 });

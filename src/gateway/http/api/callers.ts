@@ -229,6 +229,8 @@ export class Caller {
    */
   async until(state: 'valid' | 'open' | 'writable', request: PendingRequest): Promise<void> {
     request.setTimeout();
+    const recovery = state === 'writable' && this.connection.sharedConnection?.recovery;
+    if (recovery) await request.wait(recovery);
     const isReached = () =>
       state === 'valid' ? this.isValid : this.session.id !== '' && (state === 'open' || this.hasMajority);
     while (!isReached()) {

@@ -1,0 +1,100 @@
+/** One client of a gateway's multiplexer, with the limits that keep it from harming the others: its rate, and its unread bytes. */
+import type { OnFrames } from '../../client/session/balancers';
+import type { BalancerLimits } from '../../config/balancer-limits';
+import { memoizeLast } from '../../lib/memoize';
+import { Throttle, TokenBucket } from '../../lib/rate';
+import type { Message } from '../../protocol/wire/bundles';
+import { countedFrames, encodeToClient, type ToClientFrame } from '../../protocol/wire/frames';
+
+const EMPTY: Uint8Array = new Uint8Array(0);
+/** The most bytes queued for one client that is not reading. Older data is dropped, and the client fetches it again later. */
+const WAITING_BYTES = 1024 * 1024;
+/** The most bytes queued for all clients that are not reading, taken together. */
+const ALL_WAITING_BYTES = 64 * 1024 * 1024;
+/** A slow client's queue keeps this many of the latest control frames, even when it is over its memory limit. */
+const MIN_WAITING = 4;
+/** The memory that a waiting message takes besides its payload. */
+const MESSAGE_BYTES = 512;
+
+/** A queued view would keep the whole received batch, with other clients' messages, in memory. */
+const copyOf = memoizeLast((payload: Uint8Array) => Buffer.from(payload));
+
+export class Channel {
+  /** The channel's number at the server, which the client sees as its assignment; 0 if it has none. */
+  number = 0;
+  /** The sequence number of the last payload for the client. */
+  sent = 0;
+  private readonly rate: TokenBucket;
+  private readonly throttleNotices = new Throttle(1000);
+  /** The messages queued while the client is not reading; undefined while it is reading. */
+  private waiting: Message[] | undefined;
+  private waitingBytes = 0;
+
+  /** @param all counts the queued bytes of all channels */
+  constructor(
+    private readonly onFrames: OnFrames,
+    private readonly limits: BalancerLimits,
+    private readonly all: { waitingBytes: number },
+    public lastRequestMs: number,
+  ) {
+    this.rate = new TokenBucket(limits.framesPerSec, limits.framesAtOnce, lastRequestMs);
+  }
+
+  /** Counts a frame from the client against its rate limit. @returns false if the frame must be dropped */
+  admits(payloadBytes: number, nowMs: number): boolean {
+    const { frameBytes, framesPerSec } = this.limits;
+    this.lastRequestMs = nowMs;
+    if (this.rate.take(countedFrames(payloadBytes, frameBytes), nowMs)) return true;
+    if (this.throttleNotices.pass(nowMs) !== undefined) this.send({ type: 'throttled', framesPerSec });
+    return false;
+  }
+
+  refund(payloadBytes: number): void {
+    this.rate.giveBack(Math.floor(payloadBytes / this.limits.frameBytes));
+  }
+
+  deliver(payload: Uint8Array): void {
+    this.sent = (this.sent + 1) >>> 0;
+    this.send({ type: 'data', assignment: this.number, number: this.sent }, payload);
+  }
+
+  /** Passes a frame to the client. Never waits, so a slow client cannot block the others. */
+  send(frame: ToClientFrame, payload = EMPTY): void {
+    if (this.waiting) return this.enqueue(this.waiting, [encodeToClient(frame), copyOf(payload)]);
+    const busy = this.onFrames([encodeToClient(frame), payload]);
+    if (busy && !this.waiting) void this.drainAfter(busy);
+  }
+
+  dropWaiting(): void {
+    for (const message of this.waiting?.splice(0) ?? []) this.count(message, -1);
+  }
+
+  /** Drops the oldest payloads over the limit. The client detects the gap by sequence number. */
+  private enqueue(waiting: Message[], message: Message): void {
+    const hasPayload = ([, payload]: Message) => payload.length > 0;
+    waiting.push(message);
+    this.count(message, 1);
+    while (this.waitingBytes > (this.all.waitingBytes > ALL_WAITING_BYTES ? 0 : WAITING_BYTES)) {
+      const [first, last] = [waiting.findIndex(hasPayload), waiting.findLastIndex(hasPayload)];
+      if (first === last && waiting.length <= MIN_WAITING) return;
+      const oldest = first < last ? first : waiting.findIndex((one) => !hasPayload(one));
+      this.count(waiting.splice(oldest, 1)[0] as Message, -1);
+    }
+  }
+
+  private count([, payload]: Message, sign: 1 | -1): void {
+    this.waitingBytes += sign * (payload.length + MESSAGE_BYTES);
+    this.all.waitingBytes += sign * (payload.length + MESSAGE_BYTES);
+  }
+
+  private async drainAfter(busy: Promise<void>): Promise<void> {
+    const waiting: Message[] = [];
+    this.waiting = waiting;
+    await busy;
+    for (let message = waiting.shift(); message; message = waiting.shift()) {
+      this.count(message, -1);
+      await this.onFrames(message);
+    }
+    this.waiting = undefined;
+  }
+}

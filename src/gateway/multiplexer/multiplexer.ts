@@ -1,0 +1,156 @@
+/**
+ * Serves all clients of a gateway over its one connection to the cluster (ADR 41). To its clients it acts as a balancer, but their
+ * assignments last when the gateway gets another server.
+ */
+import type { BalancerConnection, OnFrames, SharedConnection } from '../../client/session/balancers';
+import type { BalancerLimits } from '../../config/balancer-limits';
+import { deferred } from '../../lib/deferred';
+import { Alarm } from '../../lib/machine';
+import type { Frames, OnConnectionChange } from '../../protocol/transport/transport';
+import { decodeClient, refuseHello } from '../../protocol/wire/frames';
+import type { ToGateway } from '../../protocol/wire/relay';
+import { Channel } from './channel';
+import { Upstream, type UpstreamOptions } from './upstream';
+
+/** The rate at which clients are told of a move. Each may then renew its subscriptions, or open its session again. */
+const NOTICES_AT_ONCE = 50;
+const NOTICE_INTERVAL_MS = 25;
+
+export class Multiplexer implements SharedConnection {
+  readonly upstream: Upstream;
+  private readonly byNumber = new Map<number, Channel>();
+  private lastNumber = 0;
+  /** The closed channels that the server has not confirmed yet. */
+  private readonly closing = new Set<number>();
+  /** The clients that have not been told of the last move yet. */
+  private unnotified = new Set<Channel>();
+  private readonly noticeAlarm: Alarm;
+  private nextAttach = deferred();
+  private readonly queues = { waitingBytes: 0 };
+  /** The encoded message that reports the present outage; undefined if clients know of none. */
+  private outageNotice: Uint8Array | undefined;
+
+  constructor(
+    private readonly options: UpstreamOptions,
+    private readonly limits: BalancerLimits,
+  ) {
+    this.noticeAlarm = new Alarm(options.machine, () => this.notifyNext());
+    this.upstream = new Upstream(options, {
+      onItem: (item) => this.onItem(item),
+      onHeartbeat: () => {
+        for (const channel of this.closing) this.upstream.send({ type: 'gone', channel });
+      },
+      onOutage: (notice) => {
+        this.outageNotice = notice;
+        for (const channel of this.byNumber.values()) channel.deliver(notice);
+      },
+    });
+  }
+
+  get recovery(): Promise<void> | undefined {
+    return this.upstream.server === 0 ? this.nextAttach.promise : undefined;
+  }
+
+  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): BalancerConnection {
+    const { timers, clock } = this.options.machine;
+    const channel = new Channel(onFrames, this.limits, this.queues, clock.monotonicMs());
+    let isOpen = true;
+    timers.soon(() => isOpen && onConnectionChange('up'));
+    return {
+      send: (frames) => isOpen && this.onClient(channel, frames),
+      onStall: () => this.upstream.onStall(),
+      close: () => {
+        isOpen = false;
+        this.unassign(channel);
+      },
+    };
+  }
+
+  private onClient(channel: Channel, [route, payload]: Frames): void {
+    const { cluster, machine } = this.options;
+    const frame = route && decodeClient(route);
+    if (!frame || !payload || !channel.admits(payload.length, machine.clock.monotonicMs())) return;
+    if (frame.type === 'data' && this.byNumber.get(frame.assignment) === channel)
+      this.upstream.send({ type: 'data', channel: channel.number, payload });
+    if (frame.type !== 'hello') return;
+    this.unassign(channel);
+    const reason = refuseHello(frame, cluster, this.byNumber.size, this.limits.clients);
+    if (reason) channel.send({ type: 'refused', reason });
+    else this.assign(channel);
+  }
+
+  private assign(channel: Channel): void {
+    const [{ cluster }, { server }] = [this.options, this.upstream];
+    this.lastNumber += 1;
+    channel.number = this.lastNumber;
+    channel.sent = 0;
+    this.byNumber.set(channel.number, channel);
+    channel.send({ type: 'assigned', assignment: channel.number, server, reason: 'new', unservedMs: 0, cluster });
+    if (this.outageNotice) channel.deliver(this.outageNotice);
+  }
+
+  private unassign(channel: Channel): void {
+    if (channel.number !== 0) this.reportGone(channel.number);
+    this.unnotified.delete(channel);
+    channel.dropWaiting();
+    this.forget(channel);
+  }
+
+  private forget(channel: Channel): void {
+    this.byNumber.delete(channel.number);
+    channel.number = 0;
+  }
+
+  /** Without a server nothing is kept, because the next one lists the channels that it has. */
+  private reportGone(channel: number): void {
+    if (this.upstream.server === 0 || this.closing.has(channel)) return;
+    this.closing.add(channel);
+    this.upstream.send({ type: 'gone', channel });
+  }
+
+  private onItem(item: ToGateway): void {
+    switch (item.type) {
+      case 'data':
+        for (const number of item.channels) {
+          const channel = this.byNumber.get(number);
+          if (channel) channel.deliver(item.payload);
+          else this.reportGone(number);
+        }
+        return;
+      case 'unassign': {
+        const channel = this.byNumber.get(item.channel);
+        this.closing.delete(item.channel);
+        if (channel) this.forget(channel);
+        return channel?.send({ type: 'unknown' });
+      }
+      case 'refund':
+        return this.byNumber.get(item.channel)?.refund(item.bytes);
+      case 'attached':
+        return this.onAttached(new Set(item.channels));
+    }
+  }
+
+  private onAttached(resumed: ReadonlySet<number>): void {
+    this.outageNotice = undefined;
+    // Those who have sent something last are told first, because their requests may have been lost.
+    const channels = [...this.unnotified, ...this.byNumber.values()];
+    this.unnotified = new Set(channels.sort((a, b) => b.lastRequestMs - a.lastRequestMs));
+    for (const channel of channels) if (!resumed.has(channel.number)) this.forget(channel);
+    for (const number of resumed) if (!this.byNumber.has(number)) this.reportGone(number);
+    this.noticeAlarm.fire();
+    this.nextAttach.resolve();
+    this.nextAttach = deferred();
+  }
+
+  private notifyNext(): void {
+    const { server, lastOutage } = this.upstream;
+    if (server === 0) return;
+    let left = NOTICES_AT_ONCE;
+    for (const channel of this.unnotified) {
+      if (left === 0) return this.noticeAlarm.within(NOTICE_INTERVAL_MS);
+      left -= 1;
+      this.unnotified.delete(channel);
+      channel.send(channel.number === 0 ? { type: 'unknown' } : { type: 'moved', server, ...lastOutage });
+    }
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * The gateway as one client of the balancer. It opens its own session with the gateways' key, attaches to its server, and tracks one
+ * cursor for all its clients. A lost message is handled like a lost server: the gateway attaches again, from its cursor.
+ */
+import {
+  type BalancerConnection,
+  type Balancers,
+  balancerKeyOf,
+  connectBalancers,
+} from '../../client/session/balancers';
+import type { SessionEffect } from '../../client/session/effects';
+import type { ClientEvent, OutageEvent } from '../../client/session/events';
+import { Retry } from '../../client/session/retry';
+import { ClientSession } from '../../client/session/session';
+import type { ClientLimits } from '../../config/client-limits';
+import { inBatches } from '../../lib/batches';
+import { deferred } from '../../lib/deferred';
+import { Alarm, type Cancel, freshRandom } from '../../lib/machine';
+import type { Signer } from '../../lib/signer';
+import type { Frames } from '../../protocol/transport/transport';
+import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
+import { type ClientFrame, decodeToClient, encodeClient, PADDING } from '../../protocol/wire/frames';
+import { SALT_BYTES } from '../../protocol/wire/proof';
+import {
+  bytesOfItem,
+  type Cursor,
+  type FromGateway,
+  type RelayMessage,
+  type ToGateway,
+} from '../../protocol/wire/relay';
+
+/** How a gateway opens a session for itself. */
+export const AS_GATEWAY = { nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
+
+/** The size of a batch of requests. It is below the balancer's maximum frame size. */
+const BATCH_BYTES = 64 * 1024;
+/** Clients are told of an outage only if it lasts longer than an election and a move take. */
+export const OUTAGE_NOTICE_MS = 2000;
+const UNREACHABLE = 'this gateway cannot reach the cluster; your messages will be sent when it can';
+/** After this many unanswered `attach` requests the gateway gives up its cursor, because the replay itself may be the obstacle. */
+const MAX_ATTACHES = 4;
+/** A refused key is tried this often, because a new leader may be about to apply its configuration. */
+const MAX_REFUSALS = 3;
+const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
+/** The status request is larger than a packet, so that a link which drops large packets does not pass for a working one. */
+const PADDED_INFO_REQUEST = [encodeClient({ type: 'info-request' }), new Uint8Array(PADDING.length)];
+
+export interface UpstreamOptions extends Balancers {
+  readonly limits: ClientLimits;
+  /** Signs with the key that the servers know as `people.gatewayKey`. */
+  readonly signer: Signer;
+}
+
+interface Listener {
+  onItem(item: ToGateway): void;
+  onHeartbeat(): void;
+  /** @param notice the encoded message that tells a client of the outage */
+  onOutage(notice: Uint8Array): void;
+}
+
+export class Upstream {
+  /** The server to which the gateway is attached; 0 for none. */
+  server = 0;
+  lastOutage: Pick<OutageEvent, 'reason' | 'afterMs'> = { reason: 'moved', afterMs: 0 };
+  /** Resolves if the servers do not accept the gateway's key. */
+  readonly keyRefused = deferred();
+  private session: ClientSession;
+  private sessionId = '';
+  private readonly dealer: BalancerConnection;
+  private readonly codec: ClientCodec;
+  private readonly alarm: Alarm;
+  private readonly outageAlarm: Alarm;
+  private readonly attachRetry: Retry;
+  private readonly stopHeartbeats: Cancel;
+  private assignment = 0;
+  /** The sequence number of the last payload under this assignment. */
+  private received = 0;
+  private cursor: Cursor | undefined;
+  private seen = { position: 0, epoch: '' };
+  private readonly outgoing: FromGateway[] = [];
+  private attaches = 0;
+  private refusals = 0;
+  /** The last status of the gateway's own session. */
+  private status = { state: 'connecting', reason: '' };
+  /** When a client last got something, and until when a client's stall counts. */
+  private lastItemMs = 0;
+  private stalledUntilMs = 0;
+  /** Set once the gateway is stopping. */
+  private onStopped: (() => void) | undefined;
+
+  constructor(
+    private readonly options: UpstreamOptions,
+    private readonly listener: Listener,
+  ) {
+    const { cluster, machine, limits } = options;
+    this.codec = createClientCodec(cluster);
+    this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.nowMs)));
+    this.outageAlarm = new Alarm(machine, () => this.reportOutage());
+    this.outageAlarm.within(OUTAGE_NOTICE_MS);
+    this.attachRetry = new Retry(limits.resendMs, limits.resendMaxMs, freshRandom(machine));
+    this.stopHeartbeats = machine.timers.every(limits.pingMs, () => this.heartbeat());
+    this.session = this.newSession();
+    this.dealer = connectBalancers(
+      options,
+      (frames) => void this.onFrames(frames),
+      (state, refused) => this.perform(this.session.onSocket(state, this.nowMs, refused)),
+    );
+    this.perform(this.session.start(this.nowMs));
+  }
+
+  /** Why the cluster does not answer through this gateway; '' if it does. */
+  get problem(): string {
+    if (this.server === 0 && this.status.state === 'connecting') return 'no balancer';
+    if (this.server === 0 || this.status.state === 'no-majority') return 'no server';
+    return this.nowMs < this.stalledUntilMs ? 'nothing is confirmed' : '';
+  }
+
+  /** Without a server, the item is dropped. Clients repeat their requests when they are told of the move. */
+  send(item: FromGateway): void {
+    if (this.server === 0 || this.outgoing.push(item) > 1) return;
+    this.options.machine.timers.soon(() => {
+      const batches = inBatches(this.outgoing.splice(0), BATCH_BYTES, bytesOfItem);
+      if (this.server !== 0) for (const items of batches) this.request({ type: 'relay', items });
+    });
+  }
+
+  /** One client's stall may be its own fault, and must not move the others. So it counts only if nobody gets anything. */
+  onStall(): void {
+    const { pingMs, stallMs, resendMaxMs } = this.options.limits;
+    if (this.server === 0 || this.nowMs - this.lastItemMs < stallMs - pingMs) return;
+    this.stalledUntilMs = this.nowMs + resendMaxMs;
+    this.dealer.onStall?.();
+  }
+
+  /** Ends the gateway's anonymous users and its own session, and disconnects. If the cluster is away, they time out instead. */
+  async stop(): Promise<void> {
+    const stopped = deferred();
+    this.onStopped = stopped.resolve;
+    if (this.problem === '') {
+      this.postStop();
+      await stopped.promise;
+    }
+    this.stopHeartbeats();
+    this.alarm.clear();
+    this.outageAlarm.clear();
+    this.dealer.close();
+  }
+
+  private postStop(): void {
+    this.perform(this.session.post({ type: 'stop-gateway', gateway: this.sessionId }, 'stop', this.nowMs));
+    this.perform(this.session.flush(this.nowMs));
+  }
+
+  private get nowMs(): number {
+    return this.options.machine.clock.monotonicMs();
+  }
+
+  private newSession(): ClientSession {
+    const { cluster, limits, signer, machine } = this.options;
+    const newSalt = () => machine.randomBytes(SALT_BYTES);
+    const balancerKey = () => balancerKeyOf(this.options);
+    const random = freshRandom(machine);
+    return new ClientSession({ cluster, limits, signer, newSalt, balancerKey, random, ...AS_GATEWAY });
+  }
+
+  private heartbeat(): void {
+    if (this.session.ended) {
+      this.session = this.newSession();
+      return this.perform(this.session.start(this.nowMs));
+    }
+    if (this.attachRetry.due(this.nowMs)) this.attach();
+    if (this.server === 0) return;
+    this.dealer.send(PADDED_INFO_REQUEST);
+    this.request({ type: 'relay', items: [] });
+    this.listener.onHeartbeat();
+  }
+
+  private attach(): void {
+    this.attaches += 1;
+    if (this.attaches > MAX_ATTACHES) this.cursor = undefined;
+    this.dealer.send(PADDED_INFO_REQUEST);
+    this.request({ type: 'attach', cursor: this.cursor, ...this.seen });
+  }
+
+  private detach(): void {
+    if (this.server !== 0) this.outageAlarm.within(OUTAGE_NOTICE_MS);
+    this.server = 0;
+    this.attachRetry.disarm();
+  }
+
+  private reportOutage(): void {
+    const reason = ['waiting', 'no-majority'].includes(this.status.state) ? this.status.reason : UNREACHABLE;
+    this.listener.onOutage(this.codec.encodeMessage({ type: 'state', majority: false, reason }));
+  }
+
+  private onFrames([route, payload]: Frames): void {
+    const frame = route && decodeToClient(route);
+    if (!frame || !payload) return;
+    if (frame.type === 'assigned' && frame.assignment !== this.assignment)
+      [this.assignment, this.received] = [frame.assignment, 0];
+    if (frame.type !== 'data') return this.perform(this.session.onFrame(frame, undefined, this.nowMs));
+    const ahead = (frame.number - this.received) | 0;
+    if (frame.assignment !== this.assignment || ahead <= 0) return;
+    const message = this.codec.decodeMessage(payload);
+    if (ahead > 1 || 'bad' in message)
+      return this.perform(this.session.onFrame({ type: 'unknown' }, undefined, this.nowMs));
+    this.received = frame.number;
+    this.perform(this.session.onFrame(frame, message, this.nowMs));
+    if (message.type === 'relay' && !this.onStopped) this.onRelay(message);
+  }
+
+  private onRelay({ items, cursor, epoch, more }: RelayMessage): void {
+    if (this.server === 0 && !this.attachRetry.armed) return;
+    this.seen = { position: cursor.position, epoch };
+    if (items.length > 0) [this.lastItemMs, this.stalledUntilMs] = [this.nowMs, 0];
+    for (const item of items) {
+      if (item.type === 'attached') this.onAttached();
+      this.listener.onItem(item);
+    }
+    if (!more && this.server !== 0) this.cursor = cursor;
+  }
+
+  private onAttached(): void {
+    this.server = this.session.server;
+    this.attaches = this.refusals = 0;
+    this.attachRetry.disarm();
+    this.outageAlarm.clear();
+  }
+
+  private perform(effects: readonly SessionEffect[]): void {
+    if (this.session.server === 0 || this.session.ended) this.detach();
+    for (const effect of effects) {
+      if (effect.type === 'stall') this.dealer.onStall?.();
+      if (effect.type !== 'send') continue;
+      if (effect.request?.type === 'greet') this.detach();
+      this.sendFrame(effect.frame, effect.request);
+    }
+    // Events come last, so that the session's `read` precedes `attach`, and its outage is measured before clients are told.
+    for (const effect of effects) if (effect.type === 'event') this.onEvent(effect.event);
+    if (!this.session.ended) this.alarm.within(this.session.tickMs);
+  }
+
+  private onEvent(event: ClientEvent): void {
+    switch (event.type) {
+      case 'welcome':
+        this.sessionId = event.session;
+        this.attachRetry.arm(this.nowMs);
+        return this.attach();
+      case 'status':
+        this.status = event;
+        return;
+      case 'outage':
+        this.lastOutage = { reason: event.reason === 'too-slow' ? 'moved' : event.reason, afterMs: event.afterMs };
+        return;
+      case 'ack':
+        this.perform(this.session.giveUp(this.nowMs));
+        return this.onStopped?.();
+      case 'error':
+        if (event.code === 'over-quota') return this.postStop();
+        if (event.code === 'refused') this.status = { state: 'waiting', reason: event.message };
+        if (!WRONG_KEY_CODES.includes(event.code)) return;
+        this.refusals += 1;
+        if (this.refusals === MAX_REFUSALS) this.keyRefused.resolve();
+        return this.perform(this.session.giveUp(this.nowMs));
+    }
+  }
+
+  private request(request: ClientRequest): void {
+    this.sendFrame({ type: 'data', assignment: this.assignment }, request);
+  }
+
+  private sendFrame(frame: ClientFrame, request: ClientRequest | undefined): void {
+    this.dealer.send([encodeClient(frame), request ? this.codec.encodeRequest(request) : new Uint8Array(0)]);
+  }
+}

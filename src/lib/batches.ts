@@ -1,0 +1,17 @@
+/** Splits lists for messages of a bounded size. */
+
+/** Splits items, in order, into batches of at most `maxSize`. A larger item gets a batch of its own. No items give one empty batch. */
+export function inBatches<Item>(items: readonly Item[], maxSize: number, sizeOf: (item: Item) => number): Item[][] {
+  const batches: Item[][] = [[]];
+  let size = 0;
+  for (const item of items) {
+    const more = sizeOf(item);
+    if (size > 0 && size + more > maxSize) {
+      batches.push([]);
+      size = 0;
+    }
+    batches.at(-1)?.push(item);
+    size += more;
+  }
+  return batches;
+}

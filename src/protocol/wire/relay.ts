@@ -1,0 +1,50 @@
+/**
+ * The messages between a gateway and its server (ADR 41). The gateway is one client of the balancer, and multiplexes its own clients
+ * over that assignment. Each of them has a *channel*, which carries ordinary payloads (client.ts). A channel begins with its first
+ * request, and a gateway process never reuses its number.
+ */
+import { Name } from '../../chat/ids';
+import { bytes, count, flag, listOf, type Of, optional, record, typed, union } from '../../lib/schema';
+
+/** The gateway has passed on all events up to `position`, and all changes of presence up to `presenceRound`. */
+const Cursor = record({ position: count, presenceRound: count });
+export type Cursor = Of<typeof Cursor>;
+
+/**
+ * Asks the server to serve the gateway's channels. With a cursor, the server resumes the sessions that the gateway hosts. `position`
+ * and `epoch` are the latest that the gateway has seen, and reveal a rollback of the log.
+ */
+export const AttachRequest = typed('attach', { cursor: optional(Cursor), position: count, epoch: Name });
+export type AttachRequest = Of<typeof AttachRequest>;
+
+const FromGateway = union(
+  typed('data', { channel: count, payload: bytes }),
+  /** The channel's client has left. The gateway repeats this until it gets `unassign`. */
+  typed('gone', { channel: count }),
+);
+export type FromGateway = Of<typeof FromGateway>;
+
+/** A request without items is a heartbeat, which the server answers with its cursor. */
+export const RelayRequest = typed('relay', { items: listOf(FromGateway) });
+
+const ToGateway = union(
+  typed('data', { channels: listOf(count), payload: bytes }),
+  typed('unassign', { channel: count }),
+  /** As the frame of this name (frames.ts). */
+  typed('refund', { channel: count, bytes: count }),
+  /** Ends the response to `attach`: these channels continue, and have been sent what they missed. All others have ended. */
+  typed('attached', { channels: listOf(count) }),
+);
+export type ToGateway = Of<typeof ToGateway>;
+
+/** `epoch` is that of the cursor's position. `more`: further items up to this cursor follow, so it is not reached yet. */
+export const RelayMessage = typed('relay', { items: listOf(ToGateway), cursor: Cursor, epoch: Name, more: flag });
+export type RelayMessage = Of<typeof RelayMessage>;
+
+/** Upper bounds on the encoded size of an item and of a channel's number. The first also bounds the number of items in a batch. */
+const [ITEM_BYTES, CHANNEL_BYTES] = [128, 5];
+
+export function bytesOfItem(item: FromGateway | ToGateway): number {
+  const channels = 'channels' in item ? item.channels.length : 0;
+  return ITEM_BYTES + CHANNEL_BYTES * channels + (item.type === 'data' ? item.payload.length : 0);
+}

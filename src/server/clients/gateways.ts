@@ -1,0 +1,149 @@
+/**
+ * Serves the clients of gateways (ADR 41). The log binds a hosted session to its gateway's session, and only that one to a server.
+ * So a gateway moves with one `open`: its next server finds the hosted sessions in the state, and replays what they have missed.
+ */
+
+import type { EventRun } from '../../chat/messages/events';
+import { hostedBy, type Session } from '../../chat/sessions/sessions';
+import { BRANDING, OWN_SETTINGS } from '../../chat/subscriptions';
+import { inBatches } from '../../lib/batches';
+import { pushTo } from '../../lib/multimap';
+import { type ClientCodec, createClientCodec, type ServerMessage } from '../../protocol/wire/client';
+import type { Addressee, Assignment } from '../../protocol/wire/frames';
+import { bytesOfItem, type Cursor, type FromGateway } from '../../protocol/wire/relay';
+import type { ServerContext } from '../context';
+import type { Housekeeping } from '../housekeeping';
+import { type AssignedClient, type AttachedGateway, address } from './assigned';
+import type { PresenceUpdates } from './presence-updates';
+import { replayTo } from './replay';
+import type { Sync } from './sync';
+
+const BATCH_BYTES = 256 * 1024;
+/** How many resumed sessions get their standard subscriptions in one tick. All at once would delay the first posts after a move. */
+const SUBSCRIBED_PER_TICK = 64;
+
+type OnRequest = (assignment: Assignment, request: ReturnType<ClientCodec['decodeRequest']>) => void;
+
+export class Gateways {
+  /** The key is the client that has the gateway's own session. */
+  private readonly attached = new Map<AssignedClient, AttachedGateway>();
+  private readonly codec: ClientCodec;
+  /** Hosted clients get negative numbers, which no balancer uses. */
+  private lastAssignment: Assignment = 0;
+
+  constructor(
+    private readonly context: ServerContext,
+    private readonly housekeeping: Housekeeping,
+    private readonly presence: PresenceUpdates,
+    private readonly sync: Sync,
+  ) {
+    this.codec = createClientCodec(context.options.cluster);
+  }
+
+  /** @param missed all events after the cursor. Without them, each hosted session must be opened again and catch up by itself */
+  attach(own: AssignedClient, cursor?: Cursor, missed?: readonly EventRun[]): void {
+    this.detach(own);
+    const gateway: AttachedGateway = { session: own.session, channels: new Map(), outbox: [], unsubscribed: [] };
+    this.attached.set(own, gateway);
+    if (cursor && missed) {
+      const resumed = this.resumeSessions(gateway);
+      if (!replayTo(this.context, resumed, cursor.position, missed)) return this.attach(own);
+      this.presence.repeat(cursor.presenceRound, gateway);
+      gateway.unsubscribed = resumed;
+    }
+    gateway.outbox.push({ type: 'attached', channels: [...gateway.channels.keys()] });
+    this.heartbeat(own, gateway);
+  }
+
+  /** Drops the hosted clients if `own` is a gateway. Their sessions stay online in the log. */
+  detach(own: AssignedClient): void {
+    const hosted = this.attached.get(own)?.channels.values() ?? [];
+    this.attached.delete(own);
+    for (const { assignment } of hosted) this.housekeeping.onGone(assignment, false);
+  }
+
+  onRelay(own: AssignedClient, items: readonly FromGateway[], onRequest: OnRequest): void {
+    const gateway = this.attached.get(own);
+    if (!gateway) return this.context.unassign(own.assignment);
+    if (items.length === 0) return this.heartbeat(own, gateway);
+    for (const item of items) {
+      const known = gateway.channels.get(item.channel);
+      if (item.type === 'gone') {
+        if (known) this.housekeeping.onGone(known.assignment, true);
+        this.endChannel(gateway, item.channel);
+        continue;
+      }
+      const { assignment } = known ?? this.addChannel(gateway, item.channel);
+      if (!known) this.housekeeping.onAssigned(assignment);
+      onRequest(assignment, this.codec.decodeRequest(item.payload));
+    }
+  }
+
+  endChannel(gateway: AttachedGateway, channel: number): void {
+    gateway.channels.delete(channel);
+    gateway.outbox.push({ type: 'unassign', channel });
+  }
+
+  /** Sends a message to direct clients at once, and queues one copy for each gateway with recipients. */
+  route(clients: readonly AssignedClient[], message: ServerMessage): void {
+    const to: Addressee[] = [];
+    const hosted = new Map<AttachedGateway, number[]>();
+    for (const client of clients) {
+      if (client.via) pushTo(hosted, client.via.gateway, client.via.channel);
+      else to.push(address(client));
+    }
+    if (to.length > 0) this.context.send({ type: 'toClients', to, message });
+    if (hosted.size === 0) return;
+    const payload = this.codec.encodeMessage(message);
+    for (const [{ outbox }, channels] of hosted) outbox.push({ type: 'data', channels, payload });
+  }
+
+  /** Call this only between rounds, because the cursor says that all applied rounds are delivered. */
+  flush(): void {
+    for (const [own, gateway] of this.attached) if (gateway.outbox.length > 0) this.sendOutbox(own, gateway);
+  }
+
+  tick(): void {
+    for (const { unsubscribed } of this.attached.values())
+      for (const client of unsubscribed.splice(-SUBSCRIBED_PER_TICK))
+        if (client.person !== '') this.sync.subscribe(client, [...OWN_SETTINGS, BRANDING]);
+  }
+
+  private heartbeat(own: AssignedClient, gateway: AttachedGateway): void {
+    const frame = { type: 'gateway', assignment: own.assignment, clients: gateway.channels.size } as const;
+    this.context.send({ type: 'toBalancer', frame });
+    this.sendOutbox(own, gateway);
+  }
+
+  private sendOutbox(own: AssignedClient, { outbox }: AttachedGateway): void {
+    const { position, epochs } = this.context.chat;
+    const [cursor, epoch] = [{ position, presenceRound: this.presence.sentRound }, epochs.at(position)];
+    const batches = inBatches(outbox.splice(0), BATCH_BYTES, bytesOfItem);
+    for (const items of batches)
+      this.context.sendTo(own, { type: 'relay', items, cursor, epoch, more: items !== batches.at(-1) });
+  }
+
+  private addChannel(gateway: AttachedGateway, channel: number): AssignedClient {
+    this.lastAssignment -= 1;
+    const client = this.context.clients.assign(this.lastAssignment, { gateway, channel });
+    gateway.channels.set(channel, client);
+    return client;
+  }
+
+  private resumeSessions(gateway: AttachedGateway): AssignedClient[] {
+    const { chat, clients } = this.context;
+    const byChannel = new Map<number, Session[]>();
+    for (const session of hostedBy(chat.sessions, gateway.session)) pushTo(byChannel, session.via.channel, session);
+    return [...byChannel].flatMap(([channel, [session, another]]) => {
+      // Only the client knows which of two sessions it uses. A session that has a client here is moving away from the gateway.
+      if (!session?.online || another || clients.ofSession(session.id)) return [];
+      const client = this.addChannel(gateway, channel);
+      clients.bind(client, session.id);
+      clients.open(client, session.person);
+      client.device = session.device;
+      client.openId = session.assignment;
+      client.live = !chat.isWebhook(session.person);
+      return client;
+    });
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Replays to the sessions of a gateway what they missed while it moved. The events come from the history, so servers keep nothing
+ * for this, and the rules of `read` decide who gets them.
+ */
+
+import { mayReplay, missedRanges } from '../../chat/access/visibility';
+import { type EventRun, runOf } from '../../chat/messages/events';
+import { isConversation } from '../../chat/names';
+import { hasNotified } from '../../chat/notifications/notified';
+import { reasonFor } from '../../chat/notifications/notify';
+import { pushTo } from '../../lib/multimap';
+import type { AttachRequest } from '../../protocol/wire/relay';
+import { readMissed } from '../../store/history/reading';
+import type { Work } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
+import { sizeOfRun, viewOf } from './delivery';
+
+/** A replay blocks the server, so it is limited: in pages of the history, in bytes, and in events times their recipients. */
+const MAX_PAGES = 32;
+const MAX_BYTES = 4 * 1024 * 1024;
+const MAX_DELIVERIES = 1_000_000;
+
+/** Reads all events after the cursor, one run each. @returns undefined if they are too many, or the log was rolled back */
+export function* readAfterCursor(
+  { chat, history, options }: ServerContext,
+  { cursor, ...seen }: AttachRequest,
+): Work<readonly EventRun[] | undefined> {
+  if (!cursor || !chat.epochs.has(seen, chat.position)) return undefined;
+  const size = { events: options.limits.server.pageEvents, bytes: options.limits.server.pageBytes };
+  const runs: EventRun[] = [];
+  let [after, bytes] = [cursor.position, 0];
+  for (let pages = 1; after < chat.position; pages += 1) {
+    const rooms = [...chat.roomsByKey.values()].filter(({ lastPosition }) => lastPosition > after);
+    const ranges = rooms.map(({ key }) => ({ room: key, from: chat.floorOf(key) + 1, to: chat.position }));
+    const { events, through } = yield* readMissed(history, ranges, after, size);
+    for (const run of events.map(runOf)) {
+      runs.push(run);
+      bytes += sizeOfRun(run);
+    }
+    if (pages > MAX_PAGES || bytes > MAX_BYTES) return undefined;
+    after = through;
+  }
+  return runs;
+}
+
+/** Sends each event to those clients that may get it. @returns false, and sends nothing, if that would take too long */
+export function replayTo(
+  { chat, sendToAll }: ServerContext,
+  clients: readonly AssignedClient[],
+  after: number,
+  runs: readonly EventRun[],
+): boolean {
+  const members = new Map<string, { readonly client: AssignedClient; readonly from: number; readonly to: number }[]>();
+  for (const client of runs.length > 0 ? clients : [])
+    for (const { room, from, to } of missedRanges(chat, client.person, after))
+      pushTo(members, room, { client, from, to });
+  if (runs.reduce((sum, { room }) => sum + (members.get(room)?.length ?? 0), 0) > MAX_DELIVERIES) return false;
+  for (const run of runs) {
+    const notifies = hasNotified(run);
+    const byView = new Map<unknown, AssignedClient[]>();
+    for (const { client, from, to } of members.get(run.room) ?? []) {
+      const { person } = client;
+      if (run.position < from || run.position > to || !mayReplay(chat, person, run)) continue;
+      const isPersonal = isConversation(run.room) || chat.isGuest(person);
+      pushTo(byView, isPersonal ? person : notifies && reasonFor(run, chat.people.get(person)), client);
+    }
+    const epoch = chat.epochs.at(run.position);
+    for (const readers of byView.values())
+      sendToAll(readers, { type: 'deliver', epoch, runs: [viewOf(run, readers[0]?.person ?? '', chat)] });
+  }
+  return true;
+}

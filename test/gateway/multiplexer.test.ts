@@ -1,0 +1,308 @@
+/** A gateway's multiplexer with real clients, on the simulator's cluster. Time is virtual. */
+import type { Command, Entry } from '../../src/chat/commands';
+import { ChatSession } from '../../src/client/session/chat-session';
+import type { Client, ConnectOptions } from '../../src/client/session/client';
+import type { ClientEvent } from '../../src/client/session/events';
+import { defaultLimits, type Limits } from '../../src/config/limits';
+import { type DecodedBatch, decodeBatch } from '../../src/protocol/wire/batch';
+import { person } from '../people';
+import type { BalancerSlot, ServerSlot } from '../sim/cluster';
+import { VirtualGateway } from '../sim/gateways';
+import { planOf } from '../sim/plan';
+import { PushRun } from '../sim/push-run';
+
+class Scene extends PushRun {
+  readonly gateway = new VirtualGateway(this.cluster, 'gateway');
+  private people = 0;
+
+  constructor(limits: Limits = defaultLimits()) {
+    super(1, { ...planOf(1, { servers: 3, kinds: [] }), balancers: 1 }, limits);
+    this.cluster.conditions.fastReconnectUntilMs = Number.POSITIVE_INFINITY;
+  }
+
+  get upstream() {
+    return this.gateway.multiplexer.upstream;
+  }
+
+  /** A client inside a gateway, as for IRC. */
+  hosted(nick: string, options: Partial<ConnectOptions> = {}, { process, multiplexer } = this.gateway) {
+    const events: ClientEvent[] = [];
+    let client!: Client;
+    this.people += 1;
+    const session = new ChatSession(
+      (hooks) => {
+        client = this.client(process, this.people, { nick, sharedConnection: multiplexer, ...hooks, ...options });
+        return client;
+      },
+      { onEvent: (event) => events.push(event) },
+    );
+    const texts = () => events.flatMap((event) => (event.type === 'message' ? event.text : []));
+    const presence = () =>
+      events.flatMap((one) => (one.type === 'room-event' && one.room === '' ? `${one.nick} ${one.event}` : []));
+    return { session, client, events, texts, presence };
+  }
+
+  async does(session: ChatSession, ...commands: readonly Command[]): Promise<void> {
+    const outcomes = await this.settled(Promise.all(commands.map((command) => session.post(command))));
+    expect(outcomes?.filter(({ type }) => type !== 'ack')).toEqual([]);
+  }
+
+  pass(ms: number): Promise<void> {
+    return this.until(() => false, ms);
+  }
+
+  /** The types of the entries that the log gets during `act` and the time after it. */
+  async entriesOf(act: () => unknown, ms: number): Promise<readonly Entry['type'][]> {
+    const { chosen } = this.cluster.checks;
+    const from = chosen.length;
+    await act();
+    await this.pass(ms);
+    const values = chosen.slice(from).filter(({ length }) => length > 0);
+    return values.flatMap((value) => (decodeBatch(value) as DecodedBatch).entries.map(({ type }) => type));
+  }
+
+  killItsServer(): void {
+    this.cluster.killServer(this.cluster.servers[this.upstream.server - 1] as ServerSlot);
+  }
+
+  /** Drops everything for the gateway during `act`, and then lets it recover. */
+  async whileDeaf(act: () => Promise<void>): Promise<void> {
+    this.cluster.conditions.cut('balancer-1', 'gateway', Number.POSITIVE_INFINITY);
+    await act();
+    await this.pass(500);
+    this.cluster.conditions.heal();
+    await this.pass(8000);
+  }
+}
+
+const join = (room: string): Command => ({ type: 'join', room });
+const say = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'message' });
+const typesOf = (events: readonly ClientEvent[]) => events.map(({ type }) => type);
+
+/** Ann is at a balancer and Bob at the gateway. Both are in the room "dev". */
+async function annAndBob(limits?: Limits) {
+  const scene = new Scene(limits);
+  const [ann, bob] = [scene.enter('ann', 1000), scene.hosted('bob')];
+  for (const session of [ann, bob.session]) await scene.does(session, join('dev'));
+  await scene.pass(2000);
+  bob.events.length = 0;
+  return { scene, ann, bob };
+}
+
+test('when a gateway with 500 sessions moves, the log gets one entry, and nobody gets a presence event', async () => {
+  const scene = new Scene();
+  const crowd = Array.from({ length: 500 }, (_, at) => scene.hosted(`u${at}`));
+  await scene.settled(Promise.all(crowd.map(({ session }, at) => session.post(join(`room${at % 50}`)))));
+  await scene.pass(2000);
+  const balancer = scene.cluster.balancers[0] as BalancerSlot;
+  const restartBalancer = () => {
+    scene.cluster.killBalancer(balancer);
+    scene.cluster.startBalancer(balancer);
+  };
+  for (const fault of [restartBalancer, () => scene.killItsServer()]) {
+    for (const { events } of crowd) events.length = 0;
+    expect(await scene.entriesOf(fault, 45_000)).toEqual(['open']);
+    const seen = crowd.flatMap(({ events }) => typesOf(events)).filter((type) => type !== 'status');
+    expect(seen).toEqual(Array(500).fill('outage'));
+  }
+});
+
+test('a post during a move is committed once, and the outage notice names both servers', async () => {
+  const { scene, bob } = await annAndBob();
+  const from = scene.upstream.server;
+  scene.killItsServer();
+  void bob.session.post(say('dev', 'still here'));
+  await scene.pass(2500);
+  expect(bob.texts()).toEqual(['still here']);
+  const outage = { reason: 'lost', from, to: scene.upstream.server, lost: 0, resent: 1, doubled: 0 };
+  expect(bob.events.filter(({ type }) => type === 'outage')).toMatchObject([outage]);
+});
+
+test('each session is replayed only what it may read, without deleted texts, and is not opened again', async () => {
+  const { scene, ann, bob } = await annAndBob();
+  const cy = scene.hosted('cy');
+  await scene.does(cy.session, join('dev'));
+  await scene.whileDeaf(async () => {
+    await scene.does(ann, say('dev', 'regretted'), say('dev', 'for both'), say('@cy', 'for cy'));
+    await scene.does(
+      ann,
+      { type: 'delete', room: 'dev', index: 1 },
+      { type: 'kick', room: 'dev', who: 'cy', text: '' },
+    );
+    await scene.does(ann, say('dev', 'for bob'));
+  });
+  expect(bob.texts()).toEqual(['', 'for both', 'for bob']);
+  expect(cy.texts()).toEqual(['', 'for both', 'for cy']);
+  expect(typesOf(bob.events)).not.toContain('welcome');
+});
+
+test('after a gap that is too long to replay, each session opens again and catches up by itself', async () => {
+  const limits = defaultLimits();
+  const { scene, ann, bob } = await annAndBob({ ...limits, server: { ...limits.server, pageEvents: 2 } });
+  const texts = Array.from({ length: 80 }, (_, at) => `line ${at}`);
+  await scene.whileDeaf(() => scene.does(ann, ...texts.map((text) => say('dev', text))));
+  expect(typesOf(bob.events)).toContain('welcome');
+  expect([bob.texts(), bob.presence()]).toEqual([texts, []]);
+});
+
+test('a gap with many rounds in many rooms is still replayed', async () => {
+  const { scene, ann, bob } = await annAndBob();
+  await scene.whileDeaf(async () => {
+    await scene.does(ann, ...Array.from({ length: 70 }, (_, at) => join(`room${at}`)));
+    for (let count = 0; count < 100; count += 1) await scene.does(ann, say('dev', 'more'));
+    await scene.does(ann, ...Array.from({ length: 70 }, (_, at) => say(`room${at}`, 'last')));
+  });
+  expect([bob.texts().length, typesOf(bob.events).includes('welcome')]).toEqual([100, false]);
+});
+
+test('subscriptions report the changes during a move and those after it', async () => {
+  const { scene, ann, bob } = await annAndBob();
+  const names = { what: 'names', args: { room: 'dev' } } as const;
+  bob.client.subscribe('test', [names]);
+  bob.session.watch(['cy']);
+  await scene.pass(100);
+  await scene.whileDeaf(() => scene.does(ann, { type: 'away', text: 'lunch' }));
+  expect(bob.session.state.rows.get(names)?.rows).toMatchObject([{ away: 'lunch' }, { name: 'bob' }]);
+  scene.enter('cy', 1001);
+  await scene.pass(1000);
+  expect(bob.presence()).toEqual(['ann away', 'cy online']);
+});
+
+test("a session that has moved learns of a setting from its person's other device", async () => {
+  const { scene, bob } = await annAndBob();
+  scene.killItsServer();
+  await scene.pass(3000);
+  await scene.does(scene.enter('bob', 1), { type: 'ignore', nick: 'ann', on: true });
+  expect(bob.session.settings.ignored).toHaveLength(1);
+});
+
+test.each([
+  ['normally', () => {}],
+  ['while the gateway moves', (scene: Scene) => scene.killItsServer()],
+  [
+    'while a request is lost',
+    ({ cluster }: Scene) => cluster.conditions.cut('gateway', 'balancer-1', cluster.nowMs + 5),
+  ],
+])('a client that disconnects %s is shown as offline within seconds', async (_, fault) => {
+  const { scene, bob } = await annAndBob();
+  const cy = scene.hosted('cy');
+  await scene.does(cy.session, join('dev'));
+  await scene.pass(1000);
+  fault(scene);
+  cy.session.drop();
+  await scene.pass(4500);
+  expect(bob.presence()).toEqual(['cy offline']);
+});
+
+test('the clients of a gateway count as occupancy, so terminals are assigned to the other servers', async () => {
+  const scene = new Scene();
+  await scene.settled(Promise.all([1, 2, 3, 4].map((at) => scene.hosted(`u${at}`).session.opened)));
+  await scene.pass(1500);
+  const terminals = [1, 2, 3, 4, 5, 6].map((at) => scene.enter(`t${at}`, 1000 + at));
+  await scene.settled(Promise.all(terminals.map(({ opened }) => opened)));
+  expect(terminals.map(({ state }) => state.server)).not.toContain(scene.upstream.server);
+});
+
+test('clients are told when their gateway has been without a server for long, and when it has one again', async () => {
+  const { scene, bob } = await annAndBob();
+  const balancer = scene.cluster.balancers[0] as BalancerSlot;
+  const status = () => [scene.upstream.problem, bob.events.findLast((event) => event.type === 'status')?.state];
+  scene.cluster.killBalancer(balancer);
+  await scene.pass(3000);
+  expect(status()).toEqual(['no balancer', 'no-majority']);
+  scene.cluster.startBalancer(balancer);
+  await scene.pass(3000);
+  expect(status()).toEqual(['', 'online']);
+});
+
+test('a stalled client makes the gateway report a problem only if nobody has got anything recently', async () => {
+  const { scene, ann } = await annAndBob();
+  const problemAfterStall = () => scene.upstream.onStall() ?? scene.upstream.problem;
+  await scene.pass(4000);
+  expect(problemAfterStall()).toBe('nothing is confirmed');
+  await scene.does(ann, say('dev', 'hello'));
+  await scene.pass(100);
+  expect(problemAfterStall()).toBe('');
+});
+
+describe('access', () => {
+  test("a gateway with another key, even a member's, hosts nobody and learns that its key is refused", async () => {
+    const { scene } = await annAndBob();
+    for (const key of [1000, 1001]) {
+      const other = new VirtualGateway(scene.cluster, `other-${key}`, person(key));
+      const { session } = scene.hosted('eve', {}, other);
+      expect(await scene.settled(other.multiplexer.upstream.keyRefused.promise.then(() => session.id))).toBe('');
+    }
+  });
+
+  test("a hosted session that cannot sign with its device's key is not opened", async () => {
+    const { scene } = await annAndBob();
+    const { session } = scene.hosted('ann', { signer: { key: person(1000).key, sign: person(7).sign } });
+    await scene.pass(5000);
+    expect(session.id).toBe('');
+  });
+});
+
+describe('limits', () => {
+  test('a client that does not read delays no other, and later catches up from the history', async () => {
+    const { scene, ann, bob } = await annAndBob();
+    let [stuck, readOn]: [Promise<void> | undefined, () => void] = [undefined, () => {}];
+    const slow = scene.hosted('slow', { ready: () => stuck });
+    await scene.does(slow.session, join('dev'));
+    stuck = new Promise((resolve) => {
+      readOn = resolve;
+    });
+    for (let count = 0; count < 100; count += 1) await scene.does(ann, say('dev', `${count}`.padEnd(15_000, '.')));
+    await scene.pass(100);
+    expect([slow.texts().length < 2, bob.texts().length]).toEqual([true, 100]);
+    stuck = undefined;
+    readOn();
+    await new Promise(setImmediate);
+    expect(slow.texts().length).toBeLessThan(2);
+    await scene.pass(3000);
+    expect(slow.texts()).toEqual(bob.texts());
+  });
+
+  test('a client that sends too fast is throttled, and no other client is', async () => {
+    const { scene, bob } = await annAndBob();
+    const greedy = scene.hosted('greedy');
+    await scene.does(greedy.session, join('other'));
+    for (let count = 0; count <= defaultLimits().balancer.framesAtOnce; count += 1) greedy.session.typing('x', true);
+    await scene.does(bob.session, say('dev', 'calm'));
+    expect(greedy.session.problem.code).toBe('too-fast');
+    expect(typesOf(bob.events)).toEqual(['sent', 'message']);
+  });
+
+  test('a gateway refuses more clients than limits.clients', async () => {
+    const limits = defaultLimits();
+    const scene = new Scene({ ...limits, balancer: { ...limits.balancer, clients: 2 } });
+    const opened = await scene.settled(Promise.all(['a', 'b', 'c'].map((nick) => scene.hosted(nick).session.opened)));
+    expect(typesOf(opened ?? [])).toEqual(['welcome', 'welcome', 'error']);
+  });
+});
+
+describe('a gateway that stops', () => {
+  test.each([
+    ['with one entry', defaultLimits().chat.roundWork, 1],
+    ['with several entries if one would exceed the work of a round', 2048, 3],
+  ])('ends its anonymous users %s, and leaves members online', async (_, roundWork, entries) => {
+    const limits = defaultLimits();
+    const { scene, ann } = await annAndBob({ ...limits, chat: { ...limits.chat, roundWork } });
+    const crowd = Array.from({ length: 50 }, (_, at) => scene.hosted(`u${at}`, { visit: 'passer-by' }));
+    await scene.settled(Promise.all(crowd.map(({ session }) => session.post(join('dev')))));
+    await scene.pass(5000);
+    expect(await scene.entriesOf(() => void scene.upstream.stop(), 5000)).toEqual(Array(entries).fill('group'));
+    const members = await scene.settled(ann.query('names', { room: 'dev' }));
+    expect(members).toMatchObject(['ann', 'bob'].map((name) => ({ name, online: true })));
+  });
+
+  test('leaves no session behind once its user has logged in again', async () => {
+    const { scene, ann } = await annAndBob();
+    await scene.settled(scene.upstream.stop().then(() => true));
+    const again = scene.hosted('bob', { signer: person(1) }, new VirtualGateway(scene.cluster, 'next'));
+    await scene.settled(again.session.opened);
+    await scene.settled(again.session.close().then(() => true));
+    await scene.pass(100);
+    expect(await scene.settled(ann.query('whois', { nick: 'bob' }))).toMatchObject([{ online: false }]);
+  });
+});
