@@ -10,7 +10,7 @@ import type { Plan } from './plan';
 /** The first admin (first-admin.ts), its private room, and the members whom it makes admins. */
 export const FIRST_ADMIN = { nick: 'warden', number: 9100 };
 /** The number of the gateways' key. */
-export const GATEWAY = 9200;
+export const GATEWAY = 8900;
 export const PRIVATE_ROOM = 'vault';
 export const ADMINS = ['c1', 'c2'];
 /**

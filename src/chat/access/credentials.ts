@@ -24,6 +24,7 @@ export type Identity =
 
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
+  if (isGateway(state, open) && !open.isRelayed) return { kind: 'reader' };
   const owner = state.people.get(state.personOf(open.key));
   // No code brings a revoked key back.
   if (owner && !hasDevice(owner, open.key))
@@ -80,7 +81,6 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 function refuseUnknownDevice(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (open.isRelayed && !state.isFirstAdmin(open.key)) return refuse('not-invited');
-  if (isGateway(state, open)) return undefined;
   if (!isAnonymous(open))
     return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : refuse('not-invited');
   if (mayStay(access, { role: 'anonymous', cameAs: cameAs(open) })) return undefined;
