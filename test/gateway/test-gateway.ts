@@ -115,7 +115,7 @@ export class TestGateway {
       const from = lines.length;
       send(...sent, `PING t${from}.`);
       await until('an answer', () =>
-        lines.slice(from).some((line) => line.includes(`t${from}.`) || line === '*closed'),
+        lines.slice(from).some((line) => line.endsWith(` PONG gateway t${from}.`) || line === '*closed'),
       );
       return lines.slice(from).filter((line) => !/ P[IO]NG /.test(line));
     };
