@@ -10,6 +10,8 @@ import { type ConnectionState, type OnConnectionChange, TransportError } from '.
 const REBIND_MS = 5;
 /** The maximum number of bind retries. After that, another process must have taken the port. */
 const MAX_REBINDS = 1000;
+/** ZeroMQ reports a failed bind to the socket's monitor, which sometimes overwrites the real error code with this one. */
+const REASON_LOST = 'EAGAIN';
 
 /**
  * A socket's binding to its address.
@@ -28,13 +30,14 @@ export class Binding {
   ) {}
 
   /** @throws TransportError after closing the socket */
-  async bind(): Promise<void> {
+  async bind(tries = MAX_REBINDS): Promise<void> {
     try {
       const local = localAddress(this.address);
       // With IPv6, `*` stands for both families. ZeroMQ falls back to IPv4 on a host without IPv6.
       this.socket.ipv6 = isIpv6(local) || local.startsWith('tcp://*:');
       await this.socket.bind(local);
     } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code === REASON_LOST && tries > 0) return this.bind(tries - 1);
       this.socket.close();
       throw addressError(this.address, cause);
     }
@@ -57,7 +60,8 @@ export class Binding {
       this.socket.bindSync(localAddress(this.address));
       this.onBound();
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE' || tries === 0) throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      if ((code !== 'EADDRINUSE' && code !== REASON_LOST) || tries === 0) throw error;
       setTimeout(() => this.bindAgain(tries - 1), REBIND_MS);
     }
   }
