@@ -45,13 +45,13 @@ const withoutUnused = {
 
 /** A call that builds a schema. It has no side effects, so the schemas that only servers use can be left out. */
 const SCHEMA_CALL =
-  /(?<=[=:,] |\()(flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault)\(/g;
+  /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault)\(/g;
 
 /** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
-    build.onLoad({ filter: /src\/(chat|client\/commands)\/[\w/-]+\.ts$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /src\/(chat|client\/commands|protocol\/wire)\/[\w/-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
@@ -133,7 +133,7 @@ async function buildWebApp(outdir) {
     format: 'esm',
     splitting: true,
     loader: { '.html': 'copy', '.svg': 'copy', '.png': 'copy', '.json': 'copy' },
-    plugins: [withoutNode, withoutUnused, withoutRules, withoutGatewayMessages, oneFirstPart],
+    plugins: [withoutNode, withoutUnused, withoutGatewayMessages, withoutRules, oneFirstPart],
     // With this hint, Chromium compiles everything on another thread while it loads.
     banner: { js: '//# allFunctionsCalledOnLoad' },
     outdir,

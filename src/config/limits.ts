@@ -42,7 +42,7 @@ export const LIMIT_SETTINGS = {
   fileQuotaPerPerson: [...CHAT_BOUNDS.fileQuotaPerPerson, FIRST_LIMITS.fileQuotaPerPerson],
   /** The file storage quota of the whole cluster, in bytes. Every server stores every file. */
   fileQuota: [...CHAT_BOUNDS.fileQuota, FIRST_LIMITS.fileQuota],
-  /** The maximum number of clients per balancer. One balancer must be able to take all clients if the others fail. */
+  /** The maximum number of clients per balancer, and per gateway. One balancer must be able to take all clients if the others fail. */
   clients: [1, 200_000, 20_000],
   /** The maximum number of rooms and direct conversations. One person may create at most 2% of this number. */
   rooms: [1000, 10_000_000, FIRST_LIMITS.rooms],

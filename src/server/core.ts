@@ -8,10 +8,10 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
+import { isGatewaySession } from '../chat/access/credentials';
 import type { Entry } from '../chat/commands';
 import { Alerts, LastBackup } from '../chat/features/alerts';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
-import { maySend } from '../chat/features/push';
 import { Files } from '../chat/features/uploads';
 import type { Tip } from '../chat/log/epochs';
 import { ChatMachine } from '../chat/machine';
@@ -506,7 +506,7 @@ export class ServerCore {
     const payerOfSession = (id: string) => {
       const { chat } = this.context;
       const person = chat.sessions.get(id)?.person ?? '';
-      return isExempt(chat, person) || maySend(chat, id) ? undefined : payerOf(chat, person);
+      return isExempt(chat, person) || isGatewaySession(chat, id) ? undefined : payerOf(chat, person);
     };
     return new RateLimiter(this.options.limits.server, payerOfSession, (session) => this.requests.sendSlowed(session));
   }

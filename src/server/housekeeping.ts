@@ -4,8 +4,8 @@
  */
 
 import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access/access';
+import { isGatewaySession } from '../chat/access/credentials';
 import { signInRules } from '../chat/access/identity-state';
-import { maySend } from '../chat/features/push';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log/log-id';
 import { serverOf } from '../chat/sessions/sessions';
@@ -106,7 +106,7 @@ export class Housekeeping {
     // A client that disconnects before its session is open has probably timed out, and is trying another balancer.
     const isExpectedBack = !hasLeft || client.opening !== undefined;
     // Another gateway can send push notifications only once this one's session is offline.
-    if (isExpectedBack && !maySend(this.context.chat, client.session)) return;
+    if (isExpectedBack && !isGatewaySession(this.context.chat, client.session)) return;
     const dueMs = this.context.nowMs() + this.context.options.limits.server.unassignGraceMs;
     this.disconnected.set(client.openId, { session: client.session, dueMs });
   }

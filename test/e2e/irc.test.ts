@@ -158,6 +158,13 @@ test('a client that posts without logging in is listed as anonymous', async () =
   });
 });
 
+test('a gateway with another secret says that its key is refused, and exits with 78', async () => {
+  await cluster.startGateway();
+  const secret = path.join(cluster.folder, 'other.secret');
+  const { status, stderr } = await synod(['gateway', '--config', cluster.config, '--port', '0', '--secret', secret]);
+  expect([status, stderr]).toEqual([78, expect.stringMatching(/refuse this gateway's key; .*people\.gatewayKey to /)]);
+});
+
 test('a web page cannot talk through the IRC port', async () => {
   const port = await cluster.startGateway();
   const page = new IrcClient('page', ['POST / HTTP/1.1', 'Host: 127.0.0.1']);

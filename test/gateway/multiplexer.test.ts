@@ -136,23 +136,13 @@ test('each session is replayed only what it may read, without deleted texts, and
   expect(typesOf(bob.events)).not.toContain('welcome');
 });
 
-test('after a gap that is too long to replay, each session opens again and catches up by itself', async () => {
+test('after a gap that is too long to replay, each session catches up by itself, and is not opened again', async () => {
   const limits = defaultLimits();
   const { scene, ann, bob } = await annAndBob({ ...limits, server: { ...limits.server, pageEvents: 2 } });
   const texts = Array.from({ length: 80 }, (_, at) => `line ${at}`);
   await scene.whileDeaf(() => scene.does(ann, ...texts.map((text) => say('dev', text))));
-  expect(typesOf(bob.events)).toContain('welcome');
+  expect(typesOf(bob.events)).not.toContain('welcome');
   expect([bob.texts(), bob.presence()]).toEqual([texts, []]);
-});
-
-test('a gap with many rounds in many rooms is still replayed', async () => {
-  const { scene, ann, bob } = await annAndBob();
-  await scene.whileDeaf(async () => {
-    await scene.does(ann, ...Array.from({ length: 70 }, (_, at) => join(`room${at}`)));
-    for (let count = 0; count < 100; count += 1) await scene.does(ann, say('dev', 'more'));
-    await scene.does(ann, ...Array.from({ length: 70 }, (_, at) => say(`room${at}`, 'last')));
-  });
-  expect([bob.texts().length, typesOf(bob.events).includes('welcome')]).toEqual([100, false]);
 });
 
 test('subscriptions report the changes during a move and those after it', async () => {
@@ -294,6 +284,16 @@ describe('a gateway that stops', () => {
     expect(await scene.entriesOf(() => void scene.upstream.stop(), 5000)).toEqual(Array(entries).fill('group'));
     const members = await scene.settled(ann.query('names', { room: 'dev' }));
     expect(members).toMatchObject(['ann', 'bob'].map((name) => ({ name, online: true })));
+  });
+
+  test('during a move still ends its anonymous users', async () => {
+    const { scene, ann } = await annAndBob();
+    await scene.does(scene.hosted('cy', { visit: 'passer-by' }).session, join('dev'));
+    scene.killItsServer();
+    await scene.until(() => scene.upstream.server === 0);
+    await scene.settled(scene.upstream.stop().then(() => true));
+    await scene.pass(1000);
+    expect(await scene.settled(ann.query('names', { room: 'dev' }))).toHaveLength(2);
   });
 
   test('leaves no session behind once its user has logged in again', async () => {

@@ -451,9 +451,9 @@ export const mutants: readonly Mutant[] = [
     to: 'false',
   }),
   mutant('a-gateway-resumes-after-a-rollback', {
-    path: 'src/server/clients/replay.ts',
-    from: '!cursor || !chat.epochs.has(seen, chat.position)',
-    to: '!cursor',
+    path: 'src/server/clients/gateways.ts',
+    from: 'chat.epochs.has(seen, chat.position)',
+    to: 'true',
   }),
   mutant('a-gateway-resumes-the-sessions-of-others', {
     path: 'src/chat/sessions/sessions.ts',
@@ -462,8 +462,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-resumed-session-gets-no-events', {
     path: 'src/server/clients/gateways.ts',
-    from: 'client.live = !chat.isWebhook(session.person);',
-    to: '',
+    from: 'client.live = !chat.isWebhook(client.person);',
+    to: ';',
   }),
   // These mutants are real bugs that the simulator found.
   mutant('takes-an-overtaken-page-for-the-present', {

@@ -17,7 +17,7 @@ export const AccessRules = record({
   unlimited: listOf(PersonKey, MAX_KEYS),
   /** Whether anonymous users are allowed. */
   anonymousUsers: flag,
-  /** The key with which gateways prove that they may send push notifications. It belongs to no person. */
+  /** The key with which gateways prove that they may host sessions, send pushes and vouch for sign-ins. It belongs to no person. */
   gatewayKey: optional(PersonKey),
   /** The host name in the chat's URL. Passkeys that were created under another name do not work there. */
   webHost: optional(textTo(MAX_HOST_UNITS)),

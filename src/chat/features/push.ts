@@ -3,7 +3,9 @@
  * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
  * notify whom is computed outside the state machine (server/push).
  */
+
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed } from '../../lib/schema';
+import { isGatewaySession } from '../access/credentials';
 import type { Application } from '../application';
 import { command, feature, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
@@ -233,22 +235,17 @@ export function isSenderCommand(command: { readonly type: string }): command is 
   return command.type === 'send-pushes' || command.type === 'add-notification' || command.type === 'pushed';
 }
 
-/** Whether the session belongs to a gateway that has proved that it may send pushes. */
-export function maySend({ sessions, people, access }: ChatState, id: SessionId): boolean {
-  const session = sessions.get(id);
-  return session !== undefined && session.device === access.gatewayKey && !people.has(session.person);
-}
-
 /** The session of the gateway that currently sends pushes; '' if there is none, or if it is offline. */
 export function presentSender(state: ChatState): SessionId {
   const { session } = state.table(PushSender).of();
-  return state.sessions.get(session)?.online && maySend(state, session) ? session : '';
+  return state.sessions.get(session)?.online && isGatewaySession(state, session) ? session : '';
 }
 
 export function applySenderCommand(application: Application, session: SessionId, command: SenderCommand): Result {
   const { state, work, time } = application;
   const pushes = state.table(Pushes);
-  const sender = presentSender(state) || (command.type === 'send-pushes' && maySend(state, session) && session);
+  const sender =
+    presentSender(state) || (command.type === 'send-pushes' && isGatewaySession(state, session) && session);
   if (sender !== session) return refuse('not-push-sender');
   if (command.type === 'send-pushes') {
     const before = state.table(PushSender).of();

@@ -253,7 +253,7 @@ class Part {
   private onReport({ isReady, isServerReady }: Report): void {
     this.isReady = isReady;
     // While the gateways' key is being replaced, a gateway exits because the servers refuse it. That must not stop this host's server.
-    if (this.name === GATEWAY) this.process.isFirstStart = false;
+    if (this.name === GATEWAY) this.process.isStartErrorFinal = false;
     // Start hang detection only once the child has been ready: a server that replays a long journal would look hung.
     if (isReady || isServerReady || this.silentPolls !== undefined) this.silentPolls = 0;
   }

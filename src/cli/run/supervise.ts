@@ -102,7 +102,7 @@ export class Supervised {
   private kill: NodeJS.Timeout | undefined;
   /** What to do when the current process exits: restart with backoff (`run`), restart at once (`replace`), or nothing (`stop`). */
   private onNextExit: 'run' | 'replace' | 'stop' = 'run';
-  isFirstStart = true;
+  isStartErrorFinal = true;
 
   /** @param part the component name in the supervisor's log lines */
   constructor(
@@ -162,9 +162,9 @@ export class Supervised {
     this.child = undefined;
     const status = signal ? signalStatus(signal) : (code ?? EXIT.failure);
     // A configuration error is fatal only at the first start. Later, somebody is probably editing the file, so keep restarting.
-    const atFirst = this.isFirstStart ? [EXIT.config, ...(this.options.finalAtFirst ?? [])] : [];
+    const atFirst = this.isStartErrorFinal ? [EXIT.config, ...(this.options.finalAtFirst ?? [])] : [];
     if (this.onNextExit === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.end.resolve(status);
-    this.isFirstStart = false;
+    this.isStartErrorFinal = false;
     if (this.onNextExit === 'replace') {
       this.onNextExit = 'run';
       return this.start();

@@ -101,7 +101,7 @@ export class WebConnection implements Handler {
     this.output.onLineDone();
     this.silentTicks = 0;
     if (this.isAdmitted && !this.output.isFull) this.lastActiveMs = this.gateway.machine.clock.monotonicMs();
-    if (line !== 'pong') this.toBalancer(line);
+    if (line !== 'pong') this.toCluster(line);
   }
 
   /** Answers as a balancer would, but with the state of this gateway, and without figures, as the client may be a stranger. */
@@ -113,7 +113,7 @@ export class WebConnection implements Handler {
     if (!this.output.isFull) this.output.send(lineOf({ type: 'info', info }));
   }
 
-  private toBalancer(line: string): void {
+  private toCluster(line: string): void {
     const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
     const frame = route && decodeClient(route);
     if (!frame || frame.type === 'bye' || !payload || payload.length > this.gateway.frameBytes) return this.onClose();
@@ -172,7 +172,7 @@ export class WebConnection implements Handler {
   tick(): void {
     const { throttledLine } = this;
     this.throttledLine = undefined;
-    if (throttledLine) this.toBalancer(throttledLine);
+    if (throttledLine) this.toCluster(throttledLine);
     this.silentTicks += 1;
     this.problemTicks = this.gateway.view.problem() === '' ? 0 : this.problemTicks + 1;
     // A web app that only listens sends no probes, and must still look for another gateway if a problem lasts.

@@ -15,6 +15,7 @@ export class Presence {
   readonly monitored = new Map<string, string>();
   /** The monitored nicks that have been reported to the client as online. */
   private readonly online = new Set<string>();
+  private refreshes = 0;
   /** The nick and text of the last AWAY sent to the client, to suppress duplicates. */
   private lastAway = '';
   /** The names last sent with SETNAME, by the person's number, to suppress duplicates. */
@@ -29,10 +30,13 @@ export class Presence {
     this.connection.session.watch([...this.monitored.values()]);
   }
 
-  /** Reports the changes that happened while no server had the MONITOR list. */
+  /** Reports the changes that happened while no server had the MONITOR list. A later call ends an earlier one. */
   async refreshMonitored(): Promise<void> {
+    const refresh = ++this.refreshes;
     for (const [key, nick] of this.monitored) {
-      const [found] = (await this.connection.session.query('whois', { nick })) ?? [];
+      const answer = await this.connection.session.sendQuery({ type: 'query', what: 'whois', args: { nick } });
+      if (refresh !== this.refreshes || (answer.type === 'error' && answer.code !== 'not-found')) return;
+      const [found] = answer.type === 'answer' && answer.what === 'whois' ? answer.rows : [];
       if (!found?.online) this.reportOffline(nick);
       else if (this.monitored.has(key) && !this.online.has(key)) this.reportOnline({ nick, author: found.person });
     }

@@ -24,6 +24,8 @@ export class Channel {
   number = 0;
   /** The sequence number of the last payload for the client. */
   sent = 0;
+  /** Whether the client has missed events. Its next payload skips a sequence number, which makes it read them. */
+  hasGap = false;
   private readonly rate: TokenBucket;
   private readonly throttleNotices = new Throttle(1000);
   /** The messages queued while the client is not reading; undefined while it is reading. */
@@ -54,7 +56,8 @@ export class Channel {
   }
 
   deliver(payload: Uint8Array): void {
-    this.sent = (this.sent + 1) >>> 0;
+    this.sent = (this.sent + (this.hasGap ? 2 : 1)) >>> 0;
+    this.hasGap = false;
     this.send({ type: 'data', assignment: this.number, number: this.sent }, payload);
   }
 

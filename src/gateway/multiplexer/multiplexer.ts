@@ -12,7 +12,7 @@ import type { ToGateway } from '../../protocol/wire/relay';
 import { Channel } from './channel';
 import { Upstream, type UpstreamOptions } from './upstream';
 
-/** The rate at which clients are told of a move. Each may then renew its subscriptions, or open its session again. */
+/** The rate at which clients are told of a move. Each may then renew its subscriptions, and read what was not replayed. */
 const NOTICES_AT_ONCE = 50;
 const NOTICE_INTERVAL_MS = 25;
 
@@ -99,6 +99,7 @@ export class Multiplexer implements SharedConnection {
   private forget(channel: Channel): void {
     this.byNumber.delete(channel.number);
     channel.number = 0;
+    channel.hasGap = false;
   }
 
   /** Without a server nothing is kept, because the next one lists the channels that it has. */
@@ -126,16 +127,19 @@ export class Multiplexer implements SharedConnection {
       case 'refund':
         return this.byNumber.get(item.channel)?.refund(item.bytes);
       case 'attached':
-        return this.onAttached(new Set(item.channels));
+        return this.onAttached(new Set(item.channels), item.isReplayed);
     }
   }
 
-  private onAttached(resumed: ReadonlySet<number>): void {
+  private onAttached(resumed: ReadonlySet<number>, isReplayed: boolean): void {
     this.outageNotice = undefined;
     // Those who have sent something last are told first, because their requests may have been lost.
     const channels = [...this.unnotified, ...this.byNumber.values()];
     this.unnotified = new Set(channels.sort((a, b) => b.lastRequestMs - a.lastRequestMs));
-    for (const channel of channels) if (!resumed.has(channel.number)) this.forget(channel);
+    for (const channel of channels) {
+      if (resumed.has(channel.number)) channel.hasGap ||= !isReplayed;
+      else this.forget(channel);
+    }
     for (const number of resumed) if (!this.byNumber.has(number)) this.reportGone(number);
     this.noticeAlarm.fire();
     this.nextAttach.resolve();
@@ -143,13 +147,15 @@ export class Multiplexer implements SharedConnection {
   }
 
   private notifyNext(): void {
-    const { server, lastOutage } = this.upstream;
+    const { server, lastOutage, hasMajority, codec } = this.upstream;
     if (server === 0) return;
-    let left = NOTICES_AT_ONCE;
+    // A client takes `moved` to mean that the cluster works again.
+    let left = hasMajority ? NOTICES_AT_ONCE : 0;
     for (const channel of this.unnotified) {
       if (left === 0) return this.noticeAlarm.within(NOTICE_INTERVAL_MS);
       left -= 1;
       this.unnotified.delete(channel);
+      if (channel.hasGap) channel.deliver(codec.encodeMessage({ type: 'alive' }));
       channel.send(channel.number === 0 ? { type: 'unknown' } : { type: 'moved', server, ...lastOutage });
     }
   }

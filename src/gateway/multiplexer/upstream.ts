@@ -35,7 +35,7 @@ export const AS_GATEWAY = { nick: '', device: 'gateway', history: 0, visit: 'rea
 /** The size of a batch of requests. It is below the balancer's maximum frame size. */
 const BATCH_BYTES = 64 * 1024;
 /** Clients are told of an outage only if it lasts longer than an election and a move take. */
-export const OUTAGE_NOTICE_MS = 2000;
+const OUTAGE_NOTICE_MS = 2000;
 const UNREACHABLE = 'this gateway cannot reach the cluster; your messages will be sent when it can';
 /** After this many unanswered `attach` requests the gateway gives up its cursor, because the replay itself may be the obstacle. */
 const MAX_ATTACHES = 4;
@@ -67,7 +67,7 @@ export class Upstream {
   private session: ClientSession;
   private sessionId = '';
   private readonly dealer: BalancerConnection;
-  private readonly codec: ClientCodec;
+  readonly codec: ClientCodec;
   private readonly alarm: Alarm;
   private readonly outageAlarm: Alarm;
   private readonly attachRetry: Retry;
@@ -85,6 +85,7 @@ export class Upstream {
   /** When a client last got something, and until when a client's stall counts. */
   private lastItemMs = 0;
   private stalledUntilMs = 0;
+  private isOutageReported = false;
   /** Set once the gateway is stopping. */
   private onStopped: (() => void) | undefined;
 
@@ -108,10 +109,14 @@ export class Upstream {
     this.perform(this.session.start(this.nowMs));
   }
 
+  get hasMajority(): boolean {
+    return this.status.state !== 'no-majority';
+  }
+
   /** Why the cluster does not answer through this gateway; '' if it does. */
   get problem(): string {
     if (this.server === 0 && this.status.state === 'connecting') return 'no balancer';
-    if (this.server === 0 || this.status.state === 'no-majority') return 'no server';
+    if (this.server === 0 || !this.hasMajority) return 'no server';
     return this.nowMs < this.stalledUntilMs ? 'nothing is confirmed' : '';
   }
 
@@ -136,7 +141,7 @@ export class Upstream {
   async stop(): Promise<void> {
     const stopped = deferred();
     this.onStopped = stopped.resolve;
-    if (this.problem === '') {
+    if (this.sessionId !== '' && !this.isOutageReported) {
       this.postStop();
       await stopped.promise;
     }
@@ -189,6 +194,8 @@ export class Upstream {
   }
 
   private reportOutage(): void {
+    this.isOutageReported = true;
+    this.onStopped?.();
     const reason = ['waiting', 'no-majority'].includes(this.status.state) ? this.status.reason : UNREACHABLE;
     this.listener.onOutage(this.codec.encodeMessage({ type: 'state', majority: false, reason }));
   }
@@ -202,11 +209,12 @@ export class Upstream {
     const ahead = (frame.number - this.received) | 0;
     if (frame.assignment !== this.assignment || ahead <= 0) return;
     const message = this.codec.decodeMessage(payload);
+    // Something was lost. `unknown` makes the session ask for a new assignment.
     if (ahead > 1 || 'bad' in message)
       return this.perform(this.session.onFrame({ type: 'unknown' }, undefined, this.nowMs));
     this.received = frame.number;
     this.perform(this.session.onFrame(frame, message, this.nowMs));
-    if (message.type === 'relay' && !this.onStopped) this.onRelay(message);
+    if (message.type === 'relay') this.onRelay(message);
   }
 
   private onRelay({ items, cursor, epoch, more }: RelayMessage): void {
@@ -215,7 +223,8 @@ export class Upstream {
     if (items.length > 0) [this.lastItemMs, this.stalledUntilMs] = [this.nowMs, 0];
     for (const item of items) {
       if (item.type === 'attached') this.onAttached();
-      this.listener.onItem(item);
+      // The sessions that `stop-gateway` ends must not learn of it, or they would open new ones.
+      if (!this.onStopped) this.listener.onItem(item);
     }
     if (!more && this.server !== 0) this.cursor = cursor;
   }
@@ -223,6 +232,7 @@ export class Upstream {
   private onAttached(): void {
     this.server = this.session.server;
     this.attaches = this.refusals = 0;
+    this.isOutageReported = false;
     this.attachRetry.disarm();
     this.outageAlarm.clear();
   }
@@ -232,6 +242,7 @@ export class Upstream {
     for (const effect of effects) {
       if (effect.type === 'stall') this.dealer.onStall?.();
       if (effect.type !== 'send') continue;
+      // The session is being opened anew, so the server has dropped the channels.
       if (effect.request?.type === 'greet') this.detach();
       this.sendFrame(effect.frame, effect.request);
     }
@@ -252,6 +263,7 @@ export class Upstream {
       case 'outage':
         this.lastOutage = { reason: event.reason === 'too-slow' ? 'moved' : event.reason, afterMs: event.afterMs };
         return;
+      // The session's only command is `stop-gateway`.
       case 'ack':
         this.perform(this.session.giveUp(this.nowMs));
         return this.onStopped?.();

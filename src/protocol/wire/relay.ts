@@ -11,7 +11,7 @@ const Cursor = record({ position: count, presenceRound: count });
 export type Cursor = Of<typeof Cursor>;
 
 /**
- * Asks the server to serve the gateway's channels. With a cursor, the server resumes the sessions that the gateway hosts. `position`
+ * Asks the server to serve the gateway's channels, to resume its sessions, and to replay what follows the cursor. `position`
  * and `epoch` are the latest that the gateway has seen, and reveal a rollback of the log.
  */
 export const AttachRequest = typed('attach', { cursor: optional(Cursor), position: count, epoch: Name });
@@ -32,8 +32,8 @@ const ToGateway = union(
   typed('unassign', { channel: count }),
   /** As the frame of this name (frames.ts). */
   typed('refund', { channel: count, bytes: count }),
-  /** Ends the response to `attach`: these channels continue, and have been sent what they missed. All others have ended. */
-  typed('attached', { channels: listOf(count) }),
+  /** Ends the response to `attach`: only these channels continue. Unless `isReplayed`, each must read what it has missed. */
+  typed('attached', { channels: listOf(count), isReplayed: flag }),
 );
 export type ToGateway = Of<typeof ToGateway>;
 

@@ -29,7 +29,7 @@ export interface AttachedGateway {
   readonly channels: Map<number, AssignedClient>;
   readonly outbox: ToGateway[];
   /** The resumed clients that do not have their standard subscriptions yet. */
-  unsubscribed: AssignedClient[];
+  toSubscribe: AssignedClient[];
 }
 
 export interface AssignedClient {

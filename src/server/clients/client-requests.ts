@@ -3,10 +3,10 @@
  * Requests arrive decoded and well-formed. This file checks whether they are allowed.
  */
 
+import { isGatewaySession } from '../../chat/access/credentials';
 import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/access/visibility';
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
 import { ownRoomFormerlyNamed } from '../../chat/features/membership';
-import { maySend } from '../../chat/features/push';
 import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { type EventRun, runOf } from '../../chat/messages/events';
@@ -148,7 +148,7 @@ export class ClientRequests {
     if (request.type !== 'read' && request.type !== 'chunk' && this.context.chat.isWebhook(client.person)) {
       return this.sendError(client, id, 'not-allowed', 'a webhook can only post, not read');
     }
-    const isGateway = maySend(this.context.chat, client.session);
+    const isGateway = isGatewaySession(this.context.chat, client.session);
     if (request.type === 'attach' || request.type === 'relay') {
       if (!isGateway || client.via)
         return this.sendError(client, id, 'not-allowed', 'only a gateway may host sessions');
@@ -213,7 +213,7 @@ export class ClientRequests {
     if ('bad' in group) return this.sendError(client, 0, 'bad-request', group.bad);
     const { session, firstSeq, commands } = group;
     const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
-    // The session may have been resumed with its gateway after a rollback that took no event. Opening it again detects that.
+    // The session may have been resumed with its gateway after a rollback that lost commands but no events. An `open` detects that.
     if (client.via && group.settled > (this.context.chat.sessions.get(session)?.lastSeq ?? 0))
       return this.context.unassign(client.assignment);
     if (session !== client.session) return refuse('bad-session', 'the submitted commands belong to another session');
@@ -260,9 +260,9 @@ export class ClientRequests {
   }
 
   private onAttach(client: AssignedClient, request: RequestOf<'attach'>, done: Done): void {
-    const reading = () => readAfterCursor(this.context, request);
+    const reading = () => readAfterCursor(this.context, request.cursor);
     this.read(client, 0, done, reading, (missed) => {
-      this.gateways.attach(client, request.cursor, missed && this.shown(missed));
+      this.gateways.attach(client, request, missed && this.shown(missed));
       return 0;
     });
   }

@@ -10,7 +10,7 @@ import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
 import { type ClientCodec, createClientCodec, type ServerMessage } from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
-import { bytesOfItem, type Cursor, type FromGateway } from '../../protocol/wire/relay';
+import { type AttachRequest, bytesOfItem, type FromGateway } from '../../protocol/wire/relay';
 import type { ServerContext } from '../context';
 import type { Housekeeping } from '../housekeeping';
 import { type AssignedClient, type AttachedGateway, address } from './assigned';
@@ -40,18 +40,22 @@ export class Gateways {
     this.codec = createClientCodec(context.options.cluster);
   }
 
-  /** @param missed all events after the cursor. Without them, each hosted session must be opened again and catch up by itself */
-  attach(own: AssignedClient, cursor?: Cursor, missed?: readonly EventRun[]): void {
-    this.detach(own);
-    const gateway: AttachedGateway = { session: own.session, channels: new Map(), outbox: [], unsubscribed: [] };
+  /** @param missed all events after the cursor. Without them, each hosted session must catch up by itself */
+  attach(own: AssignedClient, { cursor, ...seen }: AttachRequest, missed: readonly EventRun[] | undefined): void {
+    const { chat } = this.context;
+    const known = this.attached.get(own);
+    // The request was repeated. The heartbeat's sequence number tells the gateway if the first response was lost.
+    if (known) return this.heartbeat(own, known);
+    const gateway: AttachedGateway = { session: own.session, channels: new Map(), outbox: [], toSubscribe: [] };
     this.attached.set(own, gateway);
-    if (cursor && missed) {
-      const resumed = this.resumeSessions(gateway);
-      if (!replayTo(this.context, resumed, cursor.position, missed)) return this.attach(own);
+    const resumed = chat.epochs.has(seen, chat.position) ? this.resumeSessions(gateway) : [];
+    const isReplayed = !!cursor && !!missed && replayTo(this.context, resumed, cursor.position, missed);
+    if (isReplayed) {
+      for (const client of resumed) client.live = !chat.isWebhook(client.person);
       this.presence.repeat(cursor.presenceRound, gateway);
-      gateway.unsubscribed = resumed;
     }
-    gateway.outbox.push({ type: 'attached', channels: [...gateway.channels.keys()] });
+    gateway.toSubscribe = resumed;
+    gateway.outbox.push({ type: 'attached', channels: [...gateway.channels.keys()], isReplayed });
     this.heartbeat(own, gateway);
   }
 
@@ -104,8 +108,8 @@ export class Gateways {
   }
 
   tick(): void {
-    for (const { unsubscribed } of this.attached.values())
-      for (const client of unsubscribed.splice(-SUBSCRIBED_PER_TICK))
+    for (const { toSubscribe } of this.attached.values())
+      for (const client of toSubscribe.splice(-SUBSCRIBED_PER_TICK))
         if (client.person !== '') this.sync.subscribe(client, [...OWN_SETTINGS, BRANDING]);
   }
 
@@ -142,7 +146,6 @@ export class Gateways {
       clients.open(client, session.person);
       client.device = session.device;
       client.openId = session.assignment;
-      client.live = !chat.isWebhook(session.person);
       return client;
     });
   }

@@ -44,6 +44,7 @@ export class PresenceUpdates {
   onApplied({ changed, round, erasure }: Applied): void {
     const { chat } = this.context;
     const { position } = chat;
+    // A change holds a former nick, which may be that of an erased person.
     if (erasure) this.recent.clear();
     for (const [key, nick] of changed)
       this.changed.set(key, { key, before: this.changed.get(key)?.before ?? nick, position, round });

@@ -9,7 +9,7 @@ import { isConversation } from '../../chat/names';
 import { hasNotified } from '../../chat/notifications/notified';
 import { reasonFor } from '../../chat/notifications/notify';
 import { pushTo } from '../../lib/multimap';
-import type { AttachRequest } from '../../protocol/wire/relay';
+import type { Cursor } from '../../protocol/wire/relay';
 import { readMissed } from '../../store/history/reading';
 import type { Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
@@ -21,12 +21,12 @@ const MAX_PAGES = 32;
 const MAX_BYTES = 4 * 1024 * 1024;
 const MAX_DELIVERIES = 1_000_000;
 
-/** Reads all events after the cursor, one run each. @returns undefined if they are too many, or the log was rolled back */
+/** Reads all events after the cursor, one run each. @returns undefined if they are too many */
 export function* readAfterCursor(
   { chat, history, options }: ServerContext,
-  { cursor, ...seen }: AttachRequest,
+  cursor: Cursor | undefined,
 ): Work<readonly EventRun[] | undefined> {
-  if (!cursor || !chat.epochs.has(seen, chat.position)) return undefined;
+  if (!cursor) return undefined;
   const size = { events: options.limits.server.pageEvents, bytes: options.limits.server.pageBytes };
   const runs: EventRun[] = [];
   let [after, bytes] = [cursor.position, 0];

@@ -1,5 +1,5 @@
 /** What an IRC client gets when rooms and people change. */
-import { register, runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
+import { register, runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 async function logIn(gateway: TestGateway, name: string, password: string) {
   const client = gateway.client();
@@ -126,3 +126,22 @@ test('a room that reuses a name does not show who set the topic of the earlier r
       expect((await bob.does(...enter('bob'))).join()).not.toContain(' 333 ');
     }),
   ));
+
+test('MONITOR reports somebody who came online while the gateway was cut off, and their later departure', () =>
+  withGateway(async (gateway, enter) => {
+    const ann = gateway.client();
+    await ann.does(...enter('ann'), `MONITOR + nobody,bob${runs}`);
+    gateway.setCut(true);
+    const other = new TestGateway();
+    try {
+      const bob = other.client();
+      await bob.does(...enter('bob').slice(0, 2));
+      gateway.setCut(false);
+      await ann.gets(` 730 ann${runs} :bob${runs}!`);
+      ann.lines.length = 0;
+      bob.send('QUIT');
+      await ann.gets(` 731 ann${runs} :bob${runs}`);
+    } finally {
+      await other.stop();
+    }
+  }));
