@@ -40,7 +40,10 @@ export class Delivery {
     for (const room of channels) connection.enterRoom(room, connection.session.state.time, false);
     for (const room of channels) await showRoom(connection, room);
     if (this.held.size > 0) await this.flushReadMarkers();
-    for (const [room, events] of this.held) await this.replay(room, events);
+    const markers = this.held.size > 0 ? await connection.session.query('markers') : [];
+    // Joining a room sets a read marker, so without a marker every message is unread.
+    for (const [room, events] of this.held)
+      await this.replay(room, markers?.find((marker) => marker.room === room)?.index ?? 0, events);
     if (unread.length >= MAX_WELCOME_CONVERSATIONS && !connection.capabilities.has('draft/chathistory'))
       connection.notice(`these were your newest ${unread.length} unread conversations; reconnect for any others`);
   }
@@ -55,11 +58,11 @@ export class Delivery {
   }
 
   /** Sends the messages that the client missed in a room, and then the live events that were held back meanwhile. */
-  private async replay(room: string, held: readonly LoggedEvent[]): Promise<void> {
+  private async replay(room: string, read: number, held: readonly LoggedEvent[]): Promise<void> {
     const { connection } = this;
     const { session, cache, me } = connection;
     if (isGroup(room)) await connection.openChannel(room);
-    const { events, more } = await readMissed(session, room, cache.lastChange(me, room));
+    const { events, more } = await readMissed(session, room, read, cache.lastChange(me, room));
     if (more) connection.notice(`you missed more in ${targetOf(room)}: run synod history to read the earlier messages`);
     // Stop the replay before this log position. The remaining messages are buffered in `held`, or will arrive as live events.
     const end = held[0]?.position ?? session.state.position + 1;
@@ -269,10 +272,9 @@ export class Delivery {
   }
 
   /** Handles a join by this user, whether from this client or from another device. */
-  private onOwnJoin({ room, index, time, session }: RoomEvent): void {
+  private onOwnJoin({ room, roomId, index, time, session }: RoomEvent): void {
     const { connection } = this;
-    // Mark the messages from before the join as read, so that they are not replayed as missed.
-    if (!this.setsOwnReadMarkers && index > 0) connection.session.markRead(room, index);
+    if (!this.setsOwnReadMarkers && index > 0) connection.receipts.onJoined(roomId ?? room, index);
     if (connection.rooms.has(fold(room))) return;
     const isAwaited = connection.joining.has(fold(room));
     connection.enterRoom(room, time, isAwaited || session === connection.session.id);

@@ -45,12 +45,10 @@ const MAX_MISSED = 2000;
 
 /**
  * Reads a person's unread messages in a room, and new edits, deletions and reactions, for clients without CHATHISTORY.
+ * @param read the index of the person's read marker
  * @param lastChange the log position of the last reaction or edit known to be delivered
  */
-export async function readMissed(session: ChatSession, room: string, lastChange: number) {
-  const markers = await session.query('markers');
-  // Joining a room sets a read marker, so without a marker every message is unread.
-  const read = markers?.find((marker) => marker.room === room)?.index ?? 0;
+export async function readMissed(session: ChatSession, room: string, read: number, lastChange: number) {
   // Start at the last read message: newer room events, such as edits, are stored under the index of the message before them.
   const found = await readEvents(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
   const isMissed = (event: LoggedEvent) => {

@@ -26,6 +26,8 @@ const MARK_PER_CLIENT_MS = 30;
 type Indexes = Map<WhichRoom, number>;
 
 export class Receipts {
+  /** False for an anonymous user. They do not outlive this gateway, so markers matter only once their connection has broken. */
+  marksPeriodically = true;
   /** Messages that the client has confirmed, but that are not yet marked as read in the log. */
   private readonly confirmed: Indexes = new Map();
   private confirmedSinceMs: number | undefined;
@@ -47,12 +49,18 @@ export class Receipts {
 
   /** Whether `tick` has nothing to do. */
   get isIdle(): boolean {
-    return this.confirmed.size + this.written.size === 0;
+    return this.written.size === 0 && (this.confirmed.size === 0 || !this.marksPeriodically);
   }
 
   /** Call this for each message sent. @returns the token of a PING to send after it, if one is due */
   onSent(): string | undefined {
     return this.due && this.requestReceipt(this.due);
+  }
+
+  /** Treats the messages from before a join as read, so that they are not replayed as missed. */
+  onJoined(room: WhichRoom, index: number): void {
+    if (this.marksPeriodically) this.markRead(room, index);
+    else raise(this.confirmed, room, index);
   }
 
   onWritten(room: WhichRoom, index: number): void {
@@ -61,7 +69,7 @@ export class Receipts {
 
   /** To be called every second or so. @returns the token of a PING to send now */
   tick(nowMs: number, newToken: () => string, fetchesHistory = false, clients = 1): string | undefined {
-    if (this.confirmed.size > 0) this.confirmedSinceMs ??= nowMs;
+    if (this.confirmed.size > 0 && this.marksPeriodically) this.confirmedSinceMs ??= nowMs;
     const markMs = Math.max(MARK_MS, MARK_PER_CLIENT_MS * clients) * (1 - this.jitter / 2);
     if (nowMs - (this.confirmedSinceMs ?? nowMs) >= markMs) this.mark();
     if (this.pendingPing || this.written.size === 0) return undefined;

@@ -72,6 +72,7 @@ export class Registration {
     const { connection, user, realName } = this;
     const { gateway, cache, account } = connection;
     connection.stage = 'registered';
+    connection.receipts.marksPeriodically = account !== '';
     removeFrom(gateway.byPerson, connection.person, connection);
     connection.person = connection.me.author ?? 0;
     addTo(gateway.byPerson, connection.person, connection);

@@ -137,10 +137,10 @@ test('MONITOR reports somebody who came online while the gateway was cut off, an
       const bob = other.client();
       await bob.does(...enter('bob').slice(0, 2));
       gateway.setCut(false);
-      await ann.gets(` 730 ann${runs} :bob${runs}!`);
+      await ann.gets(` 730 ann${runs} bob${runs}!`);
       ann.lines.length = 0;
       bob.send('QUIT');
-      await ann.gets(` 731 ann${runs} :bob${runs}`);
+      await ann.gets(` 731 ann${runs} bob${runs}`);
     } finally {
       await other.stop();
     }

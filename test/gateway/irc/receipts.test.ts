@@ -65,3 +65,13 @@ test('a client that fetches missed messages itself is pinged only after a minute
   write('lobby', 1);
   expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
 });
+
+test("an anonymous user's read markers are written only on request", () => {
+  const markRead = jest.fn();
+  const receipts = Object.assign(new Receipts(markRead), { marksPeriodically: false });
+  receipts.onJoined('lobby', 7);
+  for (const nowMs of [0, 3_600_000]) receipts.tick(nowMs, () => 'token');
+  expect([markRead.mock.calls, receipts.isIdle]).toEqual([[], true]);
+  receipts.mark();
+  expect(markRead.mock.calls).toEqual([['lobby', 7]]);
+});
