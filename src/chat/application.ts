@@ -73,6 +73,7 @@ export class Application implements Applied {
   readonly attention: AttentionChange[] = [];
   readonly work: WorkBudget;
   erasure: Erasure | undefined;
+  cleanUp: Applied['cleanUp'];
 
   constructor(
     readonly state: ChatState,

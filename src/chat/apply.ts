@@ -254,6 +254,7 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, isEnd ? undefined : refuse('no-account'));
     if (isEnd) application.end(session);
+    if (isEnd && !session.via && isFromGateway({ state, ...session })) forgetOverdue(application);
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, refuse('not-for-server-key'));

@@ -392,7 +392,6 @@ export const REFUSAL_TEXTS = {
   },
   'other-person': { 'other-person': (nick: string) => `this device is already signed in as ${nick}` },
   'over-quota': {
-    'users-remain': () => 'the gateway has more anonymous users; repeat the command',
     'cluster-over-quota': (used: number, quota: number) =>
       `the files of this cluster ${fill(used, quota)}; an admin can raise limits.fileQuota`,
     'over-quota': (used: number, quota: number, nick: string, ...budget: Budget) =>

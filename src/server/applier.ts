@@ -30,6 +30,7 @@ import { sendSidebarChanges } from './clients/sidebar';
 import type { Sync } from './clients/sync';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
+import type { Housekeeping } from './housekeeping';
 import type { PushRequests } from './push/push-requests';
 import type { Indexer } from './search/indexer';
 
@@ -44,6 +45,7 @@ export class Applier {
     private readonly sync: Sync,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
+    private readonly housekeeping: Housekeeping,
     public applied: number,
   ) {}
 
@@ -106,6 +108,7 @@ export class Applier {
     for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
+    this.housekeeping.onApplied(result);
     // Rows must not reach a session that this round has ended.
     this.sync.onApplied(batch.entries, result);
     return result;

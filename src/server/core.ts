@@ -190,21 +190,14 @@ export class ServerCore {
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);
     const applied = stored.snapshot?.round ?? 0;
-    this.applier = new Applier(this.context, this.checkpoints, this.presence, this.sync, this.indexer, pushes, applied);
+    this.housekeeping = new Housekeeping(this.context);
+    const { context, checkpoints, presence, sync, indexer, housekeeping } = this;
+    this.applier = new Applier(context, checkpoints, presence, sync, indexer, pushes, housekeeping, applied);
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
-    this.housekeeping = new Housekeeping(this.context);
-    this.gateways = new Gateways(this.context, this.housekeeping, this.presence, this.sync);
-    this.requests = new ClientRequests(
-      this.context,
-      this.openings,
-      this.typing,
-      this.uploads,
-      this.indexer,
-      pushes,
-      this.sync,
-      this.gateways,
-    );
+    this.gateways = new Gateways(context, housekeeping, presence, sync);
+    const { openings, typing, uploads, gateways } = this;
+    this.requests = new ClientRequests(context, openings, typing, uploads, indexer, pushes, sync, gateways);
     this.leases = new Leases(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping);
     this.members = new Members(this.context, () =>

@@ -8,6 +8,7 @@ import { isGatewaySession } from '../chat/access/credentials';
 import { signInRules } from '../chat/access/identity-state';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log/log-id';
+import type { Applied } from '../chat/messages/events';
 import { serverOf } from '../chat/sessions/sessions';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
@@ -40,6 +41,9 @@ export class Housekeeping {
   /** When the majority was last missing. Clients could not return to any server then. */
   private unavailableAtMs = Number.NEGATIVE_INFINITY;
 
+  /** When to continue a clean-up that was too much work for one round. */
+  private sweepDueMs = Number.POSITIVE_INFINITY;
+
   private readonly preload: Preload;
 
   constructor(private readonly context: ServerContext) {
@@ -53,7 +57,15 @@ export class Housekeeping {
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
     this.unassignDisconnected(now);
+    if (now >= this.sweepDueMs && this.context.view().role === 'leader') {
+      this.sweepDueMs = now + this.context.options.limits.server.retryMs;
+      this.context.propose([encodeEntry({ type: 'sweep' })]);
+    }
     this.preload.tick();
+  }
+
+  onApplied({ cleanUp }: Applied): void {
+    if (cleanUp) this.sweepDueMs = cleanUp === 'partial' ? 0 : Number.POSITIVE_INFINITY;
   }
 
   /**

@@ -123,7 +123,6 @@ const COMMANDS = `
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   unsubscribe        yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
-  stop-gateway        .       .      .        .        .     .    .     .      .        .      .       .
   announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
@@ -432,7 +431,6 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'add-join-link', days: 1, uses: 1, rooms: [], ...hash },
     { type: 'revoke-join-link', number: 1 },
     { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
-    { type: 'stop-gateway', gateway: '0'.repeat(16) },
     { type: 'announce-terminal', code: 'DDDDDDDDDDDD', hash: hash.code, device: text },
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },

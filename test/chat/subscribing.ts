@@ -21,7 +21,6 @@ export const subscriberCommands: fc.Arbitrary<Command> = fc.oneof(
 /** Positions are relative to the log's, and subscription numbers to the first one, until `fitted` resolves them. */
 export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
-  fc.constant<Command>({ type: 'stop-gateway', gateway: '0'.repeat(16) }),
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),
   fc.record({
     type: fc.constant('add-notification' as const),

@@ -25,8 +25,8 @@ test('no message or session is lost when one balancer is killed, and later the o
 
   await cluster.addBalancer(2);
   await cluster.signal('balancer', 'SIGKILL');
-  // The fourth client is the gateway's push sender.
-  await cluster.until(({ balancers }) => balancers[1]?.clients === 4, 'everybody on the second one');
+  // The gateway itself and its push sender count as clients too.
+  await cluster.until(({ balancers }) => balancers[1]?.clients === 5, 'everybody on the second one');
   await load.acks(50);
   await cluster.addBalancer(1);
   await cluster.signal('balancer 2', 'SIGSTOP');

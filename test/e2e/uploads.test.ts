@@ -36,7 +36,6 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   cluster = await Cluster.start();
   const web = await freePorts(1);
   cluster.configure((config) => Object.assign(config, { url: `http://127.0.0.1:${web}` }));
-  await cluster.startGateway('--web-port', String(web));
   const { file, content } = fileWith('dump.bin', 12_000_000);
   const ann = cluster.client('ann');
   await ann.joined();
@@ -63,7 +62,8 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
     [1, 2, 3].every((id) => filesWith(path.join(dataOf(id)), WORD).some((one) => one.includes('search'))),
   );
   expect((await run('status')).stdout).toContain('files 1   11.4 MB of 10 GB');
-  // The gateway's client for files gets the server that was wiped, and keeps it when that loses its majority.
+  // The gateway gets the server that was wiped, and keeps it when that loses its majority.
+  await cluster.startGateway('--web-port', String(web));
   expect((await fetch(url, { method: 'HEAD' })).status).toBe(200);
   await cluster.signal(`server ${others[0]}`, 'SIGKILL');
   await cluster.signal(`server ${others[1]}`, 'SIGKILL');

@@ -273,15 +273,15 @@ describe('limits', () => {
 
 describe('a gateway that stops', () => {
   test.each([
-    ['with one entry', defaultLimits().chat.roundWork, 1],
-    ['with several entries if one would exceed the work of a round', 2048, 3],
+    ['with one entry', defaultLimits().chat.roundWork, ['group']],
+    ['with sweeps if they are too many for one round', 2048, ['group', 'sweep', 'sweep']],
   ])('ends its anonymous users %s, and leaves members online', async (_, roundWork, entries) => {
     const limits = defaultLimits();
     const { scene, ann } = await annAndBob({ ...limits, chat: { ...limits.chat, roundWork } });
     const crowd = Array.from({ length: 50 }, (_, at) => scene.hosted(`u${at}`, { visit: 'passer-by' }));
     await scene.settled(Promise.all(crowd.map(({ session }) => session.post(join('dev')))));
     await scene.pass(5000);
-    expect(await scene.entriesOf(() => void scene.upstream.stop(), 5000)).toEqual(Array(entries).fill('group'));
+    expect(await scene.entriesOf(() => void scene.upstream.stop(), 5000)).toEqual(entries);
     const members = await scene.settled(ann.query('names', { room: 'dev' }));
     expect(members).toMatchObject(['ann', 'bob'].map((name) => ({ name, online: true })));
   });

@@ -156,7 +156,7 @@ export class Greed {
 
   /** The longest plain texts that fit: the same few in every burst, or new ones. */
   private patternMaker(field: string, pattern: RegExp): Maker {
-    const length = [64, 43, 32, 16].find((one) => pattern.test('0'.repeat(one)));
+    const length = [64, 43, 32].find((one) => pattern.test('0'.repeat(one)));
     if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
     // Only some digits can end a key.
     const padded = (number: number) => (length === 43 ? 16 * number : number).toString(16).padStart(length, '0');

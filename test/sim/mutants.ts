@@ -456,9 +456,9 @@ export const mutants: readonly Mutant[] = [
     to: 'true',
   }),
   mutant('a-gateway-resumes-the-sessions-of-others', {
-    path: 'src/chat/sessions/sessions.ts',
-    from: 'one.via?.gateway === gateway',
-    to: 'one.via !== undefined',
+    path: 'src/server/clients/gateways.ts',
+    from: 'session.via?.gateway === gateway.session',
+    to: 'session.via',
   }),
   mutant('a-resumed-session-gets-no-events', {
     path: 'src/server/clients/gateways.ts',

@@ -84,7 +84,6 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ level: BELL, favourite: BELL },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(['vouch', 'claim-checks', 'report-check'].map((type) => [type, 'only gateways send it'])),
-  'stop-gateway': 'only gateways send it',
   'announce-terminal': 'only gateways send it',
   'set-picture': 'it ends the upload of a picture',
   tags: 'only IRC clients have them',

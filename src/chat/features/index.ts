@@ -5,7 +5,6 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
-import { gateways } from './gateways';
 import { guests } from './guests';
 import { identities } from './identities';
 import { inbox } from './inbox';
@@ -71,5 +70,4 @@ export const FEATURES = [
   pictures,
   lookups,
   alerts,
-  gateways,
 ] as const;

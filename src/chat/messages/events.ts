@@ -140,6 +140,8 @@ export interface Applied {
   readonly attention: readonly AttentionChange[];
   /** The deleted data that must now be erased from disk. */
   readonly erasure: Erasure | undefined;
+  /** Set if the round has looked for overdue accounts. `partial`: deleting them all was too much work. */
+  readonly cleanUp: 'complete' | 'partial' | undefined;
 }
 
 // ---- Runs of events ------------------------------------------------------------------------------------------------

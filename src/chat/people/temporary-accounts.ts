@@ -8,31 +8,47 @@ import type { Application } from '../application';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../ids';
 import type { Refusal } from '../refusals';
 import { partnersIn } from '../rooms/rooms';
+import { isOrphan } from '../sessions/sessions';
 import type { ChatState } from '../state/state';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
 import type { EditablePerson, Person } from './people';
 
 /** How many direct conversations a person keeps whose other participants have all been deleted. The oldest are removed first. */
 export const MAX_ORPHANED = 256;
-/** The maximum number of expired accounts that one periodic clean-up deletes. */
-export const MAX_FORGOTTEN = 2000;
+/** The maximum number of expired accounts that one round deletes. Thousands would block the servers long enough to cause an election. */
+const MAX_FORGOTTEN = 200;
+/** Each departure copies the member lists of its rooms. This bounds the copied entries in one round. */
+const MAX_COPIED_MEMBERS = 500_000;
 
 /** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
 export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
+  if (hasLostGateway(state, person)) return true;
   if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
   return person.code !== '' && person.codeUntil < monotonicTime;
+}
+
+/** Only their gateway's process had the key of such an anonymous user, so they cannot return. */
+function hasLostGateway(state: ChatState, { key, role }: Person): boolean {
+  const sessions = role === 'anonymous' ? state.sessionsOf(key) : [];
+  return sessions.length > 0 && sessions.every((session) => isOrphan(state.sessions, session));
 }
 
 export function forgetOverdue(application: Application): void {
   const { state, monotonicTime, work } = application;
   revokeHostTokens(application, expiredHostTokens(state, monotonicTime));
   const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, monotonicTime));
-  for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
-    if (work.isSpent) return;
-    if (role === 'anonymous') forget(application, state.editPerson(key), 'was away for too long');
+  let copied = 0;
+  application.cleanUp = 'partial';
+  for (const [forgotten, person] of overdue.entries()) {
+    const { key, role, rooms } = person;
+    if (work.isSpent || forgotten >= MAX_FORGOTTEN || copied > MAX_COPIED_MEMBERS) return;
+    for (const room of rooms.keys()) copied += state.roomsByKey.get(room)?.members.length ?? 0;
+    const reason = hasLostGateway(state, person) ? 'their gateway has stopped' : 'was away for too long';
+    if (role === 'anonymous') forget(application, state.editPerson(key), reason);
     else cancelLink(application, state.editPerson(key));
   }
+  application.cleanUp = 'complete';
 }
 
 /**

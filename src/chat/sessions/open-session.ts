@@ -17,7 +17,7 @@ import { leaksToInviter } from '../quotas/allowances';
 import { isExempt, payerOf, sessionsInPool } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
-import { newSession, type Session } from './sessions';
+import { isOrphan, newSession, type Session } from './sessions';
 
 /** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
 const PROCESS_CHARS = 8;
@@ -64,10 +64,10 @@ export function applyOpen(application: Application, open: Open): void {
 }
 
 /** Ends the sessions that a stopped gateway ran for this device. They have kept the person online, and nobody can resume them. */
-function endOrphans(application: Application, { id: own, person, device }: Session): void {
+function endOrphans(application: Application, { id, person, device }: Session): void {
   const { state } = application;
-  for (const { id, via, device: used } of state.sessionsOf(person))
-    if (id !== own && used === device && via && !state.sessions.has(via.gateway)) application.end(state.edit(id));
+  for (const one of state.sessionsOf(person))
+    if (one.id !== id && one.device === device && isOrphan(state.sessions, one)) application.end(state.edit(one.id));
 }
 
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */

@@ -62,9 +62,9 @@ export function serverOf(sessions: ReadonlyMap<SessionId, Session>, id: SessionI
   return session?.via ? (sessions.get(session.via.gateway)?.server ?? 0) : session?.server;
 }
 
-/** The sessions that were last opened through the gateway with this session. */
-export function hostedBy(sessions: ReadonlyMap<SessionId, Session>, gateway: SessionId) {
-  return [...sessions.values()].filter((one): one is Session & { via: Of<typeof Via> } => one.via?.gateway === gateway);
+/** Whether a session was last opened through a gateway whose own session has ended. */
+export function isOrphan(sessions: ReadonlyMap<SessionId, Session>, { via }: Session): boolean {
+  return via !== undefined && !sessions.has(via.gateway);
 }
 
 export function newSession(

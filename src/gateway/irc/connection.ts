@@ -291,7 +291,7 @@ export class Connection implements Handler, Recipient {
     if (this.commands.hasUnfinished)
       this.notice('your last messages were not confirmed; check whether they have arrived');
     if (!this.isGone) this.disconnect(RESTARTING);
-    // The session is not closed: the user is expected back, and one command ends all anonymous users (`Upstream.stop`).
+    // The session is not closed: the user is expected back, and one log entry ends all anonymous users (`Upstream.stop`).
     if (this.account !== '') await this.endSession((chat) => chat.marked);
   }
 

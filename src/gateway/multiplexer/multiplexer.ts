@@ -12,9 +12,13 @@ import type { ToGateway } from '../../protocol/wire/relay';
 import { Channel } from './channel';
 import { Upstream, type UpstreamOptions } from './upstream';
 
-/** The rate at which clients are told of a move. Each may then renew its subscriptions, and read what was not replayed. */
+/** The rate at which clients are told of an outage or a move. Each may then renew its subscriptions, and read what was not replayed. */
 const NOTICES_AT_ONCE = 50;
 const NOTICE_INTERVAL_MS = 25;
+/** Clients whose requests may have been lost are told first, up to this many at once. */
+const URGENT_NOTICES = 1000;
+/** A request that was sent this long before an outage may still have been unanswered. */
+const IN_FLIGHT_MS = 500;
 
 export class Multiplexer implements SharedConnection {
   readonly upstream: Upstream;
@@ -24,6 +28,8 @@ export class Multiplexer implements SharedConnection {
   private readonly closing = new Set<number>();
   /** The clients that have not been told of the last move yet. */
   private unnotified = new Set<Channel>();
+  /** The clients that have not been sent `outageNotice` yet. */
+  private unaware = new Set<Channel>();
   private readonly noticeAlarm: Alarm;
   private nextAttach = deferred();
   private readonly queues = { waitingBytes: 0 };
@@ -34,7 +40,7 @@ export class Multiplexer implements SharedConnection {
     private readonly options: UpstreamOptions,
     private readonly limits: BalancerLimits,
   ) {
-    this.noticeAlarm = new Alarm(options.machine, () => this.notifyNext());
+    this.noticeAlarm = new Alarm(options.machine, () => this.notify(NOTICES_AT_ONCE));
     this.upstream = new Upstream(options, {
       onItem: (item) => this.onItem(item),
       onHeartbeat: () => {
@@ -42,7 +48,8 @@ export class Multiplexer implements SharedConnection {
       },
       onOutage: (notice) => {
         this.outageNotice = notice;
-        for (const channel of this.byNumber.values()) channel.deliver(notice);
+        this.unaware = new Set(this.byNumber.values());
+        this.noticeAlarm.fire();
       },
     });
   }
@@ -98,6 +105,7 @@ export class Multiplexer implements SharedConnection {
 
   private forget(channel: Channel): void {
     this.byNumber.delete(channel.number);
+    this.unaware.delete(channel);
     channel.number = 0;
     channel.hasGap = false;
   }
@@ -133,7 +141,7 @@ export class Multiplexer implements SharedConnection {
 
   private onAttached(resumed: ReadonlySet<number>, isReplayed: boolean): void {
     this.outageNotice = undefined;
-    // Those who have sent something last are told first, because their requests may have been lost.
+    this.unaware.clear();
     const channels = [...this.unnotified, ...this.byNumber.values()];
     this.unnotified = new Set(channels.sort((a, b) => b.lastRequestMs - a.lastRequestMs));
     for (const channel of channels) {
@@ -141,22 +149,27 @@ export class Multiplexer implements SharedConnection {
       else this.forget(channel);
     }
     for (const number of resumed) if (!this.byNumber.has(number)) this.reportGone(number);
-    this.noticeAlarm.fire();
+    const sinceMs = this.options.machine.clock.monotonicMs() - this.upstream.lastOutage.afterMs - IN_FLIGHT_MS;
+    this.notify(Math.min(channels.filter(({ lastRequestMs }) => lastRequestMs >= sinceMs).length, URGENT_NOTICES));
     this.nextAttach.resolve();
     this.nextAttach = deferred();
   }
 
-  private notifyNext(): void {
+  private notify(count: number): void {
     const { server, lastOutage, hasMajority, codec } = this.upstream;
-    if (server === 0) return;
+    const waiting = server === 0 ? this.unaware : this.unnotified;
     // A client takes `moved` to mean that the cluster works again.
-    let left = hasMajority ? NOTICES_AT_ONCE : 0;
-    for (const channel of this.unnotified) {
+    let left = server === 0 || hasMajority ? count : 0;
+    for (const channel of waiting) {
       if (left === 0) return this.noticeAlarm.within(NOTICE_INTERVAL_MS);
       left -= 1;
-      this.unnotified.delete(channel);
-      if (channel.hasGap) channel.deliver(codec.encodeMessage({ type: 'alive' }));
-      channel.send(channel.number === 0 ? { type: 'unknown' } : { type: 'moved', server, ...lastOutage });
+      waiting.delete(channel);
+      if (this.outageNotice) channel.deliver(this.outageNotice);
+      else if (channel.number === 0) channel.send({ type: 'unknown' });
+      else {
+        if (channel.hasGap) channel.deliver(codec.encodeMessage({ type: 'alive' }));
+        channel.send({ type: 'moved', server, ...lastOutage });
+      }
     }
   }
 }

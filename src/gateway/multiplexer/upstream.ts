@@ -65,7 +65,6 @@ export class Upstream {
   /** Resolves if the servers do not accept the gateway's key. */
   readonly keyRefused = deferred();
   private session: ClientSession;
-  private sessionId = '';
   private readonly dealer: BalancerConnection;
   readonly codec: ClientCodec;
   private readonly alarm: Alarm;
@@ -137,23 +136,18 @@ export class Upstream {
     this.dealer.onStall?.();
   }
 
-  /** Ends the gateway's anonymous users and its own session, and disconnects. If the cluster is away, they time out instead. */
+  /** Closes the gateway's session, which ends its anonymous users, and disconnects. If the cluster is away, it times out instead. */
   async stop(): Promise<void> {
     const stopped = deferred();
     this.onStopped = stopped.resolve;
-    if (this.sessionId !== '' && !this.isOutageReported) {
-      this.postStop();
+    if (this.cursor && !this.isOutageReported) {
+      this.perform(this.session.close(this.nowMs));
       await stopped.promise;
     }
     this.stopHeartbeats();
     this.alarm.clear();
     this.outageAlarm.clear();
     this.dealer.close();
-  }
-
-  private postStop(): void {
-    this.perform(this.session.post({ type: 'stop-gateway', gateway: this.sessionId }, 'stop', this.nowMs));
-    this.perform(this.session.flush(this.nowMs));
   }
 
   private get nowMs(): number {
@@ -223,7 +217,7 @@ export class Upstream {
     if (items.length > 0) [this.lastItemMs, this.stalledUntilMs] = [this.nowMs, 0];
     for (const item of items) {
       if (item.type === 'attached') this.onAttached();
-      // The sessions that `stop-gateway` ends must not learn of it, or they would open new ones.
+      // Anonymous users must not learn that they have ended, or they would open new sessions.
       if (!this.onStopped) this.listener.onItem(item);
     }
     if (!more && this.server !== 0) this.cursor = cursor;
@@ -254,7 +248,6 @@ export class Upstream {
   private onEvent(event: ClientEvent): void {
     switch (event.type) {
       case 'welcome':
-        this.sessionId = event.session;
         this.attachRetry.arm(this.nowMs);
         return this.attach();
       case 'status':
@@ -263,12 +256,9 @@ export class Upstream {
       case 'outage':
         this.lastOutage = { reason: event.reason === 'too-slow' ? 'moved' : event.reason, afterMs: event.afterMs };
         return;
-      // The session's only command is `stop-gateway`.
-      case 'ack':
-        this.perform(this.session.giveUp(this.nowMs));
+      case 'ended':
         return this.onStopped?.();
       case 'error':
-        if (event.code === 'over-quota') return this.postStop();
         if (event.code === 'refused') this.status = { state: 'waiting', reason: event.message };
         if (!WRONG_KEY_CODES.includes(event.code)) return;
         this.refusals += 1;

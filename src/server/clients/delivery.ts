@@ -137,7 +137,10 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   }
   const addressees = stretches.reduce((sum, { audience }) => sum + (live.get(audience)?.length ?? 0), 0);
   const isPersonal = runs.some(({ room }) => isConversation(room));
-  if (!isPersonal && MESSAGE_COST * stretches.length + addressees < MESSAGE_COST * groups.size + stretchesFor.size) {
+  // A gateway decodes each copy of an event, whereas one more recipient costs it little.
+  const copies = [...groups.values()].reduce((sum, group) => sum + (group.clients[0]?.via ? group.runs.length : 0), 0);
+  const groupsCost = MESSAGE_COST * groups.size + stretchesFor.size + copies;
+  if (!isPersonal && MESSAGE_COST * stretches.length + addressees < groupsCost) {
     return stretches.flatMap(({ audience, from, to }) => {
       const listeners = live.get(audience) ?? [];
       return listeners.length === 0 ? [] : { clients: listeners, runs: runs.slice(from, to) };

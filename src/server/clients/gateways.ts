@@ -4,7 +4,7 @@
  */
 
 import type { EventRun } from '../../chat/messages/events';
-import { hostedBy, type Session } from '../../chat/sessions/sessions';
+import type { Session } from '../../chat/sessions/sessions';
 import { BRANDING, OWN_SETTINGS } from '../../chat/subscriptions';
 import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
@@ -137,7 +137,8 @@ export class Gateways {
   private resumeSessions(gateway: AttachedGateway): AssignedClient[] {
     const { chat, clients } = this.context;
     const byChannel = new Map<number, Session[]>();
-    for (const session of hostedBy(chat.sessions, gateway.session)) pushTo(byChannel, session.via.channel, session);
+    for (const session of chat.sessions.values())
+      if (session.via?.gateway === gateway.session) pushTo(byChannel, session.via.channel, session);
     return [...byChannel].flatMap(([channel, [session, another]]) => {
       // Only the client knows which of two sessions it uses. A session that has a client here is moving away from the gateway.
       if (!session?.online || another || clients.ofSession(session.id)) return [];

@@ -154,8 +154,8 @@ test("back in the foreground, the window uses the terminal's new size", async ()
   // Only the shell gets the resize signal.
   shell.resize(40, 12);
   shell.write('fg\r');
-  await shell.until(/^ #lobby$[\s\S]*^ alice \| #lobby.*\n> draft$/m, true);
-  expect(shell.text.split('\n')[10]).toMatch(/^ alice \| #lobby/);
+  // The window is drawn twice, so all twelve rows must be checked in one look at the screen.
+  await shell.until(/^ #lobby\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);
   shell.write('x');
   await shell.until(/^> draftx$/m, true);
 });
