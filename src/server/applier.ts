@@ -25,6 +25,7 @@ import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
 import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
+import type { Gateways } from './clients/gateways';
 import type { PresenceUpdates } from './clients/presence-updates';
 import { sendSidebarChanges } from './clients/sidebar';
 import type { Sync } from './clients/sync';
@@ -46,6 +47,7 @@ export class Applier {
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
     private readonly housekeeping: Housekeeping,
+    private readonly gateways: Gateways,
     public applied: number,
   ) {}
 
@@ -217,6 +219,8 @@ export class Applier {
   private stopDelivery({ session, refusal }: Closed): void {
     const client = this.context.clients.ofSession(session);
     if (!client) return;
+    // The clients of a gateway that stops need not hear of each other's departures.
+    this.gateways.detach(client);
     const person = this.context.chat.people.get(client.person);
     if (refusal.code !== 'session-gone' || (person && !hasDevice(person, client.device))) client.live = false;
   }

@@ -192,10 +192,20 @@ export class ServerCore {
     const applied = stored.snapshot?.round ?? 0;
     this.housekeeping = new Housekeeping(this.context);
     const { context, checkpoints, presence, sync, indexer, housekeeping } = this;
-    this.applier = new Applier(context, checkpoints, presence, sync, indexer, pushes, housekeeping, applied);
+    this.gateways = new Gateways(context, housekeeping, presence, sync);
+    this.applier = new Applier(
+      context,
+      checkpoints,
+      presence,
+      sync,
+      indexer,
+      pushes,
+      housekeeping,
+      this.gateways,
+      applied,
+    );
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
-    this.gateways = new Gateways(context, housekeeping, presence, sync);
     const { openings, typing, uploads, gateways } = this;
     this.requests = new ClientRequests(context, openings, typing, uploads, indexer, pushes, sync, gateways);
     this.leases = new Leases(this.context);

@@ -37,12 +37,13 @@ function hasLostGateway(state: ChatState, { key, role }: Person): boolean {
 export function forgetOverdue(application: Application): void {
   const { state, monotonicTime, work } = application;
   revokeHostTokens(application, expiredHostTokens(state, monotonicTime));
-  const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, monotonicTime));
-  let copied = 0;
+  let [forgotten, copied] = [0, 0];
   application.cleanUp = 'partial';
-  for (const [forgotten, person] of overdue.entries()) {
+  for (const person of [...state.people.values()]) {
+    if (!isOverdue(state, person, monotonicTime)) continue;
     const { key, role, rooms } = person;
     if (work.isSpent || forgotten >= MAX_FORGOTTEN || copied > MAX_COPIED_MEMBERS) return;
+    forgotten += 1;
     for (const room of rooms.keys()) copied += state.roomsByKey.get(room)?.members.length ?? 0;
     const reason = hasLostGateway(state, person) ? 'their gateway has stopped' : 'was away for too long';
     if (role === 'anonymous') forget(application, state.editPerson(key), reason);
