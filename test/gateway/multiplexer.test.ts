@@ -118,6 +118,13 @@ test('a post during a move is committed once, and the outage notice names both s
   expect(bob.events.filter(({ type }) => type === 'outage')).toMatchObject([outage]);
 });
 
+test('after a gateway was suspended, the outage notice counts that time', async () => {
+  const { scene, bob } = await annAndBob();
+  scene.gateway.process.pause(15_000);
+  await scene.pass(17_000);
+  expect(bob.events.find((event) => event.type === 'outage')?.afterMs).toBeGreaterThanOrEqual(14_000);
+});
+
 test('each session is replayed only what it may read, without deleted texts, and is not opened again', async () => {
   const { scene, ann, bob } = await annAndBob();
   const cy = scene.hosted('cy');

@@ -187,7 +187,7 @@ export class TestGateway {
       cluster: 'test',
       limits: limits.client,
     };
-    const sharedConnection = new Multiplexer({ ...where, signer: person(GATEWAY) }, limits.balancer);
+    const sharedConnection = new Multiplexer({ ...where, signer: person(GATEWAY), log: cluster.log }, limits.balancer);
     const fixed = { ...where, sharedConnection, device: 'irc', history: 0, tags: true };
     const options: IrcOptions = {
       name: 'gateway',

@@ -600,7 +600,7 @@ export class VirtualCluster {
     }
   }
 
-  private logOf(host: string): Logger {
+  logOf(host: string): Logger {
     const line = (text: string) => {
       if (/cannot be read back/.test(text)) this.violate(new Violation('snapshots read back', `${host}: ${text}`));
       if (/this server leads/.test(text)) this.counts.elections += 1;

@@ -26,7 +26,7 @@ export class VirtualGateway {
     const where = { endpoints: balancers.map(({ clients }) => clients), cluster: clusterName };
     const options = { ...where, transport: cluster.transportOf(machine), machine, limits: limits.client, signer };
     this.process = machine;
-    this.multiplexer = new Multiplexer(options, limits.balancer);
+    this.multiplexer = new Multiplexer({ ...options, log: cluster.logOf(name) }, limits.balancer);
     machine.whenKilled(() => {
       for (const breakLink of this.links) breakLink();
     });

@@ -8,7 +8,6 @@ import type { Application } from '../application';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../ids';
 import type { Refusal } from '../refusals';
 import { partnersIn } from '../rooms/rooms';
-import { isOrphan } from '../sessions/sessions';
 import type { ChatState } from '../state/state';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
 import type { EditablePerson, Person } from './people';
@@ -31,7 +30,7 @@ export function isOverdue(state: ChatState, person: Person, monotonicTime: numbe
 /** Only their gateway's process had the key of such an anonymous user, so they cannot return. */
 function hasLostGateway(state: ChatState, { key, role }: Person): boolean {
   const sessions = role === 'anonymous' ? state.sessionsOf(key) : [];
-  return sessions.length > 0 && sessions.every((session) => isOrphan(state.sessions, session));
+  return sessions.length > 0 && sessions.every((session) => state.isOrphan(session));
 }
 
 export function forgetOverdue(application: Application): void {

@@ -17,7 +17,7 @@ import { leaksToInviter } from '../quotas/allowances';
 import { isExempt, payerOf, sessionsInPool } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
-import { isOrphan, newSession, type Session } from './sessions';
+import { newSession, type Session } from './sessions';
 
 /** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
 const PROCESS_CHARS = 8;
@@ -67,7 +67,7 @@ export function applyOpen(application: Application, open: Open): void {
 function endOrphans(application: Application, { id, person, device }: Session): void {
   const { state } = application;
   for (const one of state.sessionsOf(person))
-    if (one.id !== id && one.device === device && isOrphan(state.sessions, one)) application.end(state.edit(one.id));
+    if (one.id !== id && one.device === device && state.isOrphan(one)) application.end(state.edit(one.id));
 }
 
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */

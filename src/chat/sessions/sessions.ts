@@ -62,11 +62,6 @@ export function serverOf(sessions: ReadonlyMap<SessionId, Session>, id: SessionI
   return session?.via ? (sessions.get(session.via.gateway)?.server ?? 0) : session?.server;
 }
 
-/** Whether a session was last opened through a gateway whose own session has ended. */
-export function isOrphan(sessions: ReadonlyMap<SessionId, Session>, { via }: Session): boolean {
-  return via !== undefined && !sessions.has(via.gateway);
-}
-
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {

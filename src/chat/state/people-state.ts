@@ -272,6 +272,11 @@ export abstract class PeopleState extends LogState {
     const { offlineAfterMs, sessionTtlMs } = this.limits;
     return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
   }
+
+  /** Whether a session was last opened through a gateway whose own session has ended. */
+  isOrphan({ via }: Session): boolean {
+    return via !== undefined && !this.sessions.has(via.gateway);
+  }
 }
 
 /** The nick that is shown for a key without an account: a forgotten person, or the sender of alerts. */

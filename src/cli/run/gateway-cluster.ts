@@ -44,7 +44,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const baseLink = () => gatewayLinkOf(target.baseLink(), flags);
   const url = baseLink();
   const secret = secretOf(flags);
-  const multiplexer = new Multiplexer({ ...balancers, signer: gatewaySigner(secret) }, limits.balancer);
+  const multiplexer = new Multiplexer({ ...balancers, signer: gatewaySigner(secret), log }, limits.balancer);
   const { upstream } = multiplexer;
   const connection = { ...balancers, sharedConnection: multiplexer, baseLink };
   const view: ClusterView = { addresses: () => addresses.reported, problem: () => upstream.problem };

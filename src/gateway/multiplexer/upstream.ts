@@ -15,6 +15,7 @@ import { ClientSession } from '../../client/session/session';
 import type { ClientLimits } from '../../config/client-limits';
 import { inBatches } from '../../lib/batches';
 import { deferred } from '../../lib/deferred';
+import type { Logger } from '../../lib/log';
 import { Alarm, type Cancel, freshRandom } from '../../lib/machine';
 import type { Signer } from '../../lib/signer';
 import type { Frames } from '../../protocol/transport/transport';
@@ -49,6 +50,7 @@ export interface UpstreamOptions extends Balancers {
   readonly limits: ClientLimits;
   /** Signs with the key that the servers know as `people.gatewayKey`. */
   readonly signer: Signer;
+  readonly log: Logger;
 }
 
 interface Listener {
@@ -84,6 +86,8 @@ export class Upstream {
   /** When a client last got something, and until when a client's stall counts. */
   private lastItemMs = 0;
   private stalledUntilMs = 0;
+  /** Since when the server has owed a response, to a request or to the next heartbeat. */
+  private awaitedSinceMs = Number.POSITIVE_INFINITY;
   private isOutageReported = false;
   /** Set once the gateway is stopping. */
   private onStopped: (() => void) | undefined;
@@ -189,7 +193,8 @@ export class Upstream {
 
   private reportOutage(): void {
     this.isOutageReported = true;
-    this.onStopped?.();
+    if (this.onStopped) return this.onStopped();
+    this.options.log.warn(`clients have to wait: ${this.status.reason}`);
     const reason = ['waiting', 'no-majority'].includes(this.status.state) ? this.status.reason : UNREACHABLE;
     this.listener.onOutage(this.codec.encodeMessage({ type: 'state', majority: false, reason }));
   }
@@ -214,6 +219,7 @@ export class Upstream {
   private onRelay({ items, cursor, epoch, more }: RelayMessage): void {
     if (this.server === 0 && !this.attachRetry.armed) return;
     this.seen = { position: cursor.position, epoch };
+    this.awaitedSinceMs = this.nowMs + this.options.limits.pingMs;
     if (items.length > 0) [this.lastItemMs, this.stalledUntilMs] = [this.nowMs, 0];
     for (const item of items) {
       if (item.type === 'attached') this.onAttached();
@@ -225,6 +231,7 @@ export class Upstream {
 
   private onAttached(): void {
     this.server = this.session.server;
+    if (this.cursor || this.isOutageReported) this.options.log.info(`clients are now served by server ${this.server}`);
     this.attaches = this.refusals = 0;
     this.isOutageReported = false;
     this.attachRetry.disarm();
@@ -254,7 +261,10 @@ export class Upstream {
         this.status = event;
         return;
       case 'outage':
-        this.lastOutage = { reason: event.reason === 'too-slow' ? 'moved' : event.reason, afterMs: event.afterMs };
+        this.lastOutage = {
+          reason: event.reason === 'too-slow' ? 'moved' : event.reason,
+          afterMs: Math.max(event.afterMs, Math.round(this.nowMs - this.awaitedSinceMs)),
+        };
         return;
       case 'ended':
         return this.onStopped?.();
@@ -268,6 +278,7 @@ export class Upstream {
   }
 
   private request(request: ClientRequest): void {
+    this.awaitedSinceMs = Math.min(this.awaitedSinceMs, this.nowMs);
     this.sendFrame({ type: 'data', assignment: this.assignment }, request);
   }
 
