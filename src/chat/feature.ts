@@ -112,6 +112,11 @@ export function isFromGateway({ state, person, device }: QueryContext): boolean 
   return device === state.access.gatewayKey && !state.people.has(person);
 }
 
+export function isGatewaySession(state: ChatState, id: string): boolean {
+  const session = state.sessions.get(id);
+  return session !== undefined && isFromGateway({ state, person: session.person, device: session.device });
+}
+
 /**
  * Marks a command that refers to an earlier message. The state machine cannot read stored messages, so the server looks the
  * message up before proposing the command, and the handler finds the result in `Request.checked`.

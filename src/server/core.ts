@@ -8,8 +8,8 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
-import { isGatewaySession } from '../chat/access/credentials';
 import type { Entry } from '../chat/commands';
+import { isGatewaySession } from '../chat/feature';
 import { Alerts, LastBackup } from '../chat/features/alerts';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
 import { Files } from '../chat/features/uploads';

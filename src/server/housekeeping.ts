@@ -4,8 +4,8 @@
  */
 
 import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access/access';
-import { isGatewaySession } from '../chat/access/credentials';
 import { signInRules } from '../chat/access/identity-state';
+import { isGatewaySession } from '../chat/feature';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log/log-id';
 import type { Applied } from '../chat/messages/events';

@@ -129,10 +129,10 @@ test("a backup with a departed anonymous user's direct messages is readable, and
   expect((await messagesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
-test('a periodic cleanup removes at most 2,000 departed anonymous users, and later ones remove the rest', () => {
+test('a periodic cleanup removes at most 200 departed anonymous users, and later ones remove the rest', () => {
   const world = withAnonymousUsers();
   world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, people: 10_000 } });
-  for (let number = 101; number <= 4150; number += 1) {
+  for (let number = 101; number <= 550; number += 1) {
     enter(world, id(number), `n${number}`);
     world.unassign(id(number));
   }
@@ -140,5 +140,5 @@ test('a periodic cleanup removes at most 2,000 departed anonymous users, and lat
     world.sweep(ms);
     return world.state.people.size - 2;
   });
-  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[2050, 50, 0], false]);
+  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[250, 50, 0], false]);
 });

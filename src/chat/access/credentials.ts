@@ -1,7 +1,7 @@
 /** Identifies who opens a session, from the device's key and its one-time code. It changes no state; open-session.ts admits the person. */
 
 import type { Open } from '../commands';
-import { isPasskey, type PersonKey, recoveryCodeKey, type SessionId } from '../ids';
+import { isPasskey, type PersonKey, recoveryCodeKey } from '../ids';
 import { fold } from '../names';
 import { hasDevice, type Person, refuseNewKey } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
@@ -110,10 +110,4 @@ function onlyReads(state: ChatState, { visit, key }: Open): boolean {
 /** Whether a gateway opens this session for itself. It gets no account. */
 export function isGateway({ access }: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' && key === access.gatewayKey;
-}
-
-/** Whether a gateway has opened this session for itself, with a key that is still the gateways' key. */
-export function isGatewaySession({ sessions, people, access }: ChatState, id: SessionId): boolean {
-  const session = sessions.get(id);
-  return session !== undefined && session.device === access.gatewayKey && !people.has(session.person);
 }

@@ -5,9 +5,8 @@
  */
 
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed } from '../../lib/schema';
-import { isGatewaySession } from '../access/credentials';
 import type { Application } from '../application';
-import { command, feature, query, type Result } from '../feature';
+import { command, feature, isGatewaySession, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
 import { isBot, People } from '../people/people';
 import { refuse } from '../refusals';

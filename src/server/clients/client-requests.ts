@@ -3,9 +3,9 @@
  * Requests arrive decoded and well-formed. This file checks whether they are allowed.
  */
 
-import { isGatewaySession } from '../../chat/access/credentials';
 import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/access/visibility';
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
+import { isGatewaySession } from '../../chat/feature';
 import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
@@ -214,7 +214,7 @@ export class ClientRequests {
     const { session, firstSeq, commands } = group;
     const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
     // The session may have been resumed with its gateway after a rollback that lost commands but no events. An `open` detects that.
-    if (client.via && group.settled > (this.context.chat.sessions.get(session)?.lastSeq ?? 0))
+    if (client.via && group.settled > (this.context.chat.sessions.get(client.session)?.lastSeq ?? 0))
       return this.context.unassign(client.assignment);
     if (session !== client.session) return refuse('bad-session', 'the submitted commands belong to another session');
     if (countOfAll(commands) > MAX_SUBMITTED) {
