@@ -152,6 +152,25 @@ test('after a gap that is too long to replay, each session catches up by itself,
   expect([bob.texts(), bob.presence()]).toEqual([texts, []]);
 });
 
+test("a gateway that moves is not given another gateway's session with the same channel number", async () => {
+  const { scene, bob } = await annAndBob();
+  const cy = scene.hosted('cy', {}, new VirtualGateway(scene.cluster, 'other'));
+  await scene.does(cy.session, join('other'));
+  scene.killItsServer();
+  await scene.pass(3000);
+  expect(typesOf(bob.events).filter((type) => type !== 'status')).toEqual(['outage']);
+});
+
+test('a hosted session that only listens is told if the log was rolled back', async () => {
+  const { scene, ann, bob } = await annAndBob();
+  const rollBack = scene.cluster.copyAll();
+  await scene.does(ann, say('dev', 'lost'));
+  await scene.pass(100);
+  rollBack?.();
+  await scene.pass(15_000);
+  expect(bob.session.problem.code).toBe('log-rolled-back');
+});
+
 test('subscriptions report the changes during a move and those after it', async () => {
   const { scene, ann, bob } = await annAndBob();
   const names = { what: 'names', args: { room: 'dev' } } as const;

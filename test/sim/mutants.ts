@@ -450,16 +450,6 @@ export const mutants: readonly Mutant[] = [
     from: 'isConversation(run.room) || chat.isGuest(person)',
     to: 'false',
   }),
-  mutant('a-gateway-resumes-after-a-rollback', {
-    path: 'src/server/clients/gateways.ts',
-    from: 'chat.epochs.has(seen, chat.position)',
-    to: 'true',
-  }),
-  mutant('a-gateway-resumes-the-sessions-of-others', {
-    path: 'src/server/clients/gateways.ts',
-    from: 'session.via?.gateway === gateway.session',
-    to: 'session.via',
-  }),
   mutant('a-resumed-session-gets-no-events', {
     path: 'src/server/clients/gateways.ts',
     from: 'client.live = !chat.isWebhook(client.person);',
