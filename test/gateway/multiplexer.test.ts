@@ -153,9 +153,12 @@ test('after a gap that is too long to replay, each session catches up by itself,
 });
 
 test("a gateway that moves is not given another gateway's session with the same channel number", async () => {
-  const { scene, bob } = await annAndBob();
+  const scene = new Scene();
+  const bob = scene.hosted('bob');
   const cy = scene.hosted('cy', {}, new VirtualGateway(scene.cluster, 'other'));
   await scene.does(cy.session, join('other'));
+  await scene.pass(2000);
+  bob.events.length = 0;
   scene.killItsServer();
   await scene.pass(3000);
   expect(typesOf(bob.events).filter((type) => type !== 'status')).toEqual(['outage']);
