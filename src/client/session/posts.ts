@@ -213,7 +213,7 @@ export class Posts {
     let [position, deleted] = [0, 0];
     const joined: string[] = [];
     for (const { firstSeq, count, firstPosition, round } of runs) {
-      for (const settled of this.outstanding.settle(firstSeq, count)) {
+      for (const settled of this.settle(firstSeq, count, nowMs)) {
         const { seq, command } = settled;
         const at = firstPosition + seq - firstSeq;
         if (command.type === 'close' || command.type === 'depart') closed = true;
@@ -221,10 +221,17 @@ export class Posts {
         if (DELETING.includes(command.type)) deleted = Math.max(deleted, at);
         position = Math.max(position, at);
         this.onOutcome(settled, at, round, nowMs);
-        this.retry.arm(nowMs);
       }
     }
     return { closed, position, joined, deleted };
+  }
+
+  /** Only an outcome of the oldest command restarts the timeout. Later ones would hide that its outcome was lost. */
+  private settle(firstSeq: number, count: number, nowMs: number): readonly OutstandingCommand[] {
+    const { settledThrough } = this.outstanding;
+    const settled = this.outstanding.settle(firstSeq, count);
+    if (this.outstanding.settledThrough > settledThrough) this.retry.arm(nowMs);
+    return settled;
   }
 
   /** Handles a command that was committed to the log, and emits its `ack` if one is wanted. */
@@ -259,11 +266,10 @@ export class Posts {
   }
 
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
-    for (const refused of this.outstanding.settle(seq, 1)) {
+    for (const refused of this.settle(seq, 1, nowMs)) {
       if (refused.command.type === 'say') this.unconfirmed -= 1;
       const wasPlaceholder = refused.isTooNew && code === 'not-allowed';
       if (!isSilent(refused)) this.out.emitError(code, wasPlaceholder ? NOT_UPGRADED : message, refused);
-      this.retry.arm(nowMs);
     }
   }
 

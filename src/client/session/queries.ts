@@ -106,6 +106,7 @@ interface QuerySession {
 
 export class Queries {
   private readonly pending = new Map<number, Pending>();
+  /** The timeout of the oldest pending query. */
   private readonly retry: Retry;
   private readonly maxInFlight: number;
   private lastId = 0;
@@ -141,7 +142,7 @@ export class Queries {
     const id = this.lastId;
     const numbered = Object.assign({}, query as SingleQuery, { id });
     this.pending.set(id, { ...options, query: numbered, after, onAnswer, isSent: false });
-    this.retry.arm(this.session.nowMs());
+    if (this.pending.size === 1) this.retry.arm(this.session.nowMs());
     this.sendNext();
     return id;
   }
@@ -270,6 +271,8 @@ export class Queries {
   /** Removes a query that was answered, or whose answer is no longer needed. */
   forget(id: number): Pending | undefined {
     const entry = this.pending.get(id);
+    const [oldest] = this.pending.keys();
+    if (id === oldest) this.retry.arm(this.session.nowMs());
     this.pending.delete(id);
     if (entry?.isSent) this.sendNext();
     return entry;

@@ -230,7 +230,7 @@ export class ClientRequests {
     this.checks.add(client, group, request.group);
   }
 
-  private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
+  private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry?: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
     const { chat, pending } = this.context;
     // A member's join by a former name causes no event, so the client must be told under which name the room's events arrive.
@@ -242,10 +242,9 @@ export class ClientRequests {
     const count = countOfAll(commands);
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
-    if (session && firstSeq + count - 1 <= logged) {
-      // The whole group is already committed, so only its outcomes are sent again.
-      for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.context.sendTo(client, message);
-    } else pending.add(client.session, logged, firstSeq, count, entry);
+    if (entry && firstSeq + count - 1 > logged && pending.add(id, logged, firstSeq, count, entry)) return;
+    // The group is not proposed, so no round will repeat the outcomes of its commands that are already committed.
+    for (const message of messagesOf(session?.outcomes.of(firstSeq, count) ?? [])) this.context.sendTo(client, message);
   }
 
   /** Sends one page of the events that the person missed. After the last page the client receives events live. */

@@ -55,10 +55,10 @@ export class MessageChecks {
   private readonly waiting = new WeakMap<AssignedClient, Submitted[]>();
   private readonly bytesByPayer = new Map<PersonKey, number>();
 
-  /** @param onChecked called for each group in order, with the encoded entry to propose */
+  /** @param onChecked called for each group in order, with the encoded entry to propose, unless the group has nothing new */
   constructor(
     private readonly context: ServerContext,
-    private readonly onChecked: (client: AssignedClient, group: Group, entry: Uint8Array) => void,
+    private readonly onChecked: (client: AssignedClient, group: Group, entry?: Uint8Array) => void,
     private readonly onSlowed: (session: SessionId) => void,
   ) {}
 
@@ -90,7 +90,7 @@ export class MessageChecks {
     const [logged, count] = [chat.sessions.get(session)?.lastSeq ?? 0, countOfAll(commands)];
     if (clients.ofSession(session) !== client) return 'drop';
     if (firstSeq + count - 1 <= logged) return 'repeat';
-    if (!pending.accepts(session, logged, firstSeq, count, bytes.length)) return 'drop';
+    if (!pending.accepts(session, logged, firstSeq, count, bytes.length)) return firstSeq <= logged ? 'repeat' : 'drop';
     if (messagesNeededBy(group).length > 0 || refersToMessages(group)) return 'look-up';
     return mayNotify(chat, group) || commands.some(({ type }) => type === 'join') ? 'parse' : 'none';
   }
@@ -121,8 +121,10 @@ export class MessageChecks {
         finish(readBytes);
       };
       const parse = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, person, group) }, 0);
-      if (work === 'repeat') onFound({ messages: [], resolved: [] }, 0);
-      else if (work === 'parse') parse();
+      if (work === 'repeat') {
+        this.onChecked(client, group);
+        finish(0);
+      } else if (work === 'parse') parse();
       else if (!files.read(() => this.lookUp(person, group), onFound, parse)) finish(0);
     };
     this.waiting.set(client, waiting);

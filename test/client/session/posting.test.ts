@@ -219,6 +219,14 @@ describe('when a client posts,', () => {
     expect(later.length).toBeLessThan(8);
   });
 
+  test('a post whose acknowledgement was lost is resent, although later commands keep being answered', () => {
+    const script = new Script().online().post('lost');
+    script.look();
+    script.pass(1500).post('b').acks(2, 1, 2);
+    script.pass(1000).post('c').says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no' });
+    expect(groupsIn(script.pass(1500).look()).map(({ firstSeq }) => firstSeq)).toEqual([2, 3, 1]);
+  });
+
   test('while acknowledgements come, nothing is sent again', () => {
     const script = new Script({ limits: { window: 100, queue: 100 } }).online();
     script.post(...Array.from({ length: 20 }, (_, number) => `${number}`));

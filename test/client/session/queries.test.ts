@@ -18,6 +18,13 @@ describe('in a client session,', () => {
     expect(requestsIn(script.acks(2, 1, 2).look(), 'query')).toEqual([]);
   });
 
+  test('a query whose response was lost is resent, although later queries keep being answered', () => {
+    const script = names(new Script().online());
+    script.look();
+    for (const id of [2, 3]) names(script.pass(1400)).says({ type: 'answer', id, what: 'names', rows: [] });
+    expect(requestsIn(script.pass(1200).look(), 'query').map(({ id }) => id)).toEqual([2, 3, 1]);
+  });
+
   test('a response of the wrong type fails the query', () => {
     const script = names(new Script().online());
     script.says({ type: 'place', id: 1, index: 0, position: 0 });

@@ -109,3 +109,16 @@ test('a query that is repeated while it waits is answered once, in its original 
   expect(server.toldTo(1, 'answer').map(({ id }) => id)).toEqual([1, 2]);
   expect(server.toldTo(1, 'error')).toEqual([]);
 });
+
+test('a resent group gets the outcomes of its committed commands, although its last command is already proposed', () => {
+  const { server } = withPeople(1);
+  const away = { type: 'away', text: 'lunch' } as const;
+  server.submit(1, 1, 2, [away]);
+  server.pass(100);
+  server.told.length = 0;
+  server.inOneRound(
+    () => server.submit(1, 1, 3, [away]),
+    () => server.submit(1, 1, 2, [away, away]),
+  );
+  expect(server.acked(1, 1).map(({ firstSeq }) => firstSeq)).toEqual([2, 3]);
+});
