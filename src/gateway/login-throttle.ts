@@ -1,6 +1,7 @@
 /** Rate-limits logins by devices and tokens that have not logged in at this gateway before. */
 
 import { setBounded } from '../lib/bounded-map';
+import { addTo, removeFrom } from '../lib/multimap';
 import { TokenBucket } from '../lib/rate';
 
 /** The rate limit for failed logins per IP address. Each attempt writes to the log, and may be a guess at an invitation code. */
@@ -10,6 +11,7 @@ const TRIES_BURST = 200;
 export class LoginThrottle {
   private readonly knownKeys = new Map<string, boolean>();
   private readonly tries = new Map<string, TokenBucket>();
+  private readonly queues = new Map<string, Set<() => void>>();
 
   knows(key: string): boolean {
     return this.knownKeys.has(key);
@@ -22,10 +24,19 @@ export class LoginThrottle {
     return tries.take(1, nowMs);
   }
 
-  onOutcome(key: string, address: string, isLoggedIn: boolean): void {
+  /** Calls `retry` when a successful login makes room at this address. @returns a function that leaves the queue */
+  enqueue(address: string, retry: () => void): () => void {
+    addTo(this.queues, address, retry);
+    return () => removeFrom(this.queues, address, retry);
+  }
+
+  /** @param tries how often this login was sent before it had an outcome */
+  onOutcome(key: string, address: string, isLoggedIn: boolean, tries = 1): void {
+    if (!isLoggedIn) return void this.knownKeys.delete(key);
     // Successful logins do not count towards the limit: after a gateway restart, a whole team may log in from one address.
-    if (isLoggedIn && !this.knownKeys.has(key)) this.tries.get(address)?.giveBack(1);
-    if (isLoggedIn) setBounded(this.knownKeys, key, true);
-    else this.knownKeys.delete(key);
+    if (!this.knownKeys.has(key)) this.tries.get(address)?.giveBack(tries);
+    setBounded(this.knownKeys, key, true);
+    const [retry] = this.queues.get(address) ?? [];
+    retry?.();
   }
 }

@@ -60,9 +60,10 @@ export class WebConnection implements Handler {
   private readonly dealer: Dealer;
   /** The device's public key, from its first `open` request. */
   private key = '';
-  private isOpening = false;
-  /** The client's login request (`open`), if the login rate limit has delayed it. It is retried at the next tick. */
-  private throttledLine: string | undefined;
+  /** How often the present login was forwarded; 0 once it is answered. A guess at a code or passkey is a new login. */
+  private tries = 0;
+  /** The client's login request (`open`), if the login rate limit has delayed it. */
+  private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
   /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
   private isWaiting = false;
   private problemTicks = 0;
@@ -122,6 +123,7 @@ export class WebConnection implements Handler {
     if (frame.type === 'addresses-request') return;
     // Each `hello` begins a new channel, which gets a new allowance of logins at the server.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
+    if (frame.type === 'hello') this.takeThrottled();
     const passed = frame.type === 'data' ? this.filterRequest(payload, line) : EMPTY;
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
@@ -130,23 +132,40 @@ export class WebConnection implements Handler {
   private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.gateway.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
-    if (request.type !== 'open') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
+    // While its login is delayed, a second challenge would make the client log in twice.
+    if (request.type === 'greet') return this.throttled ? undefined : payload;
+    if (request.type !== 'open') return this.isAdmitted ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;
     // Only a plain login is exempt for a known device. Otherwise a member could guess other people's codes without limit.
     const exempt = !request.passkey && request.code === '' ? this.key : '';
-    this.throttledLine = throttle.mayTry(exempt, this.address, machine.clock.monotonicMs()) ? undefined : line;
-    if (this.throttledLine) return undefined;
-    this.isOpening = true;
+    this.takeThrottled();
+    if (!throttle.mayTry(exempt, this.address, machine.clock.monotonicMs())) {
+      this.throttled = { line, dequeue: throttle.enqueue(this.address, () => this.retryThrottled()) };
+      return undefined;
+    }
+    this.tries = exempt ? this.tries + 1 : 1;
     return this.gateway.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
+  }
+
+  private takeThrottled(): string | undefined {
+    const { throttled } = this;
+    this.throttled = undefined;
+    throttled?.dequeue();
+    return throttled?.line;
+  }
+
+  private retryThrottled(): void {
+    const line = this.takeThrottled();
+    if (line) this.toCluster(line);
   }
 
   private toWebApp(frames: Frames): Promise<void> | undefined {
     const [route, payload] = frames;
     const frame = route && decodeToClient(route);
     if (!frame || !payload) return undefined;
-    if (frame.type === 'data' && this.isOpening) this.onOpenResponse(payload);
+    if (frame.type === 'data' && this.tries > 0) this.onOpenResponse(payload);
     if (frame.type === 'moved' && this.isWaiting) this.onProbe();
     this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
     if (frame.type === 'refused') this.onClose();
@@ -156,8 +175,10 @@ export class WebConnection implements Handler {
   private onOpenResponse(payload: Uint8Array): void {
     const message = this.gateway.codec.decodeMessage(payload);
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
-    this.isOpening = false;
+    const { tries } = this;
+    this.tries = 0;
     this.isAdmitted = message.type === 'welcome';
+    if (this.isAdmitted) this.takeThrottled();
     // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
     const baseLink = this.isAdmitted && this.gateway.baseLink?.();
     if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
@@ -165,14 +186,12 @@ export class WebConnection implements Handler {
     // A failed login ends a device's exemption from the login rate limit. Do not count an invalid signature (`bad-proof`),
     // because anybody who knows the device's public key can send one.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
-      this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted);
+      this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted, tries);
   }
 
   /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */
   tick(): void {
-    const { throttledLine } = this;
-    this.throttledLine = undefined;
-    if (throttledLine) this.toCluster(throttledLine);
+    this.retryThrottled();
     this.silentTicks += 1;
     this.problemTicks = this.gateway.view.problem() === '' ? 0 : this.problemTicks + 1;
     // A web app that only listens sends no probes, and must still look for another gateway if a problem lasts.
@@ -191,6 +210,7 @@ export class WebConnection implements Handler {
   onClose(): void {
     if (this.isGone) return;
     this.isGone = true;
+    this.takeThrottled();
     this.dealer.close();
     this.output.close();
   }

@@ -212,3 +212,39 @@ test('a throttled login is forwarded later, without the browser resending it', (
   for (let count = 0; count < 2; count += 1) connection.tick();
   expect(requests()).toHaveLength(201);
 });
+
+/** Uses up the rate limit of the browser's address with the unanswered logins of others. */
+function withOthersWaiting(count: number) {
+  const browser = assigned();
+  for (let other = 0; other < count; other += 1) browser.throttle.mayTry(`key ${other}`, '192.0.2.1', 0);
+  return browser;
+}
+
+test('a throttled login is forwarded once, as soon as another login from its address succeeds', () => {
+  const { throttle, send, requests } = withOthersWaiting(200);
+  for (const request of [OPEN, { type: 'greet' } as const]) send(codec.encodeRequest(request));
+  throttle.onOutcome('key 0', '192.0.2.1', false);
+  expect(requests()).toEqual([]);
+  for (const key of ['key 1', 'key 2']) throttle.onOutcome(key, '192.0.2.1', true);
+  expect(requests()).toMatchObject([{ type: 'open' }]);
+});
+
+test('a throttled browser that disconnects leaves the queue', () => {
+  const { connection, throttle, send, requests } = withOthersWaiting(200);
+  send(codec.encodeRequest(OPEN));
+  connection.onClose();
+  throttle.onOutcome('key 0', '192.0.2.1', true);
+  expect(requests()).toEqual([]);
+});
+
+test.each([
+  ['retries', '', 3],
+  ['guesses at a code', 'guess', 1],
+])('after three %s, a successful login restores the rate limit only for what was no guess', (_, code, restored) => {
+  const { throttle, send, receive } = withOthersWaiting(197);
+  for (let count = 0; count < 3; count += 1) send(codec.encodeRequest({ ...OPEN, code }));
+  const session = { session: 'a'.repeat(16), nick: 'ann', person: 1, payer: 1, lastSeq: 0, rooms: [] };
+  const welcome = { type: 'welcome', ...session, server: 1, position: 0, logId: '', time: 0 } as const;
+  receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(welcome)]);
+  expect([1, 2, 3, 4].filter(() => throttle.mayTry('', '192.0.2.1', 0))).toHaveLength(restored);
+});
