@@ -97,12 +97,12 @@ describe('the import rules reject', () => {
     [
       'balancer/core.ts',
       `import { createPeerCodec } from '../protocol/wire/peer';`,
-      'only frames, bundles of protocol/wire',
+      'only frames, frame-rate, bundles of protocol/wire',
     ],
     [
       'balancer/core.ts',
       `import type { PeerEnvelope } from '../protocol/wire/peer';`,
-      'balancer may import only frames, bundles of protocol/wire',
+      'balancer may import only frames, frame-rate, bundles of protocol/wire',
     ],
     [
       'client/session/session.ts',

@@ -97,7 +97,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
   balancer: {
     lib: 'all',
-    'protocol/wire': ['frames', 'bundles'],
+    'protocol/wire': ['frames', 'frame-rate', 'bundles'],
     'protocol/transport': 'types',
     config: ['balancer-limits', 'schema'],
   },
@@ -144,7 +144,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     config: 'types',
     client: ['session/session', 'session/retry', 'session/balancers'],
-    'protocol/wire': ['frames', 'client', 'proof', 'relay'],
+    'protocol/wire': ['frames', 'frame-rate', 'client', 'proof', 'relay'],
     'protocol/transport': 'types',
   },
   'gateway/sign-in': {

@@ -112,7 +112,7 @@ export class Balancer {
     const client = this.clients.ofPeer(peer);
     if (client) client.lastHeardMs = nowMs;
     // A gateway applies the rate limit to each of its own clients.
-    const pace = client?.account.isGateway ? 'ok' : this.frameLimiter.onFrame(peer, payload.length, nowMs);
+    const pace = client?.account.isGateway ? 'ok' : this.frameLimiter.of(peer, nowMs).onFrame(payload.length, nowMs);
     if (pace !== 'ok') return this.onTooFast(peer, payload.length, pace, nowMs);
     switch (frame?.type) {
       case 'hello':
@@ -160,7 +160,7 @@ export class Balancer {
     } else if (server && frame.type === 'unassign') this.onUnassign(server, frame.assignment);
     else if (server && frame.type === 'refund') {
       const client = this.clients.ofAssignment(frame.assignment);
-      if (client?.server === server.id) this.frameLimiter.refund(client.peer, frame.bytes, nowMs);
+      if (client?.server === server.id) this.frameLimiter.of(client.peer, nowMs).refund(frame.bytes);
     } else if (server && frame.type === 'gateway') {
       const client = this.clients.ofAssignment(frame.assignment);
       if (client?.server === server.id) this.clients.setHosted(client, frame.clients);

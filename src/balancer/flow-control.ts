@@ -9,9 +9,9 @@
  */
 
 import { type BalancerLimits, GATEWAY_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';
-import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
-import { countedFrames, type Token } from '../protocol/wire/frames';
+import { type FrameLimits, FrameRate, NOTIFY_EVERY_MS } from '../protocol/wire/frame-rate';
+import type { Token } from '../protocol/wire/frames';
 
 export interface Account {
   readonly peer: PeerKey;
@@ -129,62 +129,30 @@ export class FlowControl {
   }
 }
 
-interface LimitedPeer {
-  readonly frames: TokenBucket;
-  /** When the peer was last notified that it exceeds the rate limit. */
-  notifiedAtMs: number;
-}
-
-/** The minimum interval between rate-limit notices to one peer. */
-const NOTIFY_EVERY_MS = 1000;
-
 /** A rate limit on the frames from each peer, whether or not it has sent `hello`. */
 export class FrameLimiter {
   /**
    * Token buckets of the peers that sent in the current period (`fresh`) and in the previous one (`old`). A period is the time to
    * refill a bucket, so older buckets are full and can be evicted.
    */
-  private fresh = new Map<PeerKey, LimitedPeer>();
-  private old = new Map<PeerKey, LimitedPeer>();
+  private fresh = new Map<PeerKey, FrameRate>();
+  private old = new Map<PeerKey, FrameRate>();
   private sinceMs = Number.NEGATIVE_INFINITY;
   private readonly fillsInMs: number;
 
-  constructor(private readonly limits: Pick<BalancerLimits, 'framesPerSec' | 'framesAtOnce' | 'frameBytes'>) {
+  constructor(private readonly limits: FrameLimits) {
     this.fillsInMs = Math.max(NOTIFY_EVERY_MS, (1000 * limits.framesAtOnce) / limits.framesPerSec);
   }
 
-  /**
-   * Counts a frame from this peer against its rate limit.
-   * @returns `ok` to process the frame, `drop` to drop it, `tell` to drop it and notify the peer
-   */
-  onFrame(peer: PeerKey, payloadBytes: number, nowMs: number): 'ok' | 'tell' | 'drop' {
-    const limited = this.limitedPeer(peer, nowMs);
-    if (limited.frames.take(countedFrames(payloadBytes, this.limits.frameBytes), nowMs)) return 'ok';
-    if (nowMs - limited.notifiedAtMs < NOTIFY_EVERY_MS) return 'drop';
-    limited.notifiedAtMs = nowMs;
-    return 'tell';
-  }
-
-  /** Returns the tokens that a peer was charged for these payload bytes. The frames that carried them still count. */
-  refund(peer: PeerKey, payloadBytes: number, nowMs: number): void {
-    this.limitedPeer(peer, nowMs).frames.giveBack(Math.floor(payloadBytes / this.limits.frameBytes));
-  }
-
-  private limitedPeer(peer: PeerKey, nowMs: number): LimitedPeer {
+  of(peer: PeerKey, nowMs: number): FrameRate {
     if (nowMs - this.sinceMs >= this.fillsInMs) {
       // If two refill periods have passed, all token buckets are full again, so those in `fresh` can be dropped too.
       this.old = nowMs - this.sinceMs >= 2 * this.fillsInMs ? new Map() : this.fresh;
       this.fresh = new Map();
       this.sinceMs = nowMs;
     }
-    let limited = this.fresh.get(peer);
-    if (limited) return limited;
-    const { framesPerSec, framesAtOnce } = this.limits;
-    limited = this.old.get(peer) ?? {
-      frames: new TokenBucket(framesPerSec, framesAtOnce, nowMs),
-      notifiedAtMs: Number.NEGATIVE_INFINITY,
-    };
-    this.fresh.set(peer, limited);
-    return limited;
+    const rate = this.fresh.get(peer) ?? this.old.get(peer) ?? new FrameRate(this.limits, nowMs);
+    this.fresh.set(peer, rate);
+    return rate;
   }
 }

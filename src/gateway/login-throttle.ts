@@ -30,12 +30,14 @@ export class LoginThrottle {
     return () => removeFrom(this.queues, address, retry);
   }
 
-  /** @param tries how often this login was sent before it had an outcome */
+  /** @param tries how often this login has counted against the limit */
   onOutcome(key: string, address: string, isLoggedIn: boolean, tries = 1): void {
     if (!isLoggedIn) return void this.knownKeys.delete(key);
-    // Successful logins do not count towards the limit: after a gateway restart, a whole team may log in from one address.
-    if (!this.knownKeys.has(key)) this.tries.get(address)?.giveBack(tries);
+    const wasCharged = !this.knows(key);
     setBounded(this.knownKeys, key, true);
+    if (!wasCharged) return;
+    // Successful logins do not count towards the limit: after a gateway restart, a whole team may log in from one address.
+    this.tries.get(address)?.giveBack(tries);
     const [retry] = this.queues.get(address) ?? [];
     retry?.();
   }

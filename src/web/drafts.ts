@@ -114,7 +114,7 @@ export class Drafts {
     if (isEdit) {
       const edit = this.edit as Edit;
       const action = post({ type: 'edit', room, index: edit.about, text });
-      if (!this.isGatewaySession(action, text)) return;
+      if (!this.maySend(action, text)) return;
       this.chat.run(action, pane);
       this.sent = { id: String(this.chat.model.posts), edit };
       this.cancel(pane);
@@ -126,7 +126,7 @@ export class Drafts {
     const { chat } = this;
     const [draft, key, { current }] = [this.read(pane), this.keyOf(pane), chat.modelOf(pane)];
     const text = withEmoji(draft.text.trim());
-    if (!this.isGatewaySession(say(current.name, text, 'message'), text)) return;
+    if (!this.maySend(say(current.name, text, 'message'), text)) return;
     const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
     chat.attachments.send(key, { room: current.name, text, ...reply }, () => {
       if (this.keyOf(pane) === key && this.read(pane).text === '') this.write(pane, draft);
@@ -143,7 +143,7 @@ export class Drafts {
   }
 
   /** Checks an edit or a caption as the model checks a message. @returns false after showing an error or a question */
-  private isGatewaySession(action: Action, text: string): boolean {
+  private maySend(action: Action, text: string): boolean {
     const { model, toasts } = this.chat;
     const problem = tooLong(action, model.maxTextBytes);
     const obstacle = problem || (text === this.warnedOf ? '' : channelConfirmation(model, action));

@@ -108,12 +108,12 @@ describe('a client that sends too fast', () => {
 
 test('the rate limiter forgets a peer once its token bucket has refilled, and not before', () => {
   const pace = new FrameLimiter({ framesPerSec: 10, framesAtOnce: 20, frameBytes: 100 });
-  for (let peer = 0; peer < 1000; peer += 1) pace.onFrame(`peer ${peer}`, 0, 0);
-  for (let frame = 0; frame < 20; frame += 1) pace.onFrame('fast', 0, 1999);
-  expect(pace.onFrame('fast', 0, 1999)).toBe('tell');
-  expect(pace.onFrame('fast', 0, 2000)).toBe('drop');
-  expect(pace.onFrame('fast', 0, 2200)).toBe('ok');
-  pace.onFrame('another', 0, 4200);
+  for (let peer = 0; peer < 1000; peer += 1) pace.of(`peer ${peer}`, 0).onFrame(0, 0);
+  for (let frame = 0; frame < 20; frame += 1) pace.of('fast', 1999).onFrame(0, 1999);
+  expect(pace.of('fast', 1999).onFrame(0, 1999)).toBe('tell');
+  expect(pace.of('fast', 2000).onFrame(0, 2000)).toBe('drop');
+  expect(pace.of('fast', 2200).onFrame(0, 2200)).toBe('ok');
+  pace.of('another', 4200).onFrame(0, 4200);
   const { fresh, old } = pace as unknown as { fresh: Map<string, unknown>; old: Map<string, unknown> };
   expect([...fresh.keys(), ...old.keys()].sort()).toEqual(['another', 'fast']);
 });

@@ -244,6 +244,24 @@ test('a stalled client makes the gateway report a problem only if nobody has got
   expect(problemAfterStall()).toBe('');
 });
 
+test('an anonymous user whose gateway is cut off for 55 s keeps their account, and gets what they missed', async () => {
+  const { scene, ann } = await annAndBob();
+  const cy = scene.hosted('cy', { visit: 'passer-by' });
+  await scene.does(cy.session, join('dev'));
+  const { person } = cy.session;
+  scene.gateway.process.pause(55_000);
+  await scene.pass(54_000);
+  await scene.does(ann, say('dev', 'late'));
+  await scene.pass(8000);
+  expect([cy.session.person, cy.texts()]).toEqual([person, ['late']]);
+});
+
+test("a gateway attaches although the server's queue of reads is full", async () => {
+  const limits = defaultLimits();
+  const scene = new Scene({ ...limits, server: { ...limits.server, readings: 0 } });
+  expect(await scene.settled(scene.hosted('bob').session.opened)).toMatchObject({ type: 'welcome' });
+});
+
 describe('access', () => {
   test("a gateway with another key, even a member's, hosts nobody and learns that its key is refused", async () => {
     const { scene } = await annAndBob();

@@ -6,6 +6,7 @@ import type { ChatEvent } from '../messages/events';
 import { ALERT_SENDER_NICK, fold } from '../names';
 import type { Nicks } from '../people/nick-index';
 import {
+  ANONYMOUS_MS,
   copyPerson,
   type Device,
   type EditablePerson,
@@ -268,9 +269,11 @@ export abstract class PeopleState extends LogState {
   }
 
   /** Whether a session has been offline for so long that it ends. */
-  isExpired({ online, person, lastActive }: Session, monotonicTime: number): boolean {
+  isExpired({ online, person, device, lastActive }: Session, monotonicTime: number): boolean {
     const { offlineAfterMs, sessionTtlMs } = this.limits;
-    return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
+    // Anonymous users end with their gateway's session, so it must last as long as they may be away.
+    const visitorMs = device === this.access.gatewayKey ? ANONYMOUS_MS : offlineAfterMs;
+    return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : visitorMs);
   }
 
   /** Whether a session was last opened through a gateway whose own session has ended. */

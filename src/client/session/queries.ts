@@ -239,6 +239,8 @@ export class Queries {
   /** Sends the queries that waited for commands up to this sequence number, which have now been confirmed or refused. */
   onSettled(through: number): void {
     if (through === this.settledThrough) return;
+    const [oldest] = this.pending.values();
+    if (oldest && oldest.after > this.settledThrough) this.retry.arm(this.session.nowMs());
     this.settledThrough = through;
     this.sendNext();
   }

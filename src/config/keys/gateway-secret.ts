@@ -56,7 +56,7 @@ export function readGatewaySecret(file: string): Uint8Array {
   return Buffer.from(secret, 'hex');
 }
 
-/** The signing key with which a gateway proves to the servers that it is one. */
+/** The key with which a gateway authenticates to the servers. */
 export function gatewaySigner(secret: Uint8Array): Signer {
   // The label has an old word for the gateway. Changing it would change `people.gatewayKey`.
   return signerOfKey(keyOfSeed(derived(secret, 'synod door')));

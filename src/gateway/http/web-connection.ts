@@ -60,8 +60,9 @@ export class WebConnection implements Handler {
   private readonly dealer: Dealer;
   /** The device's public key, from its first `open` request. */
   private key = '';
-  /** How often the present login was forwarded; 0 once it is answered. A guess at a code or passkey is a new login. */
-  private tries = 0;
+  private isOpening = false;
+  /** How many repeats of the unanswered login have counted against the rate limit. Guesses at a code or passkey are not repeats. */
+  private retries = 0;
   /** The client's login request (`open`), if the login rate limit has delayed it. */
   private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
   /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
@@ -145,7 +146,9 @@ export class WebConnection implements Handler {
       this.throttled = { line, dequeue: throttle.enqueue(this.address, () => this.retryThrottled()) };
       return undefined;
     }
-    this.tries = exempt ? this.tries + 1 : 1;
+    if (!this.isOpening) this.retries = 0;
+    else if (exempt && !throttle.knows(exempt)) this.retries += 1;
+    this.isOpening = true;
     return this.gateway.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
   }
 
@@ -165,7 +168,7 @@ export class WebConnection implements Handler {
     const [route, payload] = frames;
     const frame = route && decodeToClient(route);
     if (!frame || !payload) return undefined;
-    if (frame.type === 'data' && this.tries > 0) this.onOpenResponse(payload);
+    if (frame.type === 'data' && this.isOpening) this.onOpenResponse(payload);
     if (frame.type === 'moved' && this.isWaiting) this.onProbe();
     this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
     if (frame.type === 'refused') this.onClose();
@@ -175,8 +178,7 @@ export class WebConnection implements Handler {
   private onOpenResponse(payload: Uint8Array): void {
     const message = this.gateway.codec.decodeMessage(payload);
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
-    const { tries } = this;
-    this.tries = 0;
+    this.isOpening = false;
     this.isAdmitted = message.type === 'welcome';
     if (this.isAdmitted) this.takeThrottled();
     // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
@@ -186,7 +188,7 @@ export class WebConnection implements Handler {
     // A failed login ends a device's exemption from the login rate limit. Do not count an invalid signature (`bad-proof`),
     // because anybody who knows the device's public key can send one.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
-      this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted, tries);
+      this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted, 1 + this.retries);
   }
 
   /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */

@@ -1,10 +1,9 @@
 /** One client of a gateway's multiplexer, with the limits that keep it from harming the others: its rate, and its unread bytes. */
 import type { OnFrames } from '../../client/session/balancers';
-import type { BalancerLimits } from '../../config/balancer-limits';
 import { memoizeLast } from '../../lib/memoize';
-import { Throttle, TokenBucket } from '../../lib/rate';
 import type { Message } from '../../protocol/wire/bundles';
-import { countedFrames, encodeToClient, type ToClientFrame } from '../../protocol/wire/frames';
+import { type FrameLimits, FrameRate } from '../../protocol/wire/frame-rate';
+import { encodeToClient, type ToClientFrame } from '../../protocol/wire/frames';
 
 const EMPTY: Uint8Array = new Uint8Array(0);
 /** The most bytes queued for one client that is not reading. Older data is dropped, and the client fetches it again later. */
@@ -26,8 +25,7 @@ export class Channel {
   sent = 0;
   /** Whether the client has missed events. Its next payload skips a sequence number, which makes it read them. */
   hasGap = false;
-  private readonly rate: TokenBucket;
-  private readonly throttleNotices = new Throttle(1000);
+  readonly rate: FrameRate;
   /** The messages queued while the client is not reading; undefined while it is reading. */
   private waiting: Message[] | undefined;
   private waitingBytes = 0;
@@ -35,24 +33,19 @@ export class Channel {
   /** @param all counts the queued bytes of all channels */
   constructor(
     private readonly onFrames: OnFrames,
-    private readonly limits: BalancerLimits,
+    private readonly limits: FrameLimits,
     private readonly all: { waitingBytes: number },
     public lastRequestMs: number,
   ) {
-    this.rate = new TokenBucket(limits.framesPerSec, limits.framesAtOnce, lastRequestMs);
+    this.rate = new FrameRate(limits, lastRequestMs);
   }
 
   /** Counts a frame from the client against its rate limit. @returns false if the frame must be dropped */
   admits(payloadBytes: number, nowMs: number): boolean {
-    const { frameBytes, framesPerSec } = this.limits;
     this.lastRequestMs = nowMs;
-    if (this.rate.take(countedFrames(payloadBytes, frameBytes), nowMs)) return true;
-    if (this.throttleNotices.pass(nowMs) !== undefined) this.send({ type: 'throttled', framesPerSec });
-    return false;
-  }
-
-  refund(payloadBytes: number): void {
-    this.rate.giveBack(Math.floor(payloadBytes / this.limits.frameBytes));
+    const verdict = this.rate.onFrame(payloadBytes, nowMs);
+    if (verdict === 'tell') this.send({ type: 'throttled', framesPerSec: this.limits.framesPerSec });
+    return verdict === 'ok';
   }
 
   deliver(payload: Uint8Array): void {

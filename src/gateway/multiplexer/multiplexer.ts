@@ -26,10 +26,8 @@ export class Multiplexer implements SharedConnection {
   private lastNumber = 0;
   /** The closed channels that the server has not confirmed yet. */
   private readonly closing = new Set<number>();
-  /** The clients that have not been told of the last move yet. */
-  private unnotified = new Set<Channel>();
-  /** The clients that have not been sent `outageNotice` yet. */
-  private unaware = new Set<Channel>();
+  private awaitingMoveNotice = new Set<Channel>();
+  private awaitingOutageNotice = new Set<Channel>();
   private readonly noticeAlarm: Alarm;
   private nextAttach = deferred();
   private readonly queues = { waitingBytes: 0 };
@@ -48,7 +46,7 @@ export class Multiplexer implements SharedConnection {
       },
       onOutage: (notice) => {
         this.outageNotice = notice;
-        this.unaware = new Set(this.byNumber.values());
+        this.awaitingOutageNotice = new Set(this.byNumber.values());
         this.noticeAlarm.fire();
       },
     });
@@ -98,14 +96,14 @@ export class Multiplexer implements SharedConnection {
 
   private unassign(channel: Channel): void {
     if (channel.number !== 0) this.reportGone(channel.number);
-    this.unnotified.delete(channel);
+    this.awaitingMoveNotice.delete(channel);
     channel.dropWaiting();
     this.forget(channel);
   }
 
   private forget(channel: Channel): void {
     this.byNumber.delete(channel.number);
-    this.unaware.delete(channel);
+    this.awaitingOutageNotice.delete(channel);
     channel.number = 0;
     channel.hasGap = false;
   }
@@ -133,7 +131,7 @@ export class Multiplexer implements SharedConnection {
         return channel?.send({ type: 'unknown' });
       }
       case 'refund':
-        return this.byNumber.get(item.channel)?.refund(item.bytes);
+        return this.byNumber.get(item.channel)?.rate.refund(item.bytes);
       case 'attached':
         return this.onAttached(new Set(item.channels), item.isReplayed);
     }
@@ -141,9 +139,9 @@ export class Multiplexer implements SharedConnection {
 
   private onAttached(resumed: ReadonlySet<number>, isReplayed: boolean): void {
     this.outageNotice = undefined;
-    this.unaware.clear();
-    const channels = [...this.unnotified, ...this.byNumber.values()];
-    this.unnotified = new Set(channels.sort((a, b) => b.lastRequestMs - a.lastRequestMs));
+    this.awaitingOutageNotice.clear();
+    const channels = [...this.awaitingMoveNotice, ...this.byNumber.values()];
+    this.awaitingMoveNotice = new Set(channels.sort((a, b) => b.lastRequestMs - a.lastRequestMs));
     for (const channel of channels) {
       if (resumed.has(channel.number)) channel.hasGap ||= !isReplayed;
       else this.forget(channel);
@@ -157,7 +155,7 @@ export class Multiplexer implements SharedConnection {
 
   private notify(count: number): void {
     const { server, lastOutage, hasMajority, codec } = this.upstream;
-    const waiting = server === 0 ? this.unaware : this.unnotified;
+    const waiting = server === 0 ? this.awaitingOutageNotice : this.awaitingMoveNotice;
     // A client takes `moved` to mean that the cluster works again.
     let left = server === 0 || hasMajority ? count : 0;
     for (const channel of waiting) {
@@ -167,6 +165,7 @@ export class Multiplexer implements SharedConnection {
       if (this.outageNotice) channel.deliver(this.outageNotice);
       else if (channel.number === 0) channel.send({ type: 'unknown' });
       else {
+        // Only the sequence number of a payload can reveal the gap to the client.
         if (channel.hasGap) channel.deliver(codec.encodeMessage({ type: 'alive' }));
         channel.send({ type: 'moved', server, ...lastOutage });
       }

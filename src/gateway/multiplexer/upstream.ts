@@ -77,14 +77,15 @@ export class Upstream {
   /** The sequence number of the last payload under this assignment. */
   private received = 0;
   private cursor: Cursor | undefined;
+  /** The latest position that any client may have seen. It can be ahead of the cursor, and is kept when the cursor is given up. */
   private seen = { position: 0, epoch: '' };
   private readonly outgoing: FromGateway[] = [];
   private attaches = 0;
   private refusals = 0;
   /** The last status of the gateway's own session. */
   private status = { state: 'connecting', reason: '' };
-  /** When a client last got something, and until when a client's stall counts. */
   private lastItemMs = 0;
+  /** Until when `problem` reports that nothing is confirmed. */
   private stalledUntilMs = 0;
   /** Since when the server has owed a response, to a request or to the next heartbeat. */
   private awaitedSinceMs = Number.POSITIVE_INFINITY;

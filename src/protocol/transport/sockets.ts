@@ -48,7 +48,7 @@ export class SizeGuard {
    * Whether a message may be sent. If it were too large, the peer would close the connection and lose the messages
    * behind it, without telling anybody.
    */
-  isGatewaySession(frames: Frames): boolean {
+  maySend(frames: Frames): boolean {
     return this.passes(frames, 'sent');
   }
 
@@ -148,7 +148,7 @@ export class ZeroMqRequester implements Requester {
   ) {}
 
   sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
-    if (this.socket.closed || !this.guard.isGatewaySession([request])) return Promise.resolve(undefined);
+    if (this.socket.closed || !this.guard.maySend([request])) return Promise.resolve(undefined);
     if (this.waiting.length >= this.max) {
       this.guard.drop([request], 'sent', 'backlog');
       return Promise.resolve(undefined);
@@ -216,7 +216,7 @@ export async function serveRequests(socket: zeromq.Reply, guard: SizeGuard, onRe
       : EMPTY_RESPONSE;
     if (socket.closed) return;
     // The send completes synchronously. If the peer is gone, the response is dropped.
-    void socket.send((guard.isGatewaySession([response]) ? response : EMPTY_RESPONSE) as Buffer);
+    void socket.send((guard.maySend([response]) ? response : EMPTY_RESPONSE) as Buffer);
   }
 }
 
@@ -242,7 +242,7 @@ export class ZeroMqRouter implements Router {
   ) {}
 
   send(peer: PeerKey, frames: Frames): void {
-    if (this.socket.closed || !this.guard.isGatewaySession(frames)) return;
+    if (this.socket.closed || !this.guard.maySend(frames)) return;
     // The send completes synchronously, so two calls never overlap. Only an error is reported asynchronously.
     this.socket
       .send([Buffer.from(peer, 'latin1'), ...(frames as Buffer[])])
@@ -307,7 +307,7 @@ export class Outbox implements Dealer {
   ) {}
 
   send(frames: Frames): void {
-    if (this.closed || !this.guard.isGatewaySession(frames)) return;
+    if (this.closed || !this.guard.maySend(frames)) return;
     const bytes = sizeOf(frames);
     const messages = this.waiting.length - this.next;
     if (messages >= this.limits.outboxMessages || (messages > 0 && this.bytes + bytes > this.limits.outboxBytes)) {

@@ -130,7 +130,7 @@ class ZeroMqTransport implements Transport {
     return {
       publish(payload: Uint8Array) {
         // With `sendTimeout: 0` sending is finished when the call returns, so two calls never overlap.
-        if (!socket.closed && guard.isGatewaySession([payload])) void socket.send(payload as Buffer);
+        if (!socket.closed && guard.maySend([payload])) void socket.send(payload as Buffer);
       },
       close: () => socket.close(),
     };

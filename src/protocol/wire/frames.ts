@@ -178,7 +178,7 @@ export const ToClient = union(
   typed('refused', { reason: textTo(255) }),
   typed('info', { info: BalancerInfo }),
   typed('addresses', { addresses: Addresses }),
-  /** From a gateway that was without a server for `afterMs`. The session has missed no event, but its requests may be lost. */
+  /** From a gateway that was without a server for `afterMs`. The session is still open, but its requests may be lost. */
   typed('moved', { server: ServerId, reason: OutageReason, afterMs: count }),
 );
 

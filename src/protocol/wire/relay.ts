@@ -30,7 +30,7 @@ export const RelayRequest = typed('relay', { items: listOf(FromGateway) });
 const ToGateway = union(
   typed('data', { channels: listOf(count), payload: bytes }),
   typed('unassign', { channel: count }),
-  /** As the frame of this name (frames.ts). */
+  /** These bytes were part of an upload, and do not count against the channel's rate limit. */
   typed('refund', { channel: count, bytes: count }),
   /** Ends the response to `attach`: only these channels continue. Unless `isReplayed`, each must read what it has missed. */
   typed('attached', { channels: listOf(count), isReplayed: flag }),

@@ -167,7 +167,8 @@ export class ClientRequests {
       : session;
     const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
     const key = request.type === 'typing' ? '' : `${request.type} ${id}`;
-    const isQueued = this.context.queries.enqueue(queue, start, payerOf(this.context.chat, person), { cost, key });
+    const payer = payerOf(this.context.chat, person);
+    const isQueued = this.context.queries.enqueue(queue, start, payer, { cost, key, isUrgent: isGateway });
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
 
@@ -258,11 +259,13 @@ export class ClientRequests {
     this.read(client, 0, done, reading, answer);
   }
 
+  /** A whole gateway waits for this read, so it bypasses the queue of reads, and does not wait for the repair of a file. */
   private onAttach(client: AssignedClient, request: RequestOf<'attach'>, done: Done): void {
-    const reading = () => readAfterCursor(this.context, request.cursor);
-    this.read(client, 0, done, reading, (missed) => {
-      this.gateways.attach(client, request, missed && this.shown(missed));
-      return 0;
+    const { session } = client;
+    const reading = this.afterErasures(() => readAfterCursor(this.context, request.cursor));
+    this.context.files.runOnce(reading, (missed) => {
+      if (this.isOpen(client, session)) this.gateways.attach(client, request, missed && this.shown(missed));
+      done(0);
     });
   }
 

@@ -140,7 +140,8 @@ export class Gateways {
     for (const session of chat.sessions.values())
       if (session.via?.gateway === gateway.session) pushTo(byChannel, session.via.channel, session);
     return [...byChannel].flatMap(([channel, [session, another]]) => {
-      // Only the client knows which of two sessions it uses. A session that has a client here is moving away from the gateway.
+      // A client that has replaced its session leaves two on one channel, and only it knows which is in use.
+      // A session that has a client here is moving away from the gateway.
       if (!session?.online || another || clients.ofSession(session.id)) return [];
       const client = this.addChannel(gateway, channel);
       clients.bind(client, session.id);

@@ -33,7 +33,7 @@ describe('when a client posts,', () => {
     const property = fc.property(kinds, ({ bytes, atOnce }) => {
       const script = new Script({ limits: { ...client, textBytes: 20_000 } }).online();
       const limiter = new FrameLimiter({ ...balancer, framesPerSec, framesAtOnce: 2 * framesPerSec });
-      while (limiter.onFrame('alice', 0, 0) === 'ok');
+      while (limiter.of('alice', 0).onFrame(0, 0) === 'ok');
       const command = { type: 'say', room: 'lobby', text: 'x'.repeat(bytes), kind: 'message' } as const;
       script.command(command).flush().frame({ type: 'throttled', framesPerSec }).look();
       let [acknowledged, frames] = [0, 0];
@@ -42,7 +42,7 @@ describe('when a client posts,', () => {
         const sent = script.look();
         for (const request of requestsIn(sent, 'submit')) {
           const { length } = codec.encodeRequest(request);
-          assert.equal(limiter.onFrame('alice', length, script.nowMs), 'ok');
+          assert.equal(limiter.of('alice', script.nowMs).onFrame(length, script.nowMs), 'ok');
           frames += 1 + Math.floor(length / balancer.frameBytes);
         }
         const count = groupsIn(sent).flatMap(({ texts }) => texts).length;

@@ -25,6 +25,12 @@ describe('in a client session,', () => {
     expect(requestsIn(script.pass(1200).look(), 'query').map(({ id }) => id)).toEqual([2, 3, 1]);
   });
 
+  test('the timeout of a query that has waited long for a command begins when it is sent', () => {
+    const script = names(new Script().online().command({ type: 'join', room: 'garden' }).flush());
+    script.pass(30_000).acks(1, 1, 0).look();
+    expect(requestsIn(script.pass(4000).look(), 'query')).toHaveLength(1);
+  });
+
   test('a response of the wrong type fails the query', () => {
     const script = names(new Script().online());
     script.says({ type: 'place', id: 1, index: 0, position: 0 });

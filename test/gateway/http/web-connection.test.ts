@@ -238,11 +238,14 @@ test('a throttled browser that disconnects leaves the queue', () => {
 });
 
 test.each([
-  ['retries', '', 3],
-  ['guesses at a code', 'guess', 1],
-])('after three %s, a successful login restores the rate limit only for what was no guess', (_, code, restored) => {
-  const { throttle, send, receive } = withOthersWaiting(197);
+  ['retries', 3, '', false],
+  ['guesses at a code', 1, 'guess', false],
+  ['retries that were exempt from the limit', 1, '', true],
+])('after three %s, a successful login gives %i tries back to its address', (_, restored, code, wasKnown) => {
+  const { throttle, send, receive } = withOthersWaiting(wasKnown ? 200 : 197);
+  throttle.onOutcome(keyText(OPEN.key), '', wasKnown);
   for (let count = 0; count < 3; count += 1) send(codec.encodeRequest({ ...OPEN, code }));
+  throttle.onOutcome(keyText(OPEN.key), '', false);
   const session = { session: 'a'.repeat(16), nick: 'ann', person: 1, payer: 1, lastSeq: 0, rooms: [] };
   const welcome = { type: 'welcome', ...session, server: 1, position: 0, logId: '', time: 0 } as const;
   receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(welcome)]);
