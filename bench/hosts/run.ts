@@ -151,7 +151,9 @@ async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<
     for (const [client, connection] of used) {
       if (connection && open.has(connection.id)) continue;
       if (connection) moves.set(client, Number(moves.get(client)) + 1);
-      used.set(client, busiest.get(client));
+      // The busiest connection may be the one that has just closed, which must not count again.
+      const next = busiest.get(client);
+      used.set(client, next?.id === connection?.id ? undefined : next);
     }
   }
   // Healing drops the packets that are on their way.
