@@ -99,7 +99,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
 }
 
 function wrongKeyError(secret: Uint8Array): ExitError {
-  const remedy = `give it the cluster's gateway.secret file, or set people.gatewayKey to ${gatewayKeyOf(secret)} and restart the servers`;
+  const remedy = `give it the cluster's gateway.secret file. If that is lost, set people.gatewayKey to ${gatewayKeyOf(secret)} and restart the servers; everybody then needs a new IRC password`;
   return new ExitError(EXIT.config, `the servers refuse this gateway's key; ${remedy}`);
 }
 

@@ -195,7 +195,8 @@ export class Upstream {
   private reportOutage(): void {
     this.isOutageReported = true;
     if (this.onStopped) return this.onStopped();
-    this.options.log.warn(`clients have to wait: ${this.status.reason}`);
+    const cause = this.status.state === 'online' ? 'no server has accepted this gateway yet' : this.status.reason;
+    this.options.log.warn(`clients have to wait: ${cause}`);
     const reason = ['waiting', 'no-majority'].includes(this.status.state) ? this.status.reason : UNREACHABLE;
     this.listener.onOutage(this.codec.encodeMessage({ type: 'state', majority: false, reason }));
   }
