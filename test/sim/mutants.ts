@@ -227,8 +227,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('acknowledges-before-the-commit', {
     path: 'src/server/clients/client-requests.ts',
-    from: 'pending.add(client.session, logged, firstSeq, count, entry);',
-    to: 'pending.add(client.session, logged, firstSeq, count, entry);\n    const firstPosition = chat.position + 1;\n    this.context.sendTo(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
+    from: 'pending.add(id, logged, firstSeq, count, entry)) return;',
+    to: 'pending.add(id, logged, firstSeq, count, entry))\n      return this.context.sendTo(client, { type: "acks", runs: [{ firstSeq, count, firstPosition: chat.position + 1, round: 0 }] });',
   }),
   mutant('resumes-from-the-position-of-the-server', {
     path: 'src/client/session/session.ts',
