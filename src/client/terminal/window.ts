@@ -101,6 +101,7 @@ class ChatWindow {
   private readonly timers: NodeJS.Timeout[] = [];
   private state;
   private drawing: NodeJS.Timeout | undefined;
+  private resumeTimer: NodeJS.Timeout | undefined;
   private lastError = '';
   private uploads = 0;
   /** The uploads that were still in progress when the user quit. */
@@ -334,11 +335,12 @@ class ChatWindow {
     this.releaseTerminal();
     process.kill(0, 'SIGTSTP');
     // Without a job-control shell, SIGTSTP does not suspend the process, so reopen the window after a short delay.
-    this.after(STOPPED_MS, () => this.resume());
+    this.resumeTimer = setTimeout(() => this.resume(), STOPPED_MS);
   }
 
   /** Reacquires and reinitializes the terminal. Also needed after an external SIGSTOP, as another program may have used it since. */
   private resume(): void {
+    clearTimeout(this.resumeTimer);
     if (this.restored || this.editor.isRunning) return;
     if (this.suspended) process.on('SIGTSTP', this.onStop);
     else this.painter.restore();

@@ -141,7 +141,7 @@ export class Gateways {
       if (session.via?.gateway === gateway.session) pushTo(byChannel, session.via.channel, session);
     return [...byChannel].flatMap(([channel, [session, another]]) => {
       // A client that has replaced its session leaves two on one channel, and only it knows which is in use.
-      // A session that has a client here is moving away from the gateway.
+      // If the session is already connected to this server in another way, it is leaving this gateway.
       if (!session?.online || another || clients.ofSession(session.id)) return [];
       const client = this.addChannel(gateway, channel);
       clients.bind(client, session.id);

@@ -55,7 +55,7 @@ export class MessageChecks {
   private readonly waiting = new WeakMap<AssignedClient, Submitted[]>();
   private readonly bytesByPayer = new Map<PersonKey, number>();
 
-  /** @param onChecked called for each group in order, with the encoded entry to propose, unless the group has nothing new */
+  /** @param onChecked called for each group in order. `entry` is what to propose, or undefined if the group has nothing new */
   constructor(
     private readonly context: ServerContext,
     private readonly onChecked: (client: AssignedClient, group: Group, entry?: Uint8Array) => void,

@@ -18,6 +18,8 @@ export class Shell {
   private readonly end: Promise<void>;
   private cursorIsShown = true;
   private title = '';
+  /** How often the terminal has switched between its normal and its alternate screen. */
+  screenSwitches = 0;
 
   constructor(env: Readonly<Record<string, string>> = {}) {
     this.pty = spawn('bash', ['--norc', '--noprofile', '-i'], {
@@ -46,6 +48,9 @@ export class Shell {
     }
     this.terminal.onTitleChange((title) => {
       this.title = title;
+    });
+    this.terminal.buffer.onBufferChange(() => {
+      this.screenSwitches += 1;
     });
     this.end = new Promise((resolve) => {
       this.pty.onExit(() => {

@@ -147,6 +147,17 @@ test('Ctrl-Z returns to the shell, and fg to the window', async () => {
   expect(await restored(shell)).toBe(0);
 });
 
+test('after fg the window stays on the screen, and does not flash back to the shell', async () => {
+  const [shell] = await started();
+  shell.write('draft\u001a');
+  await shell.until(/Stopped[\s\S]*prompt\$$/m, false);
+  shell.write('fg\r');
+  await shell.until(/> draft/, true);
+  const { screenSwitches } = shell;
+  await sleep(500);
+  expect(shell.screenSwitches).toBe(screenSwitches);
+});
+
 test("back in the foreground, the window uses the terminal's new size", async () => {
   const [shell] = await started();
   shell.write('draft\u001a');
@@ -154,7 +165,6 @@ test("back in the foreground, the window uses the terminal's new size", async ()
   // Only the shell gets the resize signal.
   shell.resize(40, 12);
   shell.write('fg\r');
-  // The window is drawn twice, so all twelve rows must be checked in one look at the screen.
   await shell.until(/^ #lobby\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);
   shell.write('x');
   await shell.until(/^> draftx$/m, true);
