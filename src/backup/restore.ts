@@ -6,9 +6,8 @@
  * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
 
+import { Credentials } from '../chat/access/credential-table';
 import { IdentityProvider, signInRules } from '../chat/access/identity-state';
-import { revokeJoinLinks } from '../chat/access/join-link-table';
-import { revokeRecoveryCode } from '../chat/access/sign-in';
 import { recordBackup } from '../chat/features/alerts';
 import { Locks } from '../chat/features/locks';
 import { Terminals } from '../chat/features/terminals';
@@ -125,12 +124,10 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   const application = chat.newApplication(round, chat.time, chat.monotonicTime);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
-  for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
+  for (const row of chat.table(Credentials).rows()) if (row.usesLeft !== undefined) chat.revoke(row);
   chat.table(Terminals).deleteAll(chat.table(Terminals).rows());
-  for (const person of [...chat.people.values()]) revokeRecoveryCode(chat, person);
   // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
   if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).merge({ suspectedAt: chat.monotonicTime + 1 });
-  revokeJoinLinks(chat);
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);

@@ -1,5 +1,6 @@
 /** `Application` is the context for applying one batch of log entries. It holds the state and collects events and outcomes. */
 
+import type { Credential } from './access/credential-table';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { keyOfFile } from './messages/attachments';
 import type { Erasure } from './messages/erasure';
@@ -44,6 +45,8 @@ export interface Request {
   readonly application: Application;
   readonly state: ChatState;
   readonly person: EditablePerson;
+  /** The credential that opened the session. */
+  readonly credential: Credential;
   readonly author: Author;
   /** Facts about the earlier messages that the command refers to. The server read them from the history before proposing it. */
   readonly checked: readonly CheckedMessage[];
@@ -221,7 +224,17 @@ export class Application implements Applied {
   }
 
   private noteUse({ person: key, device }: Session): void {
-    if (this.state.people.has(key)) this.state.markDeviceUsed(this.state.editPerson(key), device);
+    if (!this.state.people.has(key)) return;
+    // A push may become due, and `touchedSubscribers` finds that by the person's row.
+    this.state.editPerson(key);
+    this.state.markUsed(this.state.credentialWithKey(device) as Credential);
+  }
+
+  /** Ends the sessions and push subscriptions of a credential. */
+  disconnect({ owner, key }: Credential, refusal?: Refusal): void {
+    const { state } = this;
+    for (const { id, device } of state.sessionsOf(owner)) if (device === key) this.end(state.edit(id), refusal);
+    state.trigger('deviceLockedOut', owner, key);
   }
 
   /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */

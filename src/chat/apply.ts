@@ -2,7 +2,9 @@
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
+import type { Credential } from './access/credential-table';
 import { GUEST_COMMANDS } from './access/guest-rights';
+import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from './access/scopes';
 import type { Application, Request } from './application';
 import {
   type Batch,
@@ -33,7 +35,6 @@ import { hasLogId } from './log/log-id';
 import type { Outcome } from './messages/events';
 import { Texts } from './messages/text';
 import { notify, withParent } from './notifications/notify';
-import { HOST_ADMIN_COMMANDS } from './people/host-admin';
 import { isBot, type Person } from './people/people';
 import { cancelRescueLinks, forgetOverdue } from './people/temporary-accounts';
 import { isExempt, sessionsInPool } from './quotas/budgets';
@@ -255,7 +256,7 @@ function applyNewCommand(
       addOutcome(1, position, isEnd ? undefined : refuse('no-account'));
     if (isEnd) application.end(session);
     if (isEnd && !session.via && isFromGateway({ state, ...session })) forgetOverdue(application);
-  } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
+  } else if (session.person === HOST_ADMIN && command.type !== 'close' && !ACCOUNT_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, refuse('not-for-server-key'));
   } else if (command.type === 'messages') {
@@ -297,12 +298,15 @@ function applyCommand(
   const author = { session: session.id, seq: session.lastSeq + 1, nick: person.nick, number: person.number };
   const emit: Request['emit'] = (room, happening) =>
     application.addEvent(room, author, { ...happening, ...(isBot(person) && { bot: true }) });
-  const request = { application, state, person, author, ...facts, emit };
+  const credential = state.credentialWithKey(session.device) as Credential;
+  const request = { application, state, person, credential, author, ...facts, emit };
   const dispatch = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !WEBHOOK_COMMANDS.has(one.type)) return refuse('webhook-only-posts');
     if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return refuse('not-for-guests');
+    const needsFullScope = ACCOUNT_COMMANDS.has(one.type) || CREDENTIAL_COMMANDS.has(one.type);
+    if (needsFullScope && credential.scope === 'chat') return refuse('chat-scope');
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields>).apply(request, one);
   };
   const run = (one: PlainCommand): Result => {

@@ -222,10 +222,7 @@ const Open = typed('open', {
   key: PersonKey,
   /** The display name of the device. */
   device: Name,
-  /**
-   * The hash of the code that adds a new device to an account, or the key of a passkey that the server has verified; '' for none.
-   * The server hashes whatever code a client sends, so no client can put a passkey's key here.
-   */
+  /** The hash of the secret that adds a new device to an account, or of a passkey's ID; '' for none. */
   code: text,
   /** The requested nick, used if a new person is created. */
   nick: Name,
@@ -244,6 +241,10 @@ const Open = typed('open', {
   /** Whether the request came through a gateway's web port, which anybody can reach without the client key. */
   isRelayed: optional(flag),
   via: optional(Via),
+  /** Whether `code` names a passkey whose signature the server has verified. */
+  isPasskey: optional(flag),
+  /** The display name of somebody who comes by a join link. */
+  fullName: optional(Name),
 });
 export type Open = Of<typeof Open>;
 

@@ -56,19 +56,6 @@ export function isReader(key: PersonKey): boolean {
 /** Matches the hash of a one-time code that admits a new device (protocol/wire/proof.ts). */
 export const CODE_HASH = /^[0-9a-f]{32}$/;
 
-/** The key under which a passkey is listed among devices. @param id the hash of its credential ID */
-export function passkeyKey(id: string): PersonKey {
-  return `${id}-webauthn-0`;
-}
-
-/** The key under which a recovery code is listed among devices. @param code its hash */
-export function recoveryCodeKey(code: string): PersonKey {
-  return `${code}-recovery-0`;
-}
-
-export const isPasskey = (key: string): boolean => key.endsWith(passkeyKey(''));
-export const isRecoveryCode = (key: string): boolean => key.endsWith(recoveryCodeKey(''));
-
 /** Any name on the wire, such as a room name or nick. The state machine enforces the lower limit `nameChars`. */
 export const Name = textTo(MAX_NAME_UNITS);
 

@@ -69,6 +69,14 @@ type Names = readonly string[];
 
 /** The codes are part of `--json` and the API: never change one. */
 export const REFUSAL_TEXTS = {
+  'account-requested': {
+    'account-requested': (nick: string, id: number) =>
+      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and join again when they have confirmed it. If you are somebody else, choose another name`,
+  },
+  'account-unconfirmed': {
+    'account-unconfirmed': () =>
+      'you were invited from a device that is now lost or stolen; ask an admin to confirm your account',
+  },
   'already-in-room': { 'already-in-room': (nick: string, room: string) => `${nick} is in #${room} already` },
   announcements: {
     announcements: (room: string) => `only moderators start messages in #${room}; react, or reply in a thread`,
@@ -175,6 +183,7 @@ export const REFUSAL_TEXTS = {
   'last-admin': { 'last-admin': (nick: string) => `${nick} is the last admin; give somebody else that role first` },
   'last-device': {
     'erasing-self': () => 'you cannot erase yourself; ask another admin',
+    'reporting-own-device': () => 'you are using this device; report it from another one',
     'only-device': () => 'you cannot remove your only device; add another one first',
     'recovering-self': () =>
       hinted('recovering your own account would lock you out', 'remove a lost device with /devices remove'),
@@ -190,6 +199,7 @@ export const REFUSAL_TEXTS = {
       `${room ? `#${room}` : 'this conversation'} has ${max} pinned messages, the most allowed; unpin one first`,
     'room-list-full': (room: string, max: number, list: List) =>
       `#${room} has ${max} ${LISTS[list]}, the most allowed; remove one first`,
+    'too-many-account-requests': () => 'too many people are waiting for their accounts; ask an admin',
     'too-many-auto-joins': (max: number) =>
       hinted(`new people start in ${max} rooms, the most allowed`, '/autojoin off in one first'),
     'too-many-claims': (max: number, ...budget: Budget) =>
@@ -299,6 +309,7 @@ export const REFUSAL_TEXTS = {
     'no-such-bot': (who: PersonRef) =>
       hinted(`there is no bot or webhook ${named(who)}`, '/bot and /webhook list them'),
     'no-such-person': (who: PersonRef) => nobodyIs(who, '; check the spelling'),
+    'nobody-waits': () => hinted('no account is waiting with this number', '/people waiting lists them'),
     'not-a-person': (nick: string, role: Role) =>
       hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
     'not-muted': (nick: string) => `${nick} is not muted`,
@@ -333,6 +344,9 @@ export const REFUSAL_TEXTS = {
     'browser-not-linked': (nick: string) =>
       `this browser belongs to ${nick}; link that account under Devices in the web app`,
     'cannot-add': (nick: string, room: string) => `you cannot add ${nick} to #${room}; ask an admin`,
+    'chat-scope': () =>
+      hinted('this token or password can only chat', 'use a device, or one that was made with --full'),
+    'competing-requests': () => 'two of these requests are for the same account; confirm only one',
     'email-in-other-domain': () => 'you cannot join this chat: your e-mail address is in another domain; ask an admin',
     'email-not-linked': (nick: string) =>
       `your address belongs to ${nick}; sign in as before and link the account under Devices in the web app, or ask an admin`,
@@ -359,12 +373,14 @@ export const REFUSAL_TEXTS = {
     'recovered-and-suspended': (nick: string) =>
       `the account of ${nick} was recovered; as it is also suspended, ask an admin to unlink it from single sign-on, and then to recover it again`,
     'recovered-not-linked': (nick: string) =>
-      `the account of ${nick} was recovered; use the admin's link, then sign in again under Devices in the web app`,
+      `the account of ${nick} was recovered, or its single sign-on was removed; get in another way, then sign in again under Devices in the web app`,
     'reserved-key': () => 'this key is reserved; clear the data of this site, and sign in again',
     'sign-in-replayed': () => 'this answer of the identity provider was already used',
     'sign-in-with-revoked-key': () => 'this device was removed; sign in again',
     'single-sign-on-required': () =>
       "members get into this chat only by single sign-on; open the chat's address in a browser, and sign in there",
+    'suspending-many': (people: number) =>
+      `that would suspend ${people} people; say since when the device has been missing, or ask an admin to recover your account`,
     'unknown-provider': () =>
       'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
     'unknown-push-key': () => 'no gateway of this chat sends push notifications with this key',
@@ -400,6 +416,13 @@ export const REFUSAL_TEXTS = {
         `delete some: /search has:file from:${nick}`,
       ),
   },
+  'reason-needed': {
+    'removal-needs-reason': (device: string) =>
+      hinted(
+        'other credentials were made with this one, so say whether it was stolen',
+        `/devices stolen ${device} ends them too, and /devices unused ${device} does not`,
+      ),
+  },
   removed: {
     'guest-access-ended': (nick: string) => `the guest access of ${nick} has ended; an admin can restore it`,
     'own-guest-access-ended': () => 'your guest access has ended; an admin can restore it',
@@ -410,6 +433,8 @@ export const REFUSAL_TEXTS = {
   'room-renamed': { 'room-renamed': (former: string, room: string) => `#${former} is now called #${room}` },
   'session-gone': { 'session-gone': () => 'the session has ended' },
   suspended: {
+    'device-suspended': () =>
+      'this device or token is still suspended; sign in again, or resume it in the list of devices on another one',
     suspended: (nick: string) =>
       `the identity provider no longer confirms ${nick}; to get access again, sign in with it in the web app`,
   },

@@ -23,7 +23,7 @@ const hashQueues: Promise<unknown>[] = Array.from(
 
 /** Derives the secret key for a name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
-  // A generated password has 120 random bits, and needs no slow hash. Without the name, it keeps working after a nick change.
+  // A generated password has 140 random bits, and needs no slow hash. Without the name, it keeps working after a nick change.
   if (isMadePassword(password)) return keyOfSeed(createHmac('sha256', secret).update(`password ${password}`).digest());
   const salt = Buffer.concat([secret, Buffer.from(fold(name))]);
   const hash = () =>

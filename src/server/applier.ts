@@ -10,7 +10,6 @@ import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
 import { isPostedMessage } from '../chat/messages/event-kinds';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/messages/events';
 import { lastPositionOf } from '../chat/messages/events';
-import { hasDevice } from '../chat/people/people';
 import { payerOf } from '../chat/quotas/budgets';
 import { COMMAND_BYTES } from '../chat/quotas/work-budget';
 import { type Refusal, wordsOf } from '../chat/refusals';
@@ -221,8 +220,9 @@ export class Applier {
     if (!client) return;
     // The clients of a gateway that stops need not hear of each other's departures.
     this.gateways.detach(client);
-    const person = this.context.chat.people.get(client.person);
-    if (refusal.code !== 'session-gone' || (person && !hasDevice(person, client.device))) client.live = false;
+    const { chat } = this.context;
+    const device = chat.credentialWithKey(client.device);
+    if (refusal.code !== 'session-gone' || (device && !chat.isUsable(device))) client.live = false;
   }
 
   private onClosed({ session, refusal }: Closed): void {

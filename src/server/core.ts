@@ -315,7 +315,7 @@ export class ServerCore {
 
   rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: Refusal | undefined } {
     const { chat } = this.context;
-    const isDone = chat.hasCode(rescue.code);
+    const isDone = chat.credentialWithHash(rescue.code) !== undefined;
     return { isDone, refusal: isDone ? undefined : refuseRescue(chat, rescue) };
   }
 

@@ -4,7 +4,6 @@ import { withBackup } from '../../src/backup/folder';
 import { restoreBackup } from '../../src/backup/restore';
 import { confirmedAt, judge } from '../../src/chat/access/identity-policy';
 import { IdentityProvider } from '../../src/chat/access/identity-state';
-import { JoinLinks } from '../../src/chat/access/join-link-table';
 import { Locks } from '../../src/chat/features/locks';
 import { type Marks, unpackMarks } from '../../src/chat/rooms/retention';
 import { restore as restoreCommand } from '../../src/cli/data/backup';
@@ -97,14 +96,11 @@ test('a restore revokes all invitation links and sign-in codes, but no password 
     addPasskey(1),
   );
   const { chat } = await restore(await backupOf(world));
-  const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.monotonicTime));
-  expect(chat.table(JoinLinks).rows()).toMatchObject([{ isRevoked: true }]);
-  expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
-  expect(chat.people.get(keyFor(ALICE))?.devices.map(({ name }) => name)).toEqual([
-    'laptop',
-    'IRC password',
-    'passkey',
-  ]);
+  const works = ['device', 'eve', 'team', 'carol', 'password'].filter((one) =>
+    chat.isUsable(chat.credentialWithHash(code(one))),
+  );
+  expect([works, chat.linksOf(keyFor(ALICE))]).toMatchObject([['password'], [{ kind: 'join link', isRevoked: true }]]);
+  expect(chat.credentialsOf(keyFor(ALICE)).map(({ name }) => name)).toEqual(['laptop', 'IRC password', 'passkey']);
 });
 
 /** Alice opens a new session in a restored chat, at the time of the backup. */

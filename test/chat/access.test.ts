@@ -92,6 +92,7 @@ const COMMANDS = `
   expect-terminal    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  resume-device      yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-passkey        yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-recovery-code  yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -112,6 +113,7 @@ const COMMANDS = `
   make-guest         yes      .      .        .        .     .    .     .      .        .      .       .
   add-join-link      yes      .      .        .        .     .    .     .      .        .      .       .
   revoke-join-link   yes      .      .        .        .     .    .     .      .        .      .       .
+  confirm-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
@@ -183,6 +185,9 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  made-with          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  invitation-effect  .P.     .P.    .P.      ...      ...   .P.  ...   ...    ...      ...    ...     ...
+  waiting-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
   sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   terminal           yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
@@ -217,6 +222,7 @@ const NOT_FOR_GUESTS = [
   'unlock',
   'locks',
   'invited',
+  'invitation-effect',
   'own-rooms',
   'users',
 ];

@@ -147,7 +147,7 @@ describe('a bot', () => {
     );
     expect([...verdicts(own), ...verdicts(byModerator)]).not.toContain('ok');
     world.apply({ type: 'rescue', rescue: { nick: 'robot', code: hash }, audited: audited(world).length });
-    expect([named(world, 'robot').role, world.state.hasCode(hash)]).toEqual(['bot', false]);
+    expect([named(world, 'robot').role, world.state.credentialWithHash(hash)]).toEqual(['bot', undefined]);
   });
 
   test.each<[string, Command]>([
@@ -338,7 +338,7 @@ describe('bot ownership', () => {
     ]);
     expect(verdicts(world.does(BOB, renew('robot', 'third')))).toEqual(['no-such-person']);
     for (let times = 0; times < 40; times += 1) world.does(ALICE, renew('robot', `token ${times}`));
-    expect(named(world, 'robot').revoked).toHaveLength(16);
+    expect(world.state.revokedOf(named(world, 'robot').key)).toHaveLength(16);
   });
 
   test.each<Command>([

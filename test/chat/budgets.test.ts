@@ -57,7 +57,8 @@ class Team {
 
   /** Opens one more session of a bot. @returns `in`, or the code of the refusal */
   knock(nick: string): string {
-    const [device] = [...this.person(nick).devices.map(({ key }) => key), ...this.person(nick).revoked];
+    const [{ state }, { key }] = [this.world, this.person(nick)];
+    const [device] = [...state.credentialsOf(key), ...state.revokedOf(key)].map((row) => row.key);
     return this.world.knock(this.newId(), '', { key: device as string });
   }
 

@@ -1,9 +1,9 @@
 /** People with several devices, each with a key of its own. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { DEVICE_ALLOWANCE } from '../../src/chat/access/credential-table';
 import type { Command } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
-import { DEVICE_ALLOWANCE } from '../../src/chat/people/people';
 import { keyFor } from '../people';
 import { listDevices, listMembers } from './queries';
 import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';
@@ -15,7 +15,7 @@ const MINUTE = 60_000;
 
 const invite = (hash = CODE): Command => ({ type: 'invite', code: hash });
 const FOR_ADMINS: Command = { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: false };
-const remove = (device: string): Command => ({ type: 'remove-device', device });
+const remove = (device: string, stolen = false): Command => ({ type: 'remove-device', device, stolen });
 
 /** Alice and Bob in the lobby, and Alice's phone, which joined with a code. */
 function withPhone(limits = {}): World {
@@ -170,7 +170,7 @@ describe('a removed device', () => {
     world.open(TABLET, '', { device: 'phone', code: CODE });
     const key = keyFor(TABLET);
     // All keys of these tests begin with `AAAA`.
-    const requested = ['phon', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map(remove);
+    const requested = ['phon', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map((one) => remove(one));
     expect(verdicts(world.does(ALICE, ...requested))).toEqual([...Array(4).fill('no-such-device'), 'ok']);
     expect(listDevices(world.state, keyFor(ALICE)).map(({ key }) => key)).toEqual([ALICE, PHONE].map(keyFor));
   });
@@ -193,7 +193,7 @@ describe('a removed device', () => {
     const link = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, anonymousUsers: true } });
     world.does(PHONE, link('thief'));
-    world.does(ALICE, remove('phone'));
+    world.does(ALICE, remove('phone', true));
     world.does(BOB, invite(), link('eve'));
     const ways = [{ code: CODE }, { code: code('eve') }, { anonymous: true }].map((how) => refused(world, PHONE, how));
     expect(ways).toEqual(['bad-code', 'bad-code', 'device-removed']);

@@ -132,10 +132,10 @@ test("a room's settings include the requester's permissions there", () => {
   const settings = (session: string) =>
     runQuery(world.state, personOf(world, session), 'settings', { room: 'lobby' })?.[0];
   const rights = (session: string) => {
-    const { mayModerate, maySetModerator, mayDelete } = settings(session) ?? {};
-    return [mayModerate, maySetModerator, mayDelete].map(Number).join('');
+    const { mayModerate, mayDelete } = settings(session) ?? {};
+    return [mayModerate, mayDelete].map(Number).join('');
   };
-  expect([ALICE, BOB, CAROL].map(rights)).toEqual(['111', '000', '000']);
+  expect([ALICE, BOB, CAROL].map(rights)).toEqual(['11', '00', '00']);
   world.does(
     ALICE,
     { type: 'silence', room: 'lobby', who: 'bob', on: true },
@@ -143,6 +143,6 @@ test("a room's settings include the requester's permissions there", () => {
     { type: 'set-moderator', room: 'lobby', who: 'alice', on: false },
   );
   expect(settings(BOB)).toMatchObject({ muted: ['bob'], retentionMs: 5000 });
-  // Now the room has no moderators, and Carol is still not in it.
-  expect([ALICE, BOB, CAROL].map(rights)).toEqual(['100', '100', '000']);
+  // Now the room has no moderators, so only an admin manages it.
+  expect([ALICE, BOB, CAROL].map(rights)).toEqual(['00', '00', '00']);
 });

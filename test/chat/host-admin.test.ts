@@ -1,11 +1,11 @@
 /** The host admin: an operator who uses a server's key instead of an account. */
 
+import { MAX_DEVICES } from '../../src/chat/access/credential-table';
 import type { Command, Entry } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { HOST_ADMIN } from '../../src/chat/ids';
 import { HOST_ADMIN_NICK } from '../../src/chat/names';
 import { HOST_TOKEN_MS } from '../../src/chat/people/host-admin';
-import { MAX_DEVICES } from '../../src/chat/people/people';
 import { answerQuery, QUERIES } from '../../src/chat/queries';
 import { keyFor } from '../people';
 import { queriesWith } from './queries';
@@ -86,6 +86,9 @@ test('each host admin token admits one device, and expires even while it is in u
 test('the host admin has a bounded number of tokens', () => {
   const world = withHostAdmin();
   for (let count = 0; count < 3 * MAX_DEVICES; count += 1) world.apply(grant(world, `token ${count}`));
-  const { devices = [], revoked = [] } = restored(world.state).people.get(HOST_ADMIN) ?? {};
-  expect([devices.length, revoked.length]).toEqual([MAX_DEVICES, MAX_DEVICES]);
+  const state = restored(world.state);
+  expect([state.credentialsOf(HOST_ADMIN).length, state.revokedOf(HOST_ADMIN).length]).toEqual([
+    MAX_DEVICES,
+    MAX_DEVICES,
+  ]);
 });

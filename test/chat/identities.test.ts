@@ -1,10 +1,12 @@
 /** Single sign-on in the state machine. test/gateway/sign-in/checker.test.ts covers the periodic check. */
+
 import type { SignInRules } from '../../src/chat/access/access';
 import { hasAccess, mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { Profiles } from '../../src/chat/features/profiles';
 import { HOST_ADMIN } from '../../src/chat/ids';
+import { DAY_MS } from '../../src/chat/limits';
 import { keyFor } from '../people';
 import { formattedQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';
@@ -116,7 +118,7 @@ test("linking an identity to an account needs the member's consent, and again af
   expect([chat.signIn('robert', PHONE), chat.signIn('robert', OTHER)]).toEqual(['bob', 'bob']);
 });
 
-test('a suspension covers devices, tokens, codes and bots, but not webhooks, until the next sign-in', () => {
+test('a suspension covers devices, tokens, codes and bots, but not webhooks, and a sign-in ends it only for that device', () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
@@ -144,7 +146,52 @@ test('a suspension covers devices, tokens, codes and bots, but not webhooks, unt
   chat.check('maria', 'confirmed');
   expect(mayRead(restored(chat.state), keyFor(MARIA), 'lobby')).toBe(false);
   chat.signIn('maria', PHONE);
-  expect([MARIA, BOT].map((one) => chat.knock(one, ''))).toEqual(['in', 'in']);
+  const tryAll = () => [
+    ...[PHONE, MARIA, BOT].map((one) => chat.knock(one, '')),
+    chat.knock(OTHER, '', { code: code('recovery') }),
+  ];
+  expect(tryAll()).toEqual(['in', 'suspended', 'suspended', 'suspended']);
+  chat.signIn('maria', MARIA);
+  expect(tryAll()).toEqual(['in', 'in', 'suspended', 'suspended']);
+  chat.ok(PHONE, { type: 'resume-device', device: 'robot' });
+  expect(tryAll()).toEqual(['in', 'in', 'in', 'suspended']);
+});
+
+test.each(
+  Object.entries<(chat: Chat) => unknown>({
+    'their end date': (chat) => chat.sweep(2 * DAY_MS),
+    'the revocation of their link': (chat) => chat.ok(ALICE, { type: 'uninvite', nick: 'gus' }),
+    'their removal': (chat) => chat.ok(ALICE, { type: 'remove-person', who: 'gus', text: '' }),
+  }),
+)('a guest who never joined does not become a member by signing in after %s', (_, end) => {
+  const chat = new Chat();
+  chat.ok(
+    ALICE,
+    { type: 'invite-guest', nick: 'gus', room: 'lobby', until: DAY_MS, code: code('gus') },
+    { type: 'set-email', who: 'gus', email },
+  );
+  end(chat);
+  expect(chat.signIn('gus', OTHER, { email })).toMatch(/removed gus/);
+});
+
+test('an invited admin must use required single sign-on', () => {
+  const chat = new Chat();
+  chat.ok(
+    ALICE,
+    { type: 'invite-person', nick: 'olaf', code: code('link') },
+    { type: 'role', who: 'olaf', role: 'admin' },
+  );
+  chat.configure({ isRequired: true });
+  expect(chat.knock(OTHER, '', { code: code('link') })).toBe('not-allowed');
+});
+
+test('a member who removes their single sign-on is still checked', () => {
+  const chat = new Chat();
+  chat.signIn('maria', MARIA);
+  chat.open(MARIA, '');
+  chat.ok(MARIA, { type: 'remove-device', device: 'single sign-on', stolen: false });
+  chat.suspend('maria');
+  expect(chat.knock(MARIA, '')).toBe('suspended');
 });
 
 test("neither unlinking nor a recovery lets a suspended person in, but a server's key does", () => {

@@ -19,22 +19,26 @@ export function brokenPromises(state: ChatState): readonly string[] {
   const people = [...state.people.values()];
   const admins = people.filter((one) => one.role === 'admin' && one.state === 'active');
   promise(admins.length > 0 && admins.length === state.admins.size, 'there is an admin');
-  for (const { key, nick, state: now, devices, revoked, rooms, code } of people) {
+  for (const { key, nick, state: now, rooms } of people) {
+    const devices = state.credentialsOf(key).filter(({ kind }) => kind !== 'single sign-on');
+    const revoked = state.revokedOf(key);
+    const links = state.linksOf(key).filter(({ isRevoked }) => !isRevoked);
     for (const skeleton of new Set(skeletonsOf(nick))) once(`a nick like ${skeleton}`);
     promise(state.nicks.holderOf(nick) === key, `the nick ${nick} leads to its person`);
-    for (const device of [...devices.map((one) => one.key), ...revoked]) {
+    for (const device of [...devices, ...revoked].flatMap((one) => one.key || [])) {
       once(`the device ${device}`);
       promise(state.personOf(device) === key, `the device ${device} leads to ${nick}`);
     }
     for (const { name } of devices) once(`the device ${name} of ${nick}`);
     promise(now === 'active' || devices.length === 0, `${nick}, who is ${now}, has no device`);
     promise(now !== 'active' || devices.length + revoked.length > 0, `${nick} has had a device`);
-    if (now === 'removed') promise(!code && rooms.size + state.linksOf(key).length === 0, `${nick} has nothing left`);
+    if (now === 'removed') promise(!state.codeOf(key) && rooms.size + links.length === 0, `${nick} has nothing left`);
   }
-  for (const { nick, role, devices, rooms, inviter, code } of people.filter(isBot)) {
+  for (const { key, nick, role, rooms, inviter } of people.filter(isBot)) {
+    const devices = state.credentialsOf(key);
     const owner = state.people.get(inviter);
     promise(owner && !isBot(owner) && owner.role !== 'anonymous', `${nick} belongs to a member`);
-    promise(devices.length <= 1 && code === '', `${nick} has only its token`);
+    promise(devices.length <= 1 && !state.codeOf(key), `${nick} has only its token`);
     promise(devices.length === 0 || owner?.state === 'active', `the token of ${nick} has ended with its owner`);
     promise(role === 'bot' || rooms.size <= 1, `the webhook ${nick} has one room`);
     for (const room of role === 'bot' && devices.length > 0 ? rooms.keys() : []) {
@@ -56,12 +60,12 @@ export function brokenPromises(state: ChatState): readonly string[] {
     }
   }
   for (const { person, subscriptions } of state.table(Pushes).byKey.values()) {
-    const devices = state.people.get(person)?.devices.map(({ key }) => key) ?? [];
+    const devices = state.credentialsOf(person).flatMap((row) => (state.isUsable(row) ? row.key : []));
     for (const { number, device } of subscriptions)
       promise(devices.includes(device), `subscription ${number} is of a device of its person`);
   }
   for (const { id, person, device } of state.sessions.values()) {
-    const isOwn = state.people.get(person)?.devices.some(({ key }) => key === device);
+    const isOwn = state.credentialsOf(person).some((row) => row.key === device && state.isUsable(row));
     promise(isOwn || isReader(person), `session ${id} is of a device of its person`);
   }
   for (const { key, name, formerNames, isDeleted } of state.roomsByKey.values()) {

@@ -1,10 +1,9 @@
 /** Passkeys and recovery codes in the state machine. test/server/clients/passkeys.test.ts has the signatures. */
 
+import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/access/credential-table';
 import { IdentityProvider, signInRules } from '../../src/chat/access/identity-state';
 import { MAX_NAMESAKES } from '../../src/chat/access/sign-in';
-import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
-import { passkeyKey } from '../../src/chat/ids';
-import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER, People } from '../../src/chat/people/people';
+import { MAX_PASSKEYS } from '../../src/chat/features/passkeys';
 import { answerQuery, queryOf } from '../../src/chat/queries';
 import { isMadePassword, newCode } from '../../src/client/session/invitations';
 import { parseToken } from '../../src/config/keys/token';
@@ -14,7 +13,7 @@ import { fullDigest } from './full-digest';
 import { listDevices } from './queries';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
-const BY_PASSKEY = { code: passkeyKey(addPasskey(1).id), device: 'browser' };
+const BY_PASSKEY = { code: addPasskey(1).id, isPasskey: true, device: 'browser' };
 const BY_CODE = { code: code('paper'), device: 'browser' };
 
 /** Bob has a passkey and a recovery code. */
@@ -47,7 +46,7 @@ test.each([
     const world = World.withTwo().governedBy(ALICE, { webHost });
     world.does(BOB, { ...addPasskey(1), origin: 'https://chat.example.org:8443' });
     expect(methods(world)).toMatchObject({ rows: [{ passkey: counts }] });
-    world.does(BOB, { type: 'remove-device', device: 'laptop' });
+    world.does(BOB, { type: 'remove-device', device: 'laptop', stolen: false });
     expect(names(world)).toEqual(counts ? ['passkey'] : ['laptop', 'passkey']);
   },
 );
@@ -86,7 +85,11 @@ test.each(
 )('passkeys and recovery codes stop working after %s', (_, revoke) => {
   const world = prepared();
   revoke(world);
-  expect([...tryBoth(world), ...world.state.table(Passkeys).rows()]).toEqual(['bad-code', 'bad-code']);
+  expect([...tryBoth(world), world.state.credentialWithHash(BY_PASSKEY.code)?.passkey]).toEqual([
+    'bad-code',
+    'bad-code',
+    undefined,
+  ]);
 });
 
 test('while single sign-on is required, passkeys and recovery codes are not accepted, created or offered', () => {
@@ -135,8 +138,8 @@ test('a thief who exhausts the device allowance can neither revive a revoked key
 
 test('at the lifetime limit on devices, a recovery still revokes the old ones but admits no new one', () => {
   const world = prepared();
-  const revoked = Array.from({ length: MAX_DEVICES_EVER - 3 }, (_, at) => passkeyKey(code(`${at}`)));
-  world.state.table(People).update(keyFor(BOB), { revoked });
+  for (let at = 3; at < MAX_DEVICES_EVER; at += 1)
+    world.state.addCredential({ kind: 'passkey', owner: keyFor(BOB), isRevoked: true });
   world.does(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
   expect([world.knock(BOB, ''), world.knock(id(1), '', { code: code('link') })]).toEqual([
     'device-removed',

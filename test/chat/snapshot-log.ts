@@ -406,7 +406,7 @@ export function lookedUp(state: ChatMachine) {
       invitees: [...state.inviteesOf(key)].sort(),
       bots: [...state.botsOf(key)].sort(),
     })),
-    codes: CODES.map((hash) => [state.hasCode(hash), state.invitedBy(hash, 0)?.key]),
+    codes: CODES.map((hash) => state.credentialWithHash(hash)),
     nicks: NICKS.map((name) => [state.nicks.holderOf(name), state.nicks.conflictFor(name, '')]),
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),

@@ -65,6 +65,8 @@ type OpenFields = Partial<
     | 'key'
     | 'device'
     | 'code'
+    | 'isPasskey'
+    | 'fullName'
     | 'named'
     | 'anonymous'
     | 'resume'

@@ -1,12 +1,12 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
+import { byId, type Credential, type LASTING_KINDS } from '../../chat/access/credential-table';
 import { EmailAddresses, Identities } from '../../chat/access/identity-state';
-import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
 import { Settings } from '../../chat/features/settings';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
-import { ALERT_SENDER, HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { type Attachment, isOfFile } from '../../chat/messages/attachments';
 import { decodeDetails } from '../../chat/messages/event-kinds';
@@ -116,18 +116,7 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
 }
 
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
-  for (const {
-    key,
-    nick,
-    role,
-    state,
-    muted,
-    formerNicks,
-    devices,
-    revoked,
-    inviter,
-    allowance,
-  } of chat.people.values()) {
+  for (const { key, nick, role, state, muted, formerNicks, inviter, allowance } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
     const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
     const until = chat.table(GuestEndDates).get(key)?.until ?? 0;
@@ -144,16 +133,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(state === 'removed' && { removed: true }),
       ...signOnOf(chat, key),
       ...(muted && { muted: muted.reason ? `${muted.by}: ${muted.reason}` : muted.by }),
-      // A recovery code is left out, because it may be used after the export, and must not work again after an import.
-      devices: devices
-        .filter((device) => !isRecoveryCode(device.key))
-        .map((device) => ({
-          ...device,
-          ...chat.table(Passkeys).get(device.key),
-          since: iso(device.since),
-          lastUse: iso(device.lastUse),
-        })),
-      removedDevices: [...revoked],
+      credentials: [...chat.revokedOf(key), ...chat.credentialsOf(key)].sort(byId).map(credentialOf),
       ...(inviter !== '' && { inviter }),
       // Without this field, an import would derive an invitee's allowance from their inviter's present role.
       allowance: allowance ?? (inviter === '' || isBot({ role }) ? undefined : 'default'),
@@ -162,12 +142,18 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   }
 }
 
+/** A recovery code is exported as revoked, because it may be used after the export, and must not work again after an import. */
+function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }: Credential) {
+  const spent = kind === 'recovery code' && { isRevoked: true, hash: '' };
+  return { ...row, kind: kind as (typeof LASTING_KINDS)[number], ...spent, since: iso(since), lastUse: iso(lastUse) };
+}
+
 /** The refresh token is a secret, and is left out. */
 function signOnOf(chat: ChatMachine, key: PersonKey) {
   const [email, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
   if (!linked) return { email };
-  const { issuer, id, origin, inAdminGroup, standing } = linked;
-  return { email, identity: { issuer, id, origin, inAdminGroup, suspended: standing.isSuspended } };
+  const { issuer, id, inAdminGroup, standing } = linked;
+  return { email, identity: { issuer, id, inAdminGroup, suspended: standing.isSuspended } };
 }
 
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {

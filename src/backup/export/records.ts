@@ -2,12 +2,19 @@
 
 import * as z from 'zod';
 import { MAX_ISSUER_UNITS } from '../../chat/access/access';
-import { EMAIL_ADDRESS, IDENTITY_ID, IDENTITY_ORIGINS } from '../../chat/access/identity-state';
-import { MAX_ORIGIN_UNITS, MAX_PUBLIC_KEY_UNITS } from '../../chat/features/passkeys';
+import {
+  LASTING_KINDS,
+  MAX_DEVICES,
+  MAX_DEVICES_EVER,
+  MAX_ORIGIN_UNITS,
+  MAX_PUBLIC_KEY_UNITS,
+  SCOPES,
+} from '../../chat/access/credential-table';
+import { EMAIL_ADDRESS, IDENTITY_ID } from '../../chat/access/identity-state';
+import { CODE_HASH } from '../../chat/ids';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/messages/event-kinds';
 import { isTimeZone } from '../../chat/notifications/quiet-hours';
-import { MAX_DEVICES } from '../../chat/people/people';
 import { ROOM_OPTIONS } from '../../chat/rooms/rooms';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
@@ -37,6 +44,25 @@ const pixels = count.min(1).max(65_535).optional();
 const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
 /** A list of people, each given by nick or by key. */
 const people = z.array(name).optional();
+
+const credential = z.strictObject({
+  id: count.min(1).max(2 ** 48),
+  kind: z.enum(LASTING_KINDS),
+  parent: count.max(2 ** 48),
+  creator: key.or(z.literal('')),
+  scope: z.enum(SCOPES),
+  name,
+  hash: z.string().regex(CODE_HASH).or(z.literal('')),
+  key: key.or(z.literal('')),
+  passkey: z
+    .strictObject({ origin: z.string().max(MAX_ORIGIN_UNITS), publicKey: z.string().max(MAX_PUBLIC_KEY_UNITS) })
+    .optional(),
+  since: time,
+  lastUse: time,
+  isRevoked: z.boolean(),
+  isSuspended: z.boolean(),
+  isUnconfirmed: z.boolean(),
+});
 
 const eventFields = {
   room: z.union(
@@ -70,13 +96,18 @@ export const ChatRecord = z.discriminatedUnion('type', [
       .strictObject({
         issuer: z.string().min(1).max(MAX_ISSUER_UNITS),
         id: z.string().regex(IDENTITY_ID, 'expected 64 hexadecimal digits'),
-        origin: z.enum(IDENTITY_ORIGINS),
+        origin: z.enum(['provider', 'member', 'unconfirmed']).optional(),
         inAdminGroup: z.boolean(),
         suspended: z.boolean(),
       })
       .optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
+    credentials: z
+      .array(credential)
+      .max(MAX_DEVICES_EVER + 1)
+      .optional(),
+    // Exports of 0.3.0 have `devices`, `removedDevices` and `identity.origin` instead.
     devices: z
       .array(
         z.strictObject({

@@ -1,5 +1,6 @@
 /** Gives every imported person a way in: single sign-on by their address, or else a personal link. */
 
+import { madeWith } from '../../chat/access/credential-table';
 import { EmailAddresses } from '../../chat/access/identity-state';
 import { LINK_MS } from '../../chat/features/invitations';
 import { Profiles } from '../../chat/features/profiles';
@@ -40,7 +41,14 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
   const expires = expiryOf(chat.time);
   const rows = withMethod('link').map(({ key, nick, role }) => {
     const code = newCode('invite-person', thisMachine);
-    chat.setCode(chat.editPerson(key), hashOfCode(code), chat.monotonicTime + LINK_MS, me ?? key);
+    const origin = me ? madeWith(chat.credentialWithKey(device)) : { creator: key };
+    chat.addCredential({
+      kind: 'invitation',
+      owner: key,
+      hash: hashOfCode(code),
+      expiry: chat.expiryIn(LINK_MS),
+      ...origin,
+    });
     const link = linkOf(baseLink, { join: code, nick });
     return {
       key,

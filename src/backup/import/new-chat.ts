@@ -9,7 +9,6 @@ import type { AccessRules } from '../../chat/access/access';
 import { confirmedAt } from '../../chat/access/identity-policy';
 import { EmailAddresses, holderOfId, Identities, UNCHECKED } from '../../chat/access/identity-state';
 import { type Application, roomOfKey } from '../../chat/application';
-import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import { updateProfile } from '../../chat/features/profiles';
 import { setMarker } from '../../chat/features/read-markers';
@@ -29,15 +28,7 @@ import { cleanProfileText } from '../../chat/people/display-names';
 import { GuestEndDates } from '../../chat/people/guest-end-dates';
 import { addHostAdmin } from '../../chat/people/host-admin';
 import { Nicks } from '../../chat/people/nick-index';
-import {
-  type EditablePerson,
-  freeDeviceName,
-  hasDevice,
-  isBot,
-  MAX_FORMER_NICKS,
-  newPerson,
-  renewDeviceAllowance,
-} from '../../chat/people/people';
+import { type EditablePerson, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people/people';
 import { OwnBudgets } from '../../chat/quotas/budgets';
 import { explain } from '../../chat/refusals';
 import {
@@ -54,6 +45,7 @@ import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
+import { addCredentials, reserveCredentialIds } from './credentials';
 import { Naming } from './naming';
 
 /** The round of all imported messages. */
@@ -108,6 +100,7 @@ export class NewChat {
     const yields = ({ record }: PersonEntry) => record?.removed && !catalogue.isExport;
     const rank = (one: PersonEntry) => (one === importer ? 0 : !one.isPerson ? 3 : yields(one) ? 2 : 1);
     const byClaim = (a: PersonEntry, b: PersonEntry) => rank(a) - rank(b);
+    for (const { record } of people) reserveCredentialIds(state, record);
     for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
       if (entry.isPerson) this.addPerson(entry);
       else this.nickOf(entry.id);
@@ -284,11 +277,9 @@ export class NewChat {
   private addPerson(entry: PersonEntry): void {
     const { state } = this;
     const record: Partial<RecordOf<'person'>> = entry.record ?? {};
-    const { removedDevices: revoked = [], inviter = '', role = 'member', otherNicks = [] } = record;
-    const { devices = [] } = record;
+    const { devices = [], inviter = '', role = 'member', otherNicks = [] } = record;
     const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
-    const keys = [...devices.map((device) => device.key), ...revoked];
-    if (new Set(keys).size < keys.length || [key, ...keys].some((one) => state.people.has(state.personOf(one)))) {
+    if (state.people.has(state.personOf(key))) {
       throw badInput(`the person ${shown(entry.name)}`, 'has a key that appears twice in the import; remove one');
     }
     const nick = this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
@@ -296,14 +287,8 @@ export class NewChat {
     // The export format, which is stable, has both facts in one text.
     const [by = '', reason = ''] = this.fitText(record.muted ?? '', `why ${nick} is muted`).split(/: (.*)/s);
     const muted = record.muted ? { by, reason } : undefined;
-    const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
-    renewDeviceAllowance(person);
-    for (const { key: device, name, since, lastUse = since, origin, publicKey } of devices) {
-      if (origin && publicKey) state.table(Passkeys).put({ key: device, origin, publicKey });
-      state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
-    }
-    // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
-    if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
+    const person = state.addPerson({ ...newPerson(key, nick), role, inviter, formerNicks, muted });
+    addCredentials(state, person, record);
     const { name, title, timeZone } = record;
     if (name || title) updateProfile(state, key, { name, title });
     if (timeZone) state.table(Settings).merge({ key, timeZone });
@@ -338,13 +323,13 @@ export class NewChat {
       );
     if (email) addresses.put({ person: person.key, id: email });
     if (!identity) return;
-    const { suspended: isSuspended, ...linked } = identity;
+    const { suspended: isSuspended, origin, ...linked } = identity;
     const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
     identities.put({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
   }
 
   private remove(person: EditablePerson): void {
-    this.state.revokeDevices(person, person.devices);
+    for (const row of this.state.credentialsOf(person.key)) if (row.kind !== 'single sign-on') this.state.revoke(row);
     this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   }
 
@@ -370,10 +355,9 @@ export class NewChat {
       throw badInput(`--me ${nick}`, `your key already belongs to ${known.nick} in the import; leave out --me`);
     const person = state.editPerson(me);
     if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
-    if (person.revoked.includes(key))
+    if (state.credentialWithKey(key)?.isRevoked)
       throw badInput(`--me ${nick}`, 'your key was revoked in this chat; name a new key file with --identity');
-    if (!hasDevice(person, key))
-      state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
+    if (!state.credentialWithKey(key)) state.addCredential({ kind: 'device', owner: me, key, name: 'import' });
     state.setRights(person, 'admin');
     state.table(GuestEndDates).delete(me);
   }

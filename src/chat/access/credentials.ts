@@ -1,49 +1,52 @@
 /** Identifies who opens a session, from the device's key and its one-time code. It changes no state; open-session.ts admits the person. */
 
 import type { Open } from '../commands';
-import { isPasskey, type PersonKey, recoveryCodeKey } from '../ids';
+import { Profiles } from '../features/profiles';
 import { fold } from '../names';
-import { hasDevice, type Person, refuseNewKey } from '../people/people';
+import { comparableName } from '../people/display-names';
+import type { Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import type { AccessRules } from './access';
+import { type Credential, isLink } from './credential-table';
 import { refuseOtherSignIn } from './identity-state';
-import { type JoinLink, JoinLinks, statusOfLink } from './join-link-table';
-import { ownerOfCredential } from './sign-in';
+import { statusOfLink } from './join-link-table';
+import { refuseNewKey } from './sign-in';
+import { refuseAccess } from './visibility';
 
 /**
  * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
- *   `credential` is the passkey or recovery code that adds the device, if any.
- * - `new`: an unknown device for which a new person is created.
+ *   `source` is the credential that lets a new key in.
+ * - `new`: an unknown device for which a new person is created. `source` is its join link, if any.
  * - `reader`: an unknown device that gets no account, and may only read.
  */
 export type Identity =
-  | { readonly kind: 'known'; readonly person: Person; readonly credential?: PersonKey }
-  | { readonly kind: 'new'; readonly role: 'anonymous' | 'member' }
+  | { readonly kind: 'known'; readonly person: Person; readonly source?: Credential }
+  | { readonly kind: 'new'; readonly role: 'anonymous' | 'member'; readonly source?: Credential }
   | { readonly kind: 'reader' };
 
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (isGateway(state, open) && !open.isRelayed) return { kind: 'reader' };
   const owner = state.people.get(state.personOf(open.key));
+  const device = state.credentialWithKey(open.key);
   // No code brings a revoked key back.
-  if (owner && !hasDevice(owner, open.key))
+  if (owner && (!device || device.isRevoked))
     return open.code === '' ? refuseRevoked(state, owner, open) : refuse('wrong-code');
-  const link = state.table(JoinLinks).get(open.code);
-  if (link) return identifyByJoinLink(state, open, link, owner);
-  const credential = isPasskey(open.code) ? open.code : recoveryCodeKey(open.code);
-  const holder = ownerOfCredential(state, credential);
-  if (holder && owner && owner !== holder) return refuse('other-person', owner.nick);
-  if (holder && !owner)
-    return (
-      refuseOtherSignIn(state, holder.role) ?? refuseNewKey(holder) ?? { kind: 'known', person: holder, credential }
-    );
-  const invited = state.invitedBy(open.code, state.monotonicTime);
-  if (owner && invited && owner !== invited) return refuse('other-person', owner.nick);
+  const source = sourceOf(state, open);
+  if (source?.kind === 'join link') return identifyByJoinLink(state, open, source, owner);
+  if (owner && source && source.owner !== owner.key) return refuse('other-person', owner.nick);
   // A device that is already registered may send its used code again, for example in a retry.
-  if (owner) return mayStay(state.access, owner) ? { kind: 'known', person: owner } : refuse('no-anonymous-users');
-  // The key of a password or token was counted when that was created.
-  if (invited) return (invited.code === open.code && refuseNewKey(invited)) || { kind: 'known', person: invited };
+  if (owner && device) {
+    if (!mayStay(state.access, owner)) return refuse('no-anonymous-users');
+    return refuseLocked(state, owner, device) ?? { kind: 'known', person: owner };
+  }
+  if (source) {
+    const person = state.people.get(source.owner) as Person;
+    return (
+      refuseLocked(state, person, source) ?? refuseSource(state, person, source) ?? { kind: 'known', person, source }
+    );
+  }
   if (open.code !== '') return refuse('wrong-code');
   const refusal = refuseUnknownDevice(state, open);
   if (refusal) return refusal;
@@ -52,14 +55,38 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
     : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
 }
 
+/** The credential that the code names, if it can still let a new key in. A join link that has ended is returned, to say why. */
+function sourceOf(state: ChatState, { code, isPasskey = false }: Open): Credential | undefined {
+  const row = state.credentialWithHash(code);
+  if (!row || (row.kind === 'passkey') !== isPasskey) return undefined;
+  const isOpen = !row.isRevoked && row.key === '' && state.expiryOf(row) >= state.time;
+  return isOpen || row.kind === 'join link' ? row : undefined;
+}
+
+function refuseLocked(state: ChatState, person: Person, row: Credential): Refusal | undefined {
+  if (row.isUnconfirmed) return refuse('account-unconfirmed');
+  if (state.expiryOf(row) < state.time) return refuse('host-token-expired');
+  return refuseAccess(state, person) ?? (row.isSuspended ? refuse('device-suspended') : undefined);
+}
+
+function refuseSource(state: ChatState, person: Person, source: Credential): Refusal | undefined {
+  if (source.kind === 'token' || source.kind === 'password') return undefined;
+  // Required single sign-on still allows links into accounts that are in use, and a server's key can always make an admin.
+  const isExempt = isLink(source) && (person.state !== 'invited' || (person.role === 'admin' && source.creator === ''));
+  return (isExempt ? undefined : refuseOtherSignIn(state, person.role)) ?? refuseNewKey(state, person);
+}
+
 /** A join link only creates people. It adds nothing to a device that has an account. */
-function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?: Person): Identity | Refusal {
-  if (owner)
-    return isRequestedPerson(state, owner, open)
-      ? identify(state, { ...open, code: '' })
-      : refuse('other-person', owner.nick);
+function identifyByJoinLink(state: ChatState, open: Open, link: Credential, owner?: Person): Identity | Refusal {
+  if (owner) {
+    // Somebody who has asked for an imported account repeats the name by which they asked.
+    const isSame =
+      isRequestedPerson(state, owner, open) ||
+      state.table(Profiles).keys('name', comparableName(open.nick)).has(owner.key);
+    return isSame ? identify(state, { ...open, code: '' }) : refuse('other-person', owner.nick);
+  }
   const status = statusOfLink(state, link);
-  if (status === 'open') return { kind: 'new', role: 'member' };
+  if (status === 'open') return { kind: 'new', role: 'member', source: link };
   return refuse('join-link-ended', status);
 }
 

@@ -3,6 +3,7 @@
  * guests until it is listed here. What is listed must check rooms with `mayRead` and people with `maySee`, and treat hidden ones
  * exactly like those that do not exist. test/chat/guests.test.ts checks that.
  */
+import { CREDENTIAL_COMMANDS } from './scopes';
 
 /** Posting in a room needs no entry. `nick` is left out, because its refusal would reveal who has an account. */
 export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
@@ -10,12 +11,12 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
   ...['join', 'leave', 'close', 'depart', 'away', 'set-picture', 'remove-photo', 'set-profile'],
   ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
   ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],
-  ...['invite', 'expect-terminal', 'add-password', 'add-token', 'add-passkey', 'add-recovery-code', 'remove-device'],
+  ...CREDENTIAL_COMMANDS,
 ]);
 
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'settings', 'pins', 'similar', 'branding', 'erasures', 'revisions'],
   ...['names', 'people', 'whois', 'directory', 'absent', 'profile', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'notifications', 'threads', 'consumers'],
-  ...['levels', 'sign-on', 'own-settings', 'devices', 'terminal', 'sign-in-methods', 'push'],
+  ...['levels', 'sign-on', 'own-settings', 'devices', 'made-with', 'terminal', 'sign-in-methods', 'push'],
 ]);

@@ -1,5 +1,5 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
-import { count, flag, listOf, type Of, oneOf, record, textLike, textTo } from '../../lib/schema';
+import { count, flag, listOf, type Of, record, textLike, textTo } from '../../lib/schema';
 import { PersonKey } from '../ids';
 import { MAX_SEALED_TOKEN_UNITS } from '../limits';
 import type { Person, Role } from '../people/people';
@@ -19,17 +19,11 @@ export const RandomId = textTo(16);
 export const MAX_ATTEMPTS = 4;
 export const EmailAddress = textTo(254);
 export const EMAIL_ADDRESS = /^(?=.{3,254}$)[!-?A-~]+@[\w.-]+$/;
-/**
- * `provider`: signing in created or claimed the account. `member`: one of the person's devices linked it. `unconfirmed`: the same,
- * but the account was recovered since, so that device may have been a thief's.
- */
-export const IDENTITY_ORIGINS = ['provider', 'member', 'unconfirmed'] as const;
 
 const LinkedIdentity = record({
   person: PersonKey,
   id: IdentityId,
   issuer: ISSUER,
-  origin: oneOf(IDENTITY_ORIGINS),
   /** The IDs of the latest sign-ins, to refuse a replay. */
   attempts: listOf(RandomId, MAX_ATTEMPTS),
   /** Whether the person was in the group of admins when the provider last said so. */
@@ -52,7 +46,7 @@ export const IdentityProvider = singleRow('identityProvider', record({ rules: Si
   suspectedAt: 0,
 });
 
-/** A removed person keeps their row, so that they cannot sign in as somebody new. */
+/** A row outlives its credential, so that revoking that ends no checks, and a removed person cannot sign in as somebody new. */
 export const Identities = table('identities', {
   row: LinkedIdentity,
   key: ({ person }) => person,
@@ -89,7 +83,6 @@ export function stopChecks(state: ChatState, { key: person }: Person): void {
 export function recoverIdentity(state: ChatState, person: PersonKey): void {
   const [identities, now] = [state.table(Identities), state.monotonicTime];
   const row = identities.get(person);
-  if (row?.origin === 'member') identities.merge({ person, origin: 'unconfirmed' });
   if (row?.dueAt === 0 && !row.standing.isSuspended)
     identities.merge({ person, dueAt: now, standing: confirmedAt(now) });
 }

@@ -1,18 +1,15 @@
-/** The state of join links. The commands are in features/join-links.ts, and newcomers use a link in open-session.ts. */
+/** What join links have besides their row in `Credentials`. The commands are in features/join-links.ts, and newcomers use a link in open-session.ts. */
+
 import { count, flag, listOf, type Of, record, text, textLike } from '../../lib/schema';
-import { CODE_HASH, PersonKey } from '../ids';
+import { CODE_HASH } from '../ids';
 import { JOIN_LINKS } from '../limits';
 import type { ChatState } from '../state/state';
 import { table } from '../state/table';
+import type { Credential } from './credential-table';
 
 const JoinLink = record({
   number: count,
   code: textLike(CODE_HASH, 'the hash of a code'),
-  /** The admin who created the link. They count as the inviter, so each newcomer has a budget of their own (budgets.ts). */
-  by: PersonKey,
-  /** When the link expires, on the monotonic clock. */
-  until: count,
-  isRevoked: flag,
   maxUses: count,
   /** The rooms to start in, by key. */
   rooms: listOf(record({ room: text, wasPrivate: flag }), JOIN_LINKS.maxRooms),
@@ -28,16 +25,9 @@ export const JoinLinks = table('joinLinks', {
   bounds: () => ({ rows: JOIN_LINKS.maxLinks, joined: JOIN_LINKS.maxUses }),
 });
 
-export function statusOfLink(state: ChatState, { isRevoked, joined, maxUses, until }: JoinLink) {
-  if (isRevoked) return 'revoked';
-  return joined.length >= maxUses ? 'used up' : until < state.monotonicTime ? 'expired' : 'open';
-}
-
-/** Revokes all links that a person has created, or everybody's. */
-export function revokeJoinLinks(state: ChatState, by?: PersonKey): void {
-  const links = state.table(JoinLinks);
-  for (const link of links.rows())
-    if (link.by === (by ?? link.by) && statusOfLink(state, link) === 'open') links.put({ ...link, isRevoked: true });
+export function statusOfLink(state: ChatState, link: Credential) {
+  if (link.isRevoked) return 'revoked';
+  return link.usesLeft === 0 ? 'used up' : state.isUsable(link) ? 'open' : 'expired';
 }
 
 /** The keys of the rooms that a newcomer starts in. A link does not open a room that was made private after its creation. */

@@ -12,7 +12,6 @@ import { type Refusal, refuse } from '../refusals';
 import { nameIn, type WhichRoom } from '../rooms/address';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { JoinLinks } from './join-link-table';
 import { mayRead } from './visibility';
 
 /** The room with this name or ID, if the person is in it. For a webhook, any name resolves to its only room. */
@@ -135,31 +134,17 @@ function moderatorsOf(state: ChatState, { moderators }: Room): readonly PersonKe
   return moderators.filter((one) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isGuest(one));
 }
 
-/** Requires a moderator or an admin, for irreversible actions. In a room without moderators, only an admin passes. */
-export function requireStrictModerator(
-  state: ChatState,
-  room: Room,
-  key: PersonKey,
-  what: Action,
-): Refusal | undefined {
-  if (moderatorsOf(state, room).length > 0) return requireModerator(state, room, key, what);
-  return state.isAdmin(key) ? undefined : refuse('no-moderator', what, room.name);
-}
-
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
 export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
-  return room.options.includes('auto-join')
-    ? requireAdmin(state, key, what)
-    : requireStrictModerator(state, room, key, what);
+  return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireModerator(state, room, key, what);
 }
 
-/** Requires a moderator or an admin, unless the room has no moderators. */
+/** Requires a moderator or an admin. In a room without moderators, only an admin passes. */
 export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
   if (state.isGuest(key)) return refuse('guests-may-not', what);
   const present = moderatorsOf(state, room);
-  // Otherwise any member could turn the option off.
-  if (present.length === 0 && room.options.includes('announcements')) return requireAdmin(state, key, what);
-  if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
+  if (present.includes(key) || state.isAdmin(key)) return undefined;
+  if (present.length === 0) return refuse('no-moderator', what, room.name);
   const nicks = present.map((one) => state.nickOf(one));
   return refuse('only-moderators', what, room.name, nicks);
 }
@@ -213,9 +198,7 @@ export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: bool
 
 /** Refuses the hash of a new one-time code if it is malformed or already in use. */
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
-  return CODE_HASH.test(code) && !state.hasCode(code) && !state.table(JoinLinks).get(code)
-    ? undefined
-    : refuse('unusable-code');
+  return CODE_HASH.test(code) && !state.credentialWithHash(code) ? undefined : refuse('unusable-code');
 }
 
 /** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */

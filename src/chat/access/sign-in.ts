@@ -1,92 +1,140 @@
-/**
- * Signing in adds a device (ADR 55). Passkeys and recovery codes vouch for new devices. They are entries in their person's list of
- * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
- */
+/** Makes credentials within their limits. Signing in is one case of that: it adds a device (ADR 55). */
+
 import type { Application } from '../application';
-import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from '../ids';
-import {
-  type Device,
-  type EditablePerson,
-  freeDeviceName,
-  hasDevice,
-  MAX_DEVICES,
-  type Person,
-} from '../people/people';
+import { type PersonKey, withoutCommand } from '../ids';
+import { type EditablePerson, isBot, type Person } from '../people/people';
+import { leaksToInviter } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
+import {
+  type Credential,
+  Credentials,
+  DEVICE_ALLOWANCE,
+  isLink,
+  MAX_DEVICES,
+  MAX_DEVICES_EVER,
+  madeWith,
+  type NewCredential,
+} from './credential-table';
 import { Identities, signInRules } from './identity-state';
+import { JoinLinks, roomsOfLink } from './join-link-table';
+import { tell } from './notices';
+import { revoke } from './revocation';
 
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
 export const MAX_NAMESAKES = 16;
 
-/** Adds an unknown device for which a sign-in has vouched. It evicts another if necessary, because the person may have no other way in. */
-export function addSignedInDevice(
+/** Makes a credential with `source`, and tells the owner of `source`, unless they are just joining. */
+export function issue(application: Application, source: Credential | undefined, fields: NewCredential): Credential {
+  const { state } = application;
+  const isJoining =
+    state.people.get(fields.owner)?.state === 'invited' && ['device', 'single sign-on'].includes(fields.kind);
+  const row = state.addCredential({ ...madeWith(source), ...fields });
+  if (source && !isJoining) {
+    const [what, how] = [row, source].map((one) => labelOf(state, one));
+    tell(application, source.owner, `New ${what}, added with your ${how}. If that was not you, open /devices.`);
+  }
+  return row;
+}
+
+/** Such as "invitation for bob". A name is formatted as code, so that a thief cannot put a link or a mention into a notice. */
+export function labelOf(state: ChatState, { kind, name, owner }: Credential): string {
+  const account = state.people.get(owner) as Person;
+  if (isBot(account)) return `token of the ${account.role} ${account.nick}`;
+  if (kind === 'invitation') return `invitation for ${account.nick}`;
+  return name === '' || name === kind ? kind : `${kind} \`${name.replaceAll('`', "'")}\``;
+}
+
+/** Refuses one more credential if the person may not have it. @param promised how many devices may still join with an unused code */
+export function refuseDevice(
+  state: ChatState,
+  person: Person,
+  promised = state.codeOf(person.key) ? 1 : 0,
+): Refusal | undefined {
+  if (person.role === 'anonymous') return refuse('anonymous-device');
+  if (isBot(person)) return refuse('bot-device');
+  if (state.credentialsOf(person.key).length + promised >= MAX_DEVICES)
+    return refuse('too-many-devices', MAX_DEVICES, 'devices');
+  return refuseNewKey(state, person, promised);
+}
+
+/** Revoked rows are never dropped, so their number is bounded where one is added. Revoking is then always possible. */
+export function refuseNewKey(state: ChatState, { key, keyLimit }: Person, promised = 0): Refusal | undefined {
+  const table = state.table(Credentials);
+  if (table.count('current', key) + table.count('revoked', key) + promised < keyLimit) return undefined;
+  return refuse(keyLimit < MAX_DEVICES_EVER ? 'device-allowance-used' : 'too-many-devices-ever', keyLimit);
+}
+
+export function renewDeviceAllowance(state: ChatState, person: EditablePerson): void {
+  person.keyLimit = Math.min(
+    state.table(Credentials).count('revoked', person.key) + DEVICE_ALLOWANCE,
+    MAX_DEVICES_EVER,
+  );
+}
+
+/** Adds a device that `source` has let in. With their first one, a member joins the auto-join rooms and those of their join link. */
+export function addDevice(
   application: Application,
   person: EditablePerson,
+  source: Credential | undefined,
   key: PersonKey,
   name: string,
 ): void {
-  const { state, time } = application;
-  const stale = deviceToEvict(state, person, name);
-  if (stale) {
-    state.revokeDevices(person, [stale]);
-    endSessionsOf(application, person, stale, refuse('device-evicted'));
-  }
-  state.addDevice(person, { key, name: freeDeviceName(person, name), since: time, lastUse: time });
-}
-
-/** The device to sign out to make room, if any. One with the same name is probably the same browser before it was cleared, so it goes first. */
-function deviceToEvict(state: ChatState, person: Person, name: string): Device | undefined {
-  const online = new Set(state.sessionsOf(person.key).flatMap((one) => (one.online ? [one.device] : [])));
-  const byAge = person.devices.toSorted((a, b) => a.lastUse - b.lastUse);
-  const idle = byAge.filter(({ key }) => !online.has(key) && !isPasskey(key) && !isRecoveryCode(key));
-  const namesakes = idle.filter((one) => one.name === name || one.name.replace(/ \d+$/, '') === name);
-  const isFull = byAge.length + (person.code === '' ? 0 : 1) >= MAX_DEVICES;
-  return isFull || namesakes.length >= MAX_NAMESAKES ? (namesakes[0] ?? idle[0] ?? byAge[0]) : undefined;
-}
-
-/** Puts a newcomer into the rooms that members start in. @param first the keys of further rooms, from a join link */
-export function enterAutoJoinRooms(
-  application: Application,
-  person: EditablePerson,
-  first: readonly string[] = [],
-): void {
   const { state } = application;
+  const isNew = person.state === 'invited';
+  if (isNew) withdrawLostRooms(application, person);
+  if (source && !isLink(source)) makeRoomForDevice(application, person.key, name);
+  issue(application, source, { kind: 'device', owner: person.key, key, name, lastUse: state.time });
+  if (!isNew || person.role === 'anonymous') return;
+  state.endCode(person);
+  const link = state.table(JoinLinks).get(source?.hash ?? '');
+  if (source && link) {
+    state.table(JoinLinks).put({ ...link, joined: [...link.joined, person.number] });
+    state.updatePerson(person, { inviter: source.owner });
+  }
+  if (person.inviter !== '' && source?.kind !== 'single sign-on') {
+    const author = withoutCommand(person.nick, person.number);
+    const how = link ? ` with join link ${link.number}` : '';
+    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
+  }
   if (person.role === 'guest') return;
-  for (const room of [...new Set([...first, ...state.autoJoinRooms])].filter((one) => !person.rooms.has(one))) {
-    if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
+  for (const room of new Set([...(link ? roomsOfLink(state, link) : []), ...state.autoJoinRooms])) {
+    if (!person.rooms.has(room) && person.rooms.size < state.limits.roomsPerPerson)
+      application.enter(person, state.editRoom(room));
   }
 }
 
-/** Ends the sessions of a revoked device with this refusal. */
-export function endSessionsOf(application: Application, person: Person, device: Device, refusal: Refusal): void {
+/** Takes an invitee out of the private rooms that their inviter has lost since the invitation. */
+function withdrawLostRooms(application: Application, person: EditablePerson): void {
   const { state } = application;
-  for (const session of state.sessionsOf(person.key)) {
-    if (session.device === device.key) application.end(state.edit(session.id), refusal);
+  const inviter = state.people.get(person.inviter);
+  if (inviter?.role !== 'member') return;
+  for (const { key, invited } of state.roomsByKey.values()) {
+    if (!(person.rooms.has(key) || invited.includes(person.key)) || !leaksToInviter(state, person, key)) continue;
+    const room = state.editRoom(key);
+    for (const list of ['invited', 'moderators'] as const) room[list] = room[list].filter((one) => one !== person.key);
+    if (!person.rooms.has(key)) continue;
+    application.addAbout(room, person, { kind: 'leave', text: `their inviter, ${inviter.nick}, is not in this room` });
+    application.remove(person, room);
   }
+}
+
+/** A sign-in evicts another device if necessary, because the person may have no other way in. */
+function makeRoomForDevice(application: Application, person: PersonKey, name: string): void {
+  const { state } = application;
+  const online = new Set(state.sessionsOf(person).flatMap((one) => (one.online ? [one.device] : [])));
+  const all = state.credentialsOf(person).toSorted((a, b) => a.lastUse - b.lastUse);
+  const devices = all.filter(({ kind }) => kind === 'device');
+  const idle = devices.filter(({ key }) => !online.has(key));
+  // One with the same name is probably the same browser before it was cleared, so it goes first.
+  const namesakes = idle.filter((one) => one.name === name || one.name.replace(/ \d+$/, '') === name);
+  const isFull = all.length + (state.codeOf(person) ? 1 : 0) >= MAX_DEVICES;
+  const stale = namesakes[0] ?? idle[0] ?? devices[0];
+  if (stale && (isFull || namesakes.length >= MAX_NAMESAKES)) revoke(application, stale, refuse('device-evicted'));
 }
 
 /** Whether the person can sign in with single sign-on. */
 export function hasProvider(state: ChatState, { key }: Person): boolean {
-  const identity = state.table(Identities).get(key);
-  return identity?.issuer === signInRules(state).issuer && identity.origin !== 'unconfirmed';
-}
-
-/** The owner of a passkey or recovery code, unless it was revoked. */
-export function ownerOfCredential(state: ChatState, key: PersonKey): Person | undefined {
-  const person = state.people.get(state.personOf(key));
-  return person && hasDevice(person, key) ? person : undefined;
-}
-
-/** Records the use of a passkey, or uses up a recovery code. */
-export function redeemCredential(application: Application, person: EditablePerson, key: PersonKey): void {
-  if (isRecoveryCode(key)) {
-    revokeRecoveryCode(application.state, person);
-    application.audit(withoutCommand(person.nick, person.number), 'has signed in with a recovery code');
-  } else application.state.markDeviceUsed(person, key);
-}
-
-export function revokeRecoveryCode(state: ChatState, person: Person): void {
-  const codes = person.devices.filter(({ key }) => isRecoveryCode(key));
-  if (codes.length > 0) state.revokeDevices(state.editPerson(person.key), codes);
+  const isCurrent = state.table(Identities).get(key)?.issuer === signInRules(state).issuer;
+  return isCurrent && state.credentialsOf(key, 'single sign-on').length > 0;
 }

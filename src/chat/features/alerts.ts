@@ -2,13 +2,11 @@
  * Alerts: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
  * what to say (monitor/announcer.ts). The log records it, so that no later leader says it again.
  */
+
 import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../lib/schema';
-import { type Application, roomOfKey } from '../application';
+import { tellAdmins } from '../access/notices';
+import type { Application } from '../application';
 import { feature } from '../feature';
-import { ALERT_SENDER, withoutCommand } from '../ids';
-import { shorten } from '../messages/text';
-import { ALERT_SENDER_NICK } from '../names';
-import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { singleRow, table } from '../state/table';
 
@@ -52,11 +50,7 @@ export function applyAnnounce(application: Application, entry: Announce): void {
   const { incidents = 0, changedAt = 0, announced: before = [] } = table.get(key) ?? {};
   const begun = before.length === 0 ? 1 : 0;
   table.put({ key, announced, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
-  const message = { kind: 'message', text: shorten(entry.text, state.limits.textBytes), bot: true } as const;
-  for (const admin of [...state.admins].sort()) {
-    const room = conversationKey(admin, ALERT_SENDER);
-    application.addEvent(roomOfKey(state, room, room), withoutCommand(ALERT_SENDER_NICK), message);
-  }
+  tellAdmins(application, entry.text);
 }
 
 export const alerts = feature({ tables: [Alerts, LastBackup] });

@@ -14,14 +14,15 @@ import {
   requireModerator,
   roomOf,
 } from '../access/preconditions';
+import { issue } from '../access/sign-in';
 import { hasAccess, mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { command, type DateOf, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, type PersonRef, syntheticKey } from '../ids';
 import { formatRooms, kindOfBot, nickName } from '../names';
-import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../people/bot-owners';
+import { announceStopped, forgetHiddenPast, isWorkingBot, ownedBy, removeStrayBots } from '../people/bot-owners';
 import { findPerson, refuseNick } from '../people/nicks';
-import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people/people';
+import { type EditablePerson, isBot, newPerson, type Person } from '../people/people';
 import { OwnBudgets } from '../quotas/budgets';
 import { explain, type Refusal, refuse } from '../refusals';
 import type { Room } from '../rooms/rooms';
@@ -69,15 +70,19 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
 }
 
 /** Replaces a bot's token. The sender of the command becomes the owner, because they know the token and can act as the bot. */
-function giveToken({ application, state, person: owner, author }: Request, bot: EditablePerson, code: string): void {
-  const hadToken = bot.devices.length > 0;
+function giveToken(
+  { application, state, person: owner, credential, author }: Request,
+  bot: EditablePerson,
+  code: string,
+): void {
+  const hadToken = isWorkingBot(state, bot);
   const secret = bot.role === 'webhook' ? 'URL' : 'token';
   const why = () => `${owner.nick} renewed it, and its sender needs the new ${secret}`;
   if (hadToken && bot.inviter !== owner.key) announceStopped(application, author, [bot], why);
   lockOut(application, bot, refuse('token-renewed', owner.nick, bot.nick));
   state.trimRevoked(bot, KEPT_TOKENS);
   state.updatePerson(bot, { inviter: owner.key });
-  state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
+  issue(application, credential, { kind: 'token', owner: bot.key, hash: code });
   // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
   if (!hadToken) forgetHiddenPast(state, bot);
@@ -88,7 +93,8 @@ const takeOver = adminCommand('take-over-bot', { nick: nameOrId }, ({ state, per
   const found = findBot(state, nick);
   if (!('key' in found)) return found;
   const bot = state.editPerson(found.key);
-  if (bot.devices.length === 0 || !hasAccess(state, bot.key)) return refuse('nothing-to-take-over', bot.nick, bot.role);
+  if (!state.isUsable(state.credentialsOf(bot.key)[0]) || !hasAccess(state, bot.key))
+    return refuse('nothing-to-take-over', bot.nick, bot.role);
   state.updatePerson(bot, { inviter: person.key });
   return `took over the ${kindOfBot(bot)} ${bot.nick}`;
 }).publish('become the owner of a bot or webhook, which keeps its token or URL; for admins');
@@ -158,10 +164,8 @@ const BOT_ROW = {
 
 type BotRow = ValuesOf<typeof BOT_ROW>;
 
-function botRow(
-  { state, person }: QueryContext,
-  { key, nick: name, number, inviter, rooms, devices: [token] }: Person,
-): BotRow {
+function botRow({ state, person }: QueryContext, { key, nick: name, number, inviter, rooms }: Person): BotRow {
+  const [token] = state.credentialsOf(key);
   const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
   return {
     name,

@@ -1,12 +1,15 @@
-/** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (open-session.ts). */
-import { count, flag, text, type ValuesOf } from '../../lib/schema';
+/** How people list, add and remove their credentials. A new one registers with a code when it opens its first session (open-session.ts). */
+import { count, flag, listOf, nameOrId, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
+import { type Credential, CredentialKind, Credentials, madeWith, SCOPES } from '../access/credential-table';
 import { refuseCode } from '../access/preconditions';
-import { endSessionsOf } from '../access/sign-in';
-import { command, feature, listed, query, type Result } from '../feature';
-import { Name, PersonKey } from '../ids';
-import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people/people';
-import { cancelLinksOf } from '../people/temporary-accounts';
-import { refuse } from '../refusals';
+import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
+import { issue, labelOf, refuseDevice } from '../access/sign-in';
+import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
+import { Name, type PersonKey } from '../ids';
+import { MAX_INVITATIONS, MAX_KEYS } from '../limits';
+import { announceStopped, ownedBy } from '../people/bot-owners';
+import { isBot, type Person } from '../people/people';
+import { explain, type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { isLastWayIn } from './passkeys';
 
@@ -16,71 +19,172 @@ const MIN_KEY = 4;
 export const CODE_MS = 10 * 60 * 1000;
 
 /** Allows one more device to join for `CODE_MS`. `code`: the hash of the one-time code that the device must present; '' cancels it. */
-const invite = command('invite', { code: text }, ({ application, state, person }, { code }): Result => {
-  if (code === '') return void state.endCode(person);
-  const refusal = refuseDevice(person) ?? refuseCode(state, code);
-  if (!refusal) state.setCode(person, code, application.monotonicTime + CODE_MS, person.key);
-  return refusal;
+const invite = command('invite', { code: text }, ({ state, person, credential }, { code: hash }): Result => {
+  if (hash === '') return void state.endCode(person);
+  const refusal = refuseDevice(state, person, 0) ?? refuseCode(state, hash);
+  if (refusal) return refusal;
+  const expiry = state.expiryIn(CODE_MS);
+  state.addCredential({ kind: 'device code', owner: person.key, hash, expiry, ...madeWith(credential) });
 });
 
 /** Declares a command that adds an IRC password or HTTP token to the sender's account. `code` is the hash of the secret. */
-function addSecret<const Type extends string>(type: Type, defaultName: string) {
-  return command(type, { name: Name, code: text }, ({ application, state, person }, { name, code }): Result => {
-    const refusal = refuseDevice(person, person.code === '' ? 0 : 1) ?? refuseCode(state, code);
+function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultName: string) {
+  const fields = { name: Name, code: text, full: optional(flag) };
+  return command(`add-${kind}`, fields, ({ application, state, person, credential }, { name, code, full }): Result => {
+    const refusal = refuseDevice(state, person) ?? refuseCode(state, code);
     if (refusal) return refusal;
-    const password = { key: unusedPasswordKey(code), name: freeDeviceName(person, name || defaultName) };
-    state.addDevice(person, { ...password, since: application.time, lastUse: 0 });
+    const scope = full ? 'full' : 'chat';
+    issue(application, credential, { kind, owner: person.key, name: name || defaultName, hash: code, scope });
   });
 }
 
-const remove = command(
-  'remove-device',
-  { device: text },
-  ({ application, state, person, author }, { device: requested }): Result => {
-    const hasKey = ({ key }: Device) => requested.length >= MIN_KEY && key.startsWith(requested);
-    const named = person.devices.filter(({ name }) => name === requested);
-    const [matching, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
-    if (!matching || others.length > 0) return refuse('no-such-device');
-    if (isLastWayIn(state, person, matching)) return refuse('only-device');
-    state.revokeDevices(person, [matching]);
-    // Another device may have been stolen, and the thief may have created links. Signing out keeps the invitations of other people.
-    const isSignOut = state.sessions.get(author.session)?.device === matching.key;
-    if (!isSignOut) cancelLinksOf(application, person.key);
-    else if (person.codeBy === person.key) state.endCode(person);
-    endSessionsOf(application, person, matching, refuse('device-removed', person.nick));
-  },
-).publish('remove one of your devices, passwords or tokens, by its name or the beginning of its key');
+// ---- Removing -----------------------------------------------------------------------------------------------------
 
-/** `since`: when the device was added. `lastUse`: when it last connected or disconnected; 0 if never. */
-export const DEVICE_ROW = { name: text, key: PersonKey, since: count, lastUse: count, online: flag };
-type DeviceRow = ValuesOf<typeof DEVICE_ROW>;
+/** `device`: `*` for all other devices. `since`, in milliseconds since the epoch, and `keep` spare some of what was made with it. */
+const SELECTION = { device: nameOrId, since: optional(count), keep: optional(listOf(count, MAX_KEYS)) };
 
-/** One row per device of the person, in the order in which they were added. */
-export function deviceRows(state: ChatState, { key, devices }: Person): readonly DeviceRow[] {
-  const online = new Set(state.sessionsOf(key).flatMap((session) => (session.online ? [session.device] : [])));
-  return devices.map((device) => ({ ...device, online: online.has(device.key) }));
+function findOne(rows: readonly Credential[], wanted: string | number): Credential | undefined {
+  const byKey = rows.filter(({ key }) => `${wanted}`.length >= MIN_KEY && key.startsWith(`${wanted}`));
+  return (
+    rows.find(({ id }) => String(id) === String(wanted)) ??
+    rows.findLast(({ name }) => name === wanted) ??
+    (byKey.length === 1 ? byKey[0] : undefined)
+  );
 }
 
-export function formatDeviceUse({ since, lastUse, online }: DeviceRow, dateOf: (time: number) => string): string {
-  return `${online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`}, added ${dateOf(since)}`;
+/** The selected credentials, and in `tree` also what was made with them. Revoked ones count, because a thief may have signed out. */
+function select({ state, person, device }: QueryContext, selection: ValuesOf<typeof SELECTION>) {
+  const { device: wanted, since = 0, keep = [] } = selection;
+  const all = [...state.revokedOf(person), ...state.credentialsOf(person)];
+  const kept = new Set([...keep, state.credentialWithKey(device)?.id]);
+  const one = findOne(state.credentialsOf(person), wanted) ?? findOne(all, wanted);
+  const roots = wanted === '*' ? all.filter(({ kind, id }) => kind === 'device' && !kept.has(id)) : one ? [one] : [];
+  // Otherwise a member could suspend an admin whom they once invited.
+  const outranks = ({ owner }: Credential) => state.isAdmin(owner) && !state.isAdmin(person);
+  const tree = withDescendants(state, roots, (row) => kept.has(row.id) || row.since < since || outranks(row));
+  return { roots, tree, affected: tree.filter(({ isRevoked }) => !isRevoked), scanned: all.length + tree.length };
+}
+
+const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }, (request, given): Result => {
+  const { application, state, person, credential, author } = request;
+  const { roots, affected, scanned } = select({ state, person: person.key, device: credential.key }, given);
+  application.work.chargeScan(person.key, scanned);
+  const ended = given.stolen ? affected : roots.filter(({ isRevoked }) => !isRevoked);
+  if ((given.stolen ? roots : ended).length === 0) return given.device === '*' ? undefined : refuse('no-such-device');
+  if (ended.includes(credential) && isLastWayIn(state, person, credential)) return refuse('only-device');
+  if (given.stolen === undefined && affected.length > ended.length)
+    return refuse('removal-needs-reason', `${given.device}`);
+  const refusal = given.stolen && refuseTheft(state, credential, ended);
+  if (refusal) return refusal;
+  const own = ended.filter((row) => holderOf(state, row) === person.key);
+  const bots = own.map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
+  const why = ({ role, nick }: Person) => `${person.nick} has lost a device. /${role} renew ${nick} restores it`;
+  announceStopped(application, author, bots, why);
+  if (given.stolen && ended.length > 0)
+    application.audit(author, `reported a device as lost or stolen; credentials ended: ${ended.length}`);
+  suspendInvitees(application, person, ended);
+  for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
+}).publish(
+  'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
+);
+
+function refuseTheft(state: ChatState, sender: Credential, ended: readonly Credential[]): Refusal | undefined {
+  if (ended.includes(sender)) return refuse('reporting-own-device');
+  const others = new Set(ended.map((row) => holderOf(state, row)).filter((key) => key !== sender.owner));
+  // A former admin may have invited the whole team.
+  return others.size > MAX_INVITATIONS && !state.isAdmin(sender.owner)
+    ? refuse('suspending-many', others.size)
+    : undefined;
+}
+
+/** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
+const madeWithDevice = query('made-with', {
+  summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',
+  args: SELECTION,
+  row: { id: count, name: text, since: count, isPerson: flag },
+  advice: 'say since when the device has been missing',
+  answer: (context, selection) => {
+    const [{ state, person }, { roots, tree, affected }] = [context, select(context, selection)];
+    if (roots.length === 0) return explain(refuse('no-such-device')).message;
+    const unlisted = new Set(affected.map((row) => holderOf(state, row)));
+    return tree.flatMap((row) => {
+      const [{ id, since }, holder] = [row, holderOf(state, row)];
+      const isPerson = holder !== person;
+      if (isPerson ? !unlisted.delete(holder) : row.isRevoked) return [];
+      const name = isPerson ? `account of ${state.nickOf(holder)}` : labelOf(state, row).replaceAll('`', '"');
+      return [{ id, name, since, isPerson }];
+    });
+  },
+  scans: (context, selection) => select(context, selection).scanned,
+  format: (rows, _, dateOf) =>
+    listed('what would end', rows, ({ id, name, since, isPerson }) => {
+      return `${id}: ${name}, added ${dateOf(since, true)}${isPerson ? '; suspended until an admin confirms it' : ''}`;
+    }),
+});
+
+const resume = command('resume-device', { device: nameOrId }, ({ state, person }, { device }): Result => {
+  const found = findOne(listedOf(state, person.key), device);
+  return found ? state.table(Credentials).merge({ id: found.id, isSuspended: false }) : refuse('no-such-device');
+}).publish('let a credential of yours work again after single sign-on had suspended you');
+
+// ---- Listing ------------------------------------------------------------------------------------------------------
+
+/** A person's credentials, and the suspended tokens of their bots. */
+function listedOf(state: ChatState, person: PersonKey): readonly Credential[] {
+  const tokens = ownedBy(state, person).flatMap(({ key, nick }) =>
+    state.credentialsOf(key).map((row) => ({ ...row, name: nick })),
+  );
+  return [...state.credentialsOf(person), ...tokens.filter(({ isSuspended }) => isSuspended)];
+}
+
+/** `since`: when it was added. `lastUse`: when it last connected or disconnected; 0 if never. `key` is '' if it has none. */
+export const DEVICE_ROW = {
+  ...{ id: count, kind: CredentialKind, scope: oneOf(SCOPES), name: text, key: text },
+  ...{ since: count, lastUse: count, online: flag, suspended: flag },
+};
+type DeviceRow = ValuesOf<typeof DEVICE_ROW>;
+
+export function deviceRows(state: ChatState, person: PersonKey, rows = listedOf(state, person)): readonly DeviceRow[] {
+  const online = new Set(state.sessionsOf(person).flatMap((session) => (session.online ? [session.device] : [])));
+  return rows.map(({ id, kind, scope, name, key, since, lastUse, isSuspended, isUnconfirmed }) => {
+    return {
+      id,
+      kind,
+      scope,
+      name,
+      key,
+      since,
+      lastUse,
+      online: online.has(key),
+      suspended: isSuspended || isUnconfirmed,
+    };
+  });
+}
+
+export function formatDeviceUse(row: DeviceRow, dateOf: (time: number) => string): string {
+  const use = row.online ? 'in use now' : row.lastUse === 0 ? 'never used' : `last used ${dateOf(row.lastUse)}`;
+  return `${row.suspended ? 'suspended, ' : ''}${use}, added ${dateOf(row.since)}${row.scope === 'chat' ? ', only chats' : ''}`;
 }
 
 const ownDevices = query('devices', {
-  summary: 'your devices, passwords and tokens; `current` marks the one that asks',
+  summary:
+    'your credentials, oldest first; `current` marks the one that asks; with `removed`, the removed ones that have made others',
+  args: { removed: optional(flag) },
   row: { ...DEVICE_ROW, current: flag },
-  answer: ({ state, person: key, device }) => {
-    const person = state.people.get(key);
-    return person ? deviceRows(state, person).map((row) => ({ ...row, current: row.key === device })) : [];
+  advice: 'ask an admin to recover your account',
+  answer: ({ state, person, device }, { removed }) => {
+    const isParent = ({ id }: Credential) => state.table(Credentials).count('parent', id) > 0;
+    const rows = removed ? state.revokedOf(person).filter(isParent) : listedOf(state, person);
+    return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === device }));
   },
-  format: (rows, _, dateOf) =>
-    listed(
-      'your devices',
-      rows,
-      (row) => `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}`,
-    ),
+  scans: ({ state, person }, { removed }) => (removed ? state.table(Credentials).count('revoked', person) : 0),
+  format: (rows, { removed }, dateOf) =>
+    listed(removed ? 'your removed devices' : 'your devices', rows, (row) => {
+      return `${row.name}${row.current ? ' (this one)' : removed ? ` (ID ${row.id})` : ''}: ${formatDeviceUse(row, dateOf)}`;
+    }),
 });
 
 export const devices = feature({
-  commands: [invite, remove, addSecret('add-password', 'IRC password'), addSecret('add-token', 'token')],
-  queries: [ownDevices],
+  commands: [invite, remove, addSecret('password', 'IRC password'), addSecret('token', 'token'), resume],
+  queries: [ownDevices, madeWithDevice],
 });

@@ -1,7 +1,9 @@
 /** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
+
 import { firstOf } from '../../lib/first-of';
 import { count, flag, nameOrId, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access/access';
+import { Credentials } from '../access/credential-table';
 import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../access/identity-policy';
 import {
   EMAIL_ADDRESS,
@@ -19,20 +21,20 @@ import {
   signInRules,
   stopChecks,
 } from '../access/identity-state';
+import { tell } from '../access/notices';
 import { refuseNewPerson } from '../access/preconditions';
-import { addSignedInDevice, enterAutoJoinRooms } from '../access/sign-in';
+import { cancelLinksOf } from '../access/revocation';
+import { addDevice, hasProvider, issue, refuseNewKey } from '../access/sign-in';
 import { refuseAccess } from '../access/visibility';
-import { type Application, roomOfKey } from '../application';
+import type { Application } from '../application';
 import { feature, gatewayCommand, listed, query, type Result } from '../feature';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
 import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
 import { announceStopped, workingBotsOf } from '../people/bot-owners';
 import { findPerson } from '../people/nicks';
-import { hasDevice, isBot, newPerson, type Person, refuseNewKey } from '../people/people';
-import { cancelLinksOf } from '../people/temporary-accounts';
+import { type EditablePerson, isBot, newPerson, type Person } from '../people/people';
 import { freeUsername } from '../people/usernames';
 import { explain, type Refusal, refuse } from '../refusals';
-import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 import { announceOwnerGone, changeRole, lockOut, refuseLastAdmin } from './people';
@@ -82,12 +84,9 @@ const vouch = gatewayCommand(
       : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
     const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
     const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
-    const before = identities.get(person.key);
-    if (isNew || vouched.consent === person.code) state.endCode(person);
-    if (!hasDevice(person, key)) addSignedInDevice(application, person, key, vouched.device);
+    const [before, known] = [identities.get(person.key), holderOfId(state, Identities, id)];
     identities.put({
       ...{ person: person.key, id, issuer, token, batch: '', standing: confirmedAt(now) },
-      origin: isNew || (before?.id === id && before.origin === 'provider') ? 'provider' : 'member',
       attempts: [...(before?.attempts ?? []), attempt].slice(-MAX_ATTEMPTS),
       inAdminGroup: before?.inAdminGroup ?? false,
       dueAt: now + (token === '' ? UNCHECKED_DAYS * DAY_MS : signInRules(state).checkIntervalMs),
@@ -98,9 +97,15 @@ const vouch = gatewayCommand(
     if (before?.id !== id) {
       if (profiles.of(person.key).name === '') updateProfile(state, person.key, { name: vouched.name });
       application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
-    } else if (before.standing.isSuspended)
+    } else if (before.standing.isSuspended) {
       application.audit(author, 'has signed in again, and is no longer suspended');
-    if (isNew) enterAutoJoinRooms(application, person);
+      tell(
+        application,
+        person.key,
+        'Your other devices, tokens and bots are still suspended. Resume those that you know in /devices.',
+      );
+    }
+    signInDevice(application, person, vouched, known !== undefined);
     followAdminGroup(application, person, vouched.inAdminGroup);
   },
 );
@@ -111,26 +116,46 @@ function workingCheckOf({ token, batch, dueAt, standing }: LinkedIdentity): Part
   return token === '' || standing.refusedAt || standing.graceUntil ? undefined : { token, batch, dueAt, standing };
 }
 
+/** Adds the device, or ends its own suspension. @param isSameIdentity whether the account was linked to this identity before */
+function signInDevice(
+  application: Application,
+  person: EditablePerson,
+  vouched: Vouched,
+  isSameIdentity: boolean,
+): void {
+  const { state } = application;
+  const [device, code] = [state.credentialWithKey(vouched.key), state.codeOf(person.key)];
+  const [earlier] = state.credentialsOf(person.key, 'single sign-on');
+  if (earlier && !isSameIdentity) state.revoke(earlier);
+  const link =
+    (isSameIdentity && earlier) || issue(application, device ?? code, { kind: 'single sign-on', owner: person.key });
+  if (code?.hash === vouched.consent) state.endCode(person);
+  state.markUsed(link);
+  if (device) state.table(Credentials).merge({ id: device.id, isSuspended: false });
+  else addDevice(application, person, link, vouched.key, vouched.device);
+}
+
 /** The account that a sign-in leads to; undefined for a new one. */
-function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Person | Refusal | undefined {
+function accountFor({ state }: Application, vouched: Vouched): Person | Refusal | undefined {
   const { issuer, id, attempt, key, consent, email } = vouched;
-  const identities = state.table(Identities);
   const [known, owner] = [holderOfId(state, Identities, id), state.people.get(state.personOf(key))];
   const refusal = refuseAttempt(state, key, attempt, issuer);
   if (refusal) return refusal;
   if (known) {
     if (known.state === 'removed') return refuseAccess(state, known);
     if (owner && owner !== known) return refuse('identity-taken', known.nick, owner.nick);
-    if (owner) return known;
-    if (identities.get(known.key)?.origin !== 'unconfirmed') return refuseNewKey(known) ?? known;
+    const [link] = state.credentialsOf(known.key, 'single sign-on');
+    if (link?.isUnconfirmed) return refuse('account-unconfirmed');
+    if (owner && link) return known;
+    if (owner || link) return refuseNewKey(state, known) ?? known;
     return refuse(isSuspended(state, known.key) ? 'recovered-and-suspended' : 'recovered-not-linked', known.nick);
   }
   if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');
   if (owner) {
-    const linked = identities.get(owner.key);
-    if (linked?.issuer === issuer && linked.origin !== 'unconfirmed')
-      return refuse('browser-has-other-identity', owner.nick);
-    const hasAgreed = owner.code === consent && owner.codeBy === owner.key && owner.codeUntil >= monotonicTime;
+    if (hasProvider(state, owner)) return refuse('browser-has-other-identity', owner.nick);
+    const code = state.codeOf(owner.key);
+    const isOwnCode = code?.kind === 'device code' && code.parent === state.credentialWithKey(key)?.id;
+    const hasAgreed = isOwnCode && code.hash === consent && state.isUsable(code);
     return hasAgreed ? owner : refuse('browser-not-linked', owner.nick);
   }
   const addressed = holderOfId(state, EmailAddresses, email);
@@ -145,7 +170,9 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
   const owner = state.people.get(state.personOf(key));
   // The servers have no proof of the key, so a gateway must not register one that carries rights of its own.
   if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key)) return refuse('reserved-key');
-  if (owner && !hasDevice(owner, key)) return refuse('sign-in-with-revoked-key');
+  const device = state.credentialWithKey(key);
+  if (owner && (device?.kind !== 'device' || device.isRevoked)) return refuse('sign-in-with-revoked-key');
+  if (device?.isUnconfirmed) return refuse('account-unconfirmed');
   const isUsed = owner && state.table(Identities).get(owner.key)?.attempts.includes(attempt);
   return isUsed ? refuse('sign-in-replayed') : undefined;
 }
@@ -241,13 +268,15 @@ const reportCheck = gatewayCommand(
   },
 );
 
-/** Ends the sessions of a person and their bots. The devices stay registered, and `refuseAccess` keeps them out. */
+/** Locks each credential of a person and their bots, so that the person's next sign-in does not let a thief back in. */
 function suspend(application: Application, person: Person): void {
   const { state } = application;
   stopChecks(state, person);
   const bots = workingBotsOf(state, person.key).filter(({ role }) => role === 'bot');
-  for (const { id } of [person, ...bots].flatMap(({ key }) => state.sessionsOf(key)))
-    application.end(state.edit(id), refuseAccess(state, person));
+  for (const row of [person, ...bots].flatMap(({ key }) => state.credentialsOf(key))) {
+    application.disconnect(row, refuseAccess(state, person));
+    state.table(Credentials).merge({ id: row.id, isSuspended: row.kind !== 'single sign-on' });
+  }
   cancelLinksOf(application, person.key);
   state.endCode(state.editPerson(person.key));
   announceStopped(application, withoutCommand(AUTHOR), bots, () => `its owner, ${person.nick}, is suspended`);
@@ -260,12 +289,6 @@ function suspectProvider(application: Application): void {
   const text = `The identity provider refuses most people at once, so they are not suspended, but asked to sign in again within ${GRACE_DAYS} days. Check the provider. If they have really left, remove them.`;
   application.audit(withoutCommand(AUTHOR), text);
   for (const admin of [...state.admins].sort().slice(0, MAX_TOLD_ADMINS)) tell(application, admin, text);
-}
-
-/** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
-function tell(application: Application, person: PersonKey, text: string): void {
-  const key = conversationKey(person, person);
-  application.addEvent(roomOfKey(application.state, key, key), withoutCommand(AUTHOR), { kind: 'notice', text });
 }
 
 // ---- For admins ---------------------------------------------------------------------------------------------------
@@ -292,6 +315,7 @@ const unlink = adminCommand('unlink-identity', { who: nameOrId }, (request, { wh
     announceOwnerGone(application, author, person, 'was suspended and unlinked');
     lockOut(application, state.editPerson(person.key), refusal);
   }
+  for (const link of state.credentialsOf(person.key, 'single sign-on')) state.revoke(link);
   state.table(Identities).delete(person.key);
   return `unlinked ${person.nick} from single sign-on`;
 }).publish('detach an account from single sign-on; for admins');
@@ -337,7 +361,9 @@ function signOnRow(state: ChatState, { key, nick: name }: Person) {
   if (row?.issuer !== issuer) return shown('not linked');
   const { graceUntil } = row.standing;
   if (graceUntil > 0) return shown('must sign in again', state.time + Math.max(0, graceUntil - state.monotonicTime));
-  return shown(row.dueAt === 0 || row.origin === 'unconfirmed' ? 'must sign in again' : 'linked');
+  return shown(
+    row.dueAt === 0 || state.credentialsOf(key, 'single sign-on').length === 0 ? 'must sign in again' : 'linked',
+  );
 }
 
 export const identities = feature({

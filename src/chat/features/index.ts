@@ -3,6 +3,7 @@
 import { alerts } from './alerts';
 import { away } from './away';
 import { bots } from './bots';
+import { confirmations } from './confirmations';
 import { consumers } from './consumers';
 import { devices } from './devices';
 import { guests } from './guests';
@@ -70,4 +71,5 @@ export const FEATURES = [
   pictures,
   lookups,
   alerts,
+  confirmations,
 ] as const;

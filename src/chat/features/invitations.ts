@@ -5,19 +5,22 @@
  */
 
 import { counted } from '../../lib/format';
-import { count, countTo, nameOrId, text } from '../../lib/schema';
+import { count, countTo, flag, listOf, nameOrId, optional, text } from '../../lib/schema';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../access/preconditions';
+import { issue } from '../access/sign-in';
+import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { command, feature, listed, query, type Result } from '../feature';
 import { syntheticKey } from '../ids';
-import { MAX_INVITATIONS } from '../limits';
+import { JOIN_LINKS, MAX_INVITATIONS } from '../limits';
 import { nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../people/nicks';
-import { isBot, newPerson, type Person } from '../people/people';
+import { isBot, newPerson, type Person, Role } from '../people/people';
 import { cancelLink } from '../people/temporary-accounts';
 import { invitationsLeft, mayInvite, needsNoAllowance, openInvitations, spentInvitations } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
+import { type Room, Rooms } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 
@@ -55,17 +58,26 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
   state.updatePerson(person, { inviter: inviter.key });
-  state.setCode(person, code, until, inviter.key);
+  issue(application, request.credential, {
+    kind: 'invitation',
+    owner: key,
+    hash: code,
+    expiry: state.expiryIn(LINK_MS),
+  });
   application.audit(author, `invited ${person.nick}${detail}`);
 }
 
 const uninvite = command('uninvite', { nick: nameOrId }, ({ application, state, person, author }, { nick }): Result => {
   const invited = findPerson(state, nick);
   const isAdmin = state.isAdmin(person.key);
-  const isOwn = invited?.inviter === person.key || invited?.codeBy === person.key;
+  const link = invited && state.codeOf(invited.key);
+  const isOwn = invited?.inviter === person.key || link?.creator === person.key;
   if (!invited || isBot(invited) || !(isOwn || isAdmin)) return refuse('not-your-invitee', nick);
-  if (invited.code === '' || (invited.codeBy !== person.key && !isAdmin))
-    return refuse(invited.devices.length === 0 ? 'no-open-invitation' : 'already-joined', invited.nick);
+  if (!link || (link.creator !== person.key && !isAdmin))
+    return refuse(
+      state.credentialsOf(invited.key).length === 0 ? 'no-open-invitation' : 'already-joined',
+      invited.nick,
+    );
   application.audit(author, `took back the link for ${invited.nick}`);
   cancelLink(application, state.editPerson(invited.key));
 }).publish('revoke an invitation link; an account that it created is deleted, which frees the username');
@@ -88,18 +100,16 @@ const openLinks = query('invitations', {
   advice: '/people list shows who is invited',
   answer: ({ state, person }) => {
     const all = state.isAdmin(person)
-      ? [...state.people.values()]
-      : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
-    const open = all.filter(
-      ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
-    );
-    return open
-      .sort((a, b) => b.codeUntil - a.codeUntil || b.number - a.number)
-      .map(({ nick, number, codeBy, codeUntil }) => ({
-        name: nick,
-        person: number,
-        by: codeBy && state.nickOf(codeBy),
-        until: state.time + codeUntil - state.monotonicTime,
+      ? [...state.people.keys()].flatMap((key) => state.codeOf(key) ?? [])
+      : state.linksOf(person);
+    return all
+      .filter((link) => link.kind === 'invitation' && link.creator !== link.owner && state.isUsable(link))
+      .sort((a, b) => b.id - a.id)
+      .map((link) => ({
+        name: state.nickOf(link.owner),
+        person: (state.people.get(link.owner) as Person).number,
+        by: link.creator && state.nickOf(link.creator),
+        until: state.expiryOf(link),
       }));
   },
   scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
@@ -107,9 +117,39 @@ const openLinks = query('invitations', {
     listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
 });
 
+/** A new link for an existing account, such as an imported one, hands over all that the account has. */
+const effect = query('invitation-effect', {
+  summary: 'the role and the private rooms that a link would give, if it were made for this username and these rooms',
+  args: { nick: optional(text), rooms: optional(listOf(text, JOIN_LINKS.maxRooms)), guest: optional(flag) },
+  row: { role: Role, privateRooms: listOf(text) },
+  answer: ({ state, person }, { nick = '', rooms = [], guest }) => {
+    const [inviter, named] = [state.people.get(person), state.personNamed(nick)];
+    const known = inviter && named && !refuseNewLink(state, inviter, named) ? named : undefined;
+    const chosen = rooms.map((name) => state.roomNamed(name));
+    const opens = (room: Room) =>
+      chosen.includes(room) ||
+      (known && (known.rooms.has(room.key) || [...room.invited, ...room.moderators].includes(known.key)));
+    const privateRooms = state
+      .table(Rooms)
+      .find('option', 'invite-only')
+      .filter((room) => (state.isAdmin(person) || mayRead(state, person, room.key)) && opens(room));
+    return [
+      { role: known?.role ?? (guest ? 'guest' : 'member'), privateRooms: privateRooms.map(({ name }) => name).sort() },
+    ];
+  },
+  scans: ({ state }) => state.table(Rooms).count('option', 'invite-only'),
+  format: (rows) => rows.map(formatEffect),
+});
+
+export function formatEffect({ role, privateRooms }: { role: Role; privateRooms: readonly string[] }): string {
+  if (role === 'admin') return 'the link makes an admin, who can enter every private room';
+  const opened = privateRooms.length > 0 ? `these private rooms: #${privateRooms.join(', #')}` : 'no private room';
+  return `the link makes a ${role}, and opens ${opened}`;
+}
+
 export const invitations = feature({
   commands: [invitePerson, uninvite, setInvitations],
-  queries: [openLinks],
+  queries: [openLinks, effect],
 });
 
 function refuseInviter(state: ChatState, person: Person): Refusal | undefined {

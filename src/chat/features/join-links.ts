@@ -1,19 +1,24 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
+
 import { counted } from '../../lib/format';
 import { count, listOf, oneOf, text } from '../../lib/schema';
+import { type Credential, Credentials } from '../access/credential-table';
 import { refuseOtherSignIn } from '../access/identity-state';
-import { JoinLinks, roomsOfLink, statusOfLink } from '../access/join-link-table';
+import { type JoinLink, JoinLinks, roomsOfLink, statusOfLink } from '../access/join-link-table';
 import { refuseCode } from '../access/preconditions';
+import { issue } from '../access/sign-in';
 import { feature, listed, query } from '../feature';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 
+const credentialOf = (state: ChatState, { code }: JoinLink) => state.credentialWithHash(code) as Credential;
+
 const add = adminCommand(
   'add-join-link',
   { ...JOIN_LINK_FIELDS, code: text },
-  ({ application, state, person }, { days, uses, rooms: names, code }): AdminResult => {
+  ({ application, state, person, credential }, { days, uses, rooms: names, code }): AdminResult => {
     const refusal = refuseOtherSignIn(state, 'member') ?? refuseCode(state, code);
     if (refusal) return refusal;
     const missing = names.find((name) => !state.roomNamed(name));
@@ -21,15 +26,17 @@ const add = adminCommand(
     const table = state.table(JoinLinks);
     const links = table.rows();
     if (links.length >= JOIN_LINKS.maxLinks) {
-      const ended = links.find((link) => statusOfLink(state, link) !== 'open');
+      const ended = links.find((link) => !state.isUsable(credentialOf(state, link)));
       if (!ended) return refuse('too-many-join-links', links.length);
       table.delete(ended.code);
+      state.table(Credentials).deleteAll([credentialOf(state, ended)]);
     }
     const found = [...new Set(names.flatMap((name) => state.roomNamed(name) ?? []))];
     const rooms = found.map(({ key, options }) => ({ room: key, wasPrivate: options.includes('invite-only') }));
     const number = (links.at(-1)?.number ?? 0) + 1;
-    const until = application.monotonicTime + days * DAY_MS;
-    table.put({ number, code, by: person.key, until, isRevoked: false, maxUses: uses, rooms, joined: [] });
+    const expiry = state.expiryIn(days * DAY_MS);
+    issue(application, credential, { kind: 'join link', owner: person.key, hash: code, expiry, usesLeft: uses });
+    table.put({ number, code, maxUses: uses, rooms, joined: [] });
     const terms = [counted(uses, 'use'), counted(days, 'day'), ...found.map(({ name }) => `#${name}`)];
     return `created join link ${number}: ${terms.join(', ')}`;
   },
@@ -39,7 +46,7 @@ const revoke = adminCommand('revoke-join-link', { number: count }, ({ state }, {
   const table = state.table(JoinLinks);
   const link = table.rows().find((one) => one.number === number);
   if (!link) return refuse('no-such-join-link', number);
-  table.put({ ...link, isRevoked: true });
+  state.revoke(credentialOf(state, link));
   return `revoked join link ${number}`;
 }).publish('revoke a join link; the people who came by it stay; for admins');
 
@@ -62,9 +69,9 @@ const list = query('join-links', {
       .toReversed()
       .map((link) => ({
         number: link.number,
-        status: statusOfLink(state, link),
-        by: state.nickOf(link.by),
-        until: Math.max(0, state.time + link.until - state.monotonicTime),
+        status: statusOfLink(state, credentialOf(state, link)),
+        by: state.nickOf(credentialOf(state, link).owner),
+        until: Math.max(0, state.expiryOf(credentialOf(state, link))),
         maxUses: link.maxUses,
         rooms: roomsOfLink(state, link).map((room) => state.nameOf(room)),
         joined: link.joined.flatMap((number) => state.personNumbered(number)?.nick ?? []),

@@ -19,7 +19,7 @@ import {
   typed,
   withDefault,
 } from '../../lib/schema';
-import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../access/preconditions';
+import { mayStartMessages, notInRoom, refuseInRoom, requireModerator, roomOf } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Application, Request } from '../application';
 import { command, event, feature, listed, query, type Result } from '../feature';
@@ -337,7 +337,7 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isAdmin(key))
     return true;
   const room = state.roomsByKey.get(claim.room);
-  return room !== undefined && !requireStrictModerator(state, room, key, 'other');
+  return room !== undefined && !requireModerator(state, room, key, 'other');
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
 import { count, listOf, nameOrId, text } from '../../lib/schema';
-import { checkedMessage, notInRoom, refuseResponse, requireStrictModerator } from '../access/preconditions';
+import { checkedMessage, notInRoom, refuseResponse, requireModerator } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import {
@@ -85,7 +85,7 @@ const deleteMessage = command('delete', { room: nameOrId, index: count }, (reque
   if ('code' in found) return found;
   if (found.author !== person.number) {
     if (isConversation(room.key) || room.key === AUDIT_ROOM) return refuse('not-author', 'delete', found.index);
-    const refusal = requireStrictModerator(state, room, person.key, 'delete-messages');
+    const refusal = requireModerator(state, room, person.key, 'delete-messages');
     if (refusal) return refusal;
   }
   if (!hasCapacityToDelete(request)) return refuse('too-many-deletions');

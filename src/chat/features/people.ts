@@ -16,8 +16,11 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
+import type { Credential } from '../access/credential-table';
 import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
 import { refuseCode } from '../access/preconditions';
+import { cancelLinksOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
+import { issue, renewDeviceAllowance } from '../access/sign-in';
 import { hasAccess } from '../access/visibility';
 import { type Application, type Author, type Request, roomOfKey } from '../application';
 import { event, feature, listed, type QueryContext, query } from '../feature';
@@ -26,6 +29,7 @@ import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import {
   announceStopped,
+  isWorkingBot,
   ownedBy,
   removeStrayBots,
   roomsOfAll,
@@ -35,17 +39,8 @@ import {
 import { GuestEndDates } from '../people/guest-end-dates';
 import { addHostToken } from '../people/host-admin';
 import { findPerson, findPresent, refuseNick } from '../people/nicks';
-import {
-  type EditablePerson,
-  isBot,
-  isWorkingBot,
-  newPerson,
-  type Person,
-  PersonState,
-  Role,
-  renewDeviceAllowance,
-} from '../people/people';
-import { cancelLinksOf, forget } from '../people/temporary-accounts';
+import { type EditablePerson, isBot, newPerson, type Person, PersonState, Role } from '../people/people';
+import { forget } from '../people/temporary-accounts';
 import { invitationsLeft } from '../quotas/allowances';
 import { OwnBudgets } from '../quotas/budgets';
 import { explain, type Refusal, refuse } from '../refusals';
@@ -56,6 +51,7 @@ import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, reason } from './moderation';
+import { isWayIn } from './passkeys';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;
@@ -103,8 +99,18 @@ const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request
   if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
-  const by = person.key === HOST_ADMIN ? undefined : person;
-  return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
+  if (refusal) return refusal;
+  // An admin may have invited the whole team, and so chooses whom to suspend, by reporting the device afterwards.
+  if (found.role !== 'admin' && found.state === 'active') {
+    const all = [...state.revokedOf(found.key), ...state.credentialsOf(found.key)];
+    suspendInvitees(
+      application,
+      found,
+      withDescendants(state, all, ({ owner }) => state.isAdmin(owner)),
+    );
+  }
+  const by = person.key === HOST_ADMIN ? undefined : request.credential;
+  return recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
 /** The account of an anonymous user, or of an invitee who never joined, is deleted. */
@@ -122,7 +128,7 @@ const removePerson = adminCommand(
 /** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
   const { application, state, author } = request;
-  if (isWorkingBot(person) && person.inviter !== request.person.key)
+  if (isWorkingBot(state, person) && person.inviter !== request.person.key)
     announceStopped(application, author, [person], () => `${author.nick} removed it`);
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
@@ -246,27 +252,27 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   application.audit(author, `${done} as an admin`);
 }
 
-/** @param by the admin who does it; undefined if a server's key was used @returns the text for the audit room */
+/** @param by the credential of the admin who does it; undefined if a server's key was used @returns the text for the audit room */
 function recoverPerson(
   application: Application,
   person: EditablePerson,
   code: string,
   author: Author,
-  by?: Person,
+  by?: Credential,
 ): string {
   const { state, monotonicTime } = application;
-  const who = by?.nick ?? 'somebody with the key of a server';
+  const who = by ? author.nick : 'somebody with the key of a server';
   const { key, nick, state: before } = person;
   announceOwnerGone(application, author, person, 'had their account recovered');
-  lockOut(application, person, refuse('account-recovered', nick, by?.nick ?? ''));
+  lockOut(application, person, refuse('account-recovered', nick, by ? author.nick : ''));
   // A thief may have used up the allowance.
-  renewDeviceAllowance(person);
+  renewDeviceAllowance(state, person);
   recoverIdentity(state, key);
-  state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
-  if (person.until > 0) person.until = person.codeUntil;
+  issue(application, by, { kind: 'invitation', owner: key, hash: code, expiry: state.expiryIn(LINK_MS) });
+  if (person.until > 0) person.until = monotonicTime + LINK_MS;
   if (before === 'invited') {
     // Replace the recorded inviter, who could otherwise issue another login link and take over this account.
-    state.updatePerson(person, { inviter: by?.key ?? '' });
+    state.updatePerson(person, { inviter: by?.owner ?? '' });
     return `invited ${nick}`;
   }
   state.setRights(person, person.role, 'active');
@@ -278,7 +284,7 @@ function recoverPerson(
     if (found && !found.isDeleted && found.since < leftAt) application.enter(person, state.editRoom(room));
   }
   person.formerRooms = [];
-  const conversation = conversationKey(key, by?.key ?? key);
+  const conversation = conversationKey(key, by?.owner ?? key);
   const text = `${who} has recovered the account of ${nick}: all earlier devices and passwords have stopped working`;
   const notifier = { ...author, session: NO_SESSION, seq: 0 };
   application.addEvent(roomOfKey(state, conversation, conversation), notifier, { kind: 'notice', text });
@@ -288,8 +294,12 @@ function recoverPerson(
 /** Ends the person's sessions, and revokes their devices, the links that they created, and the tokens of their bots. */
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
-  for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
-  state.revokeDevices(person, person.devices);
+  for (const row of state.credentialsOf(person.key)) {
+    // If the account began with single sign-on, no thief can have linked that identity.
+    const isOriginal = row.kind === 'single sign-on' && row.creator !== person.key && !row.isUnconfirmed;
+    if (!isOriginal) revoke(application, row, refusal);
+  }
+  state.endCode(person);
   cancelLinksOf(application, person.key);
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), refuse('owner-locked-out', person.nick));
@@ -307,13 +317,16 @@ export function refuseNonMember({ nick, role }: Person): Refusal | undefined {
 export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
   // Count only other admins who have access and a device. The rest may need a login link from this admin, which this change would cancel.
   const canTakeOver = (other: string) =>
-    other !== key && hasAccess(state, other) && state.people.get(other)?.devices.length !== 0;
+    other !== key &&
+    hasAccess(state, other) &&
+    state.credentialsOf(other).some((row) => isWayIn(state, state.people.get(other) as Person, row));
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
   return refuse('last-admin', nick);
 }
 
 /** Refuses to promote an invitee whose link a non-admin created, because that member could use the link and become admin. */
-function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
+function refusePromotion(state: ChatState, { key, nick, state: now }: Person): Refusal | undefined {
+  const codeBy = state.codeOf(key)?.creator ?? '';
   if (now === 'removed') return refuse('promoting-removed', nick);
   if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
   return refuse('inviter-has-link', nick, state.nickOf(codeBy));
@@ -339,12 +352,13 @@ const ACCOUNT_ROW = {
 type AccountRow = ValuesOf<typeof ACCOUNT_ROW>;
 
 function accountRow(chat: ChatState, person: Person): AccountRow {
-  const { key, nick: name, number, role, state, muted, inviter, devices, codeUntil } = person;
+  const { key, nick: name, number, role, state, muted, inviter } = person;
+  const link = chat.codeOf(key);
   return {
     ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== undefined },
     inviter: inviter && chat.nickOf(inviter),
-    lastUse: Math.max(0, ...devices.map(({ lastUse }) => lastUse)),
-    linkUntil: codeUntil > chat.monotonicTime ? chat.time + codeUntil - chat.monotonicTime : 0,
+    lastUse: Math.max(0, ...chat.credentialsOf(key).map(({ lastUse }) => lastUse)),
+    linkUntil: link && chat.isUsable(link) ? chat.expiryOf(link) : 0,
   };
 }
 
@@ -407,7 +421,7 @@ const account = query('account', {
         formerNicks: person.formerNicks,
         invited,
         invitationsLeft: invitationsLeft(state, person),
-        devices: deviceRows(state, person),
+        devices: deviceRows(state, person.key),
       },
     ];
   },

@@ -26,6 +26,7 @@ import { fold } from '../names';
 import {
   AT_SIGN,
   cleanProfileText,
+  comparableName,
   displayNameOf,
   type FullName,
   MAX_PROFILE_UNITS,
@@ -61,6 +62,7 @@ interface NameForms {
 export const Profiles = table('profiles', {
   row: StoredProfile,
   key: ({ key }) => key,
+  indexes: { name: ({ name }) => comparableName(name) || undefined },
   customIndex: () => new NameIndex(),
   defaults: { key: '', name: '', title: '', photo: '' },
   bounds: (limits) => ({ rows: limits.people }),
@@ -139,7 +141,7 @@ const setProfile = command(
       'key' in found &&
       (found.key === person.key ||
         mayManageBot(state, person, found) ||
-        (found.state === 'invited' && found.codeBy === person.key));
+        (found.state === 'invited' && state.codeOf(found.key)?.creator === person.key));
     const denied = isOwn ? refuseMuted(state, person.key) : requireAdmin(state, person.key, 'change-profiles');
     if (denied) return denied;
     if (!('key' in found)) return found;

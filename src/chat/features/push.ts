@@ -10,7 +10,6 @@ import { command, feature, isGatewaySession, query, type Result } from '../featu
 import { PersonKey, SessionId } from '../ids';
 import { isBot, People } from '../people/people';
 import { refuse } from '../refusals';
-import type { Session } from '../sessions/sessions';
 import type { ChatState } from '../state/state';
 import { singleRow, table } from '../state/table';
 import { Settings } from './settings';
@@ -135,13 +134,13 @@ export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
  * public key for which the push service created the endpoint.
  */
 const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (request, wanted): Result => {
-  const { state, person, author } = request;
+  const { state, person, credential } = request;
   const [pushes, sender] = [state.table(Pushes), state.table(PushSender)];
   const { endpoint, p256dh, auth, form, vapid } = wanted;
   if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
   if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
   if (vapid === '' || vapid !== sender.of().vapid) return refuse('unknown-push-key');
-  const { device } = state.sessions.get(author.session) as Session;
+  const device = credential.key;
   const { active = NEVER_ACTIVE, subscriptions: before = [] } = pushes.get(person.key) ?? {};
   const same = before.find((one) => one.endpoint === endpoint);
   const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
@@ -221,7 +220,7 @@ export const push = feature({
   queries: [ownPush],
   tables: [Pushes, PushSender],
   triggers: {
-    deviceRevoked: (state, { key }, device) =>
+    deviceLockedOut: (state, key, device) =>
       updateSubscriptions(state, key, (one) => (one.device === device ? undefined : one)),
   },
 });

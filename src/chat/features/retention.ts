@@ -1,6 +1,6 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
 import { count, flag } from '../../lib/schema';
-import { refuseInRoom, refuseMuted, requireModerator, requireStrictModerator } from '../access/preconditions';
+import { refuseInRoom, refuseMuted, requireModerator } from '../access/preconditions';
 import { event, feature, type Result, roomChange } from '../feature';
 import { type Refusal, refuse } from '../refusals';
 import { forecast, retentionText } from '../rooms/retention';
@@ -15,7 +15,7 @@ const retain = roomChange(
     const isLess = ageMs > 0 && (room.retentionMs === 0 || ageMs < room.retentionMs);
     const refusal =
       refuseMuted(state, person.key) ??
-      (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set-retention') ??
+      requireModerator(state, room, person.key, 'set-retention') ??
       (isLess && !confirmed ? refuseDeletion(room, ageMs, application.monotonicTime) : undefined) ??
       refuseInRoom(state, room, person.key);
     if (refusal) return refusal;

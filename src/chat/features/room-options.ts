@@ -1,6 +1,6 @@
 /**
  * Permissions in a room. The creator of a room is its moderator, and can add others. Moderators set the topic and retention,
- * and kick and mute people. If all moderators are gone, every member may take the actions that can be undone. Moderators can also
+ * and kick and mute people. If all moderators are gone, admins manage the room. Moderators can also
  * make the room invite-only, so that only its members read it. An invitation lets a person join once, and gives no read access
  * before that.
  */
@@ -17,7 +17,6 @@ import {
   requireAdmin,
   requireLifecycleRight,
   requireModerator,
-  requireStrictModerator,
 } from '../access/preconditions';
 import { maySee } from '../access/visibility';
 import { type Request, roomOfKey } from '../application';
@@ -73,9 +72,6 @@ function changeList<Type extends keyof typeof TABLES>(type: Type) {
     const found = requireModerator(state, room, request.person.key, what) ?? findIn(request, room, change.who);
     if (!('key' in found)) return found;
     const { key } = found;
-    const refusal =
-      type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
-    if (refusal) return refusal;
     if (type === 'set-moderator' && change.on && state.isGuest(key)) return refuse('guest-as-moderator', found.nick);
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
@@ -129,7 +125,6 @@ function watchRoom(
 
 function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
   if (option === 'auto-join') return requireAdmin(state, key, 'set-auto-join');
-  if (option === 'announcements') return requireStrictModerator(state, room, key, 'set-options');
   return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'set-options');
 }
 
@@ -222,7 +217,7 @@ const invited = query('invited', {
   format: (rows, { room }) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
 });
 
-/** `maySetModerator` includes shortening the retention, and `mayDelete` includes renaming and archiving. */
+/** `mayDelete` includes renaming and archiving. */
 const settings = query('settings', {
   summary: "a room's options, retention, number of kept messages and muted people, and your rights in it",
   args: { room: text },
@@ -234,7 +229,6 @@ const settings = query('settings', {
     muted: listOf(text),
     mutedIds: listOf(count),
     mayModerate: flag,
-    maySetModerator: flag,
     mayDelete: flag,
   },
   answer: (context, args) => {
@@ -250,7 +244,6 @@ const settings = query('settings', {
         muted: muted.map(({ nick }) => nick),
         mutedIds: muted.map(({ number }) => number),
         mayModerate: may(requireModerator),
-        maySetModerator: may(requireStrictModerator),
         mayDelete: may(requireLifecycleRight),
       },
     ];

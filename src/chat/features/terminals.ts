@@ -7,10 +7,10 @@
  */
 
 import { count, oneOf, optional, record, text, textLike, textTo } from '../../lib/schema';
+import { refuseDevice } from '../access/sign-in';
 import { command, feature, gatewayCommand, query, type Result } from '../feature';
 import { CODE_HASH, PersonKey } from '../ids';
 import { MAX_TERMINAL_NAME } from '../limits';
-import { refuseDevice } from '../people/people';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { table } from '../state/table';
@@ -36,7 +36,7 @@ function pendingWith(state: ChatState, code: string, monotonicTime: number) {
 }
 
 const expect = command('expect-terminal', { code: text }, ({ application, state, person }, { code }): Result => {
-  const refusal = refuseDevice(person);
+  const refusal = refuseDevice(state, person, 0);
   if (refusal) return refusal;
   if (!/^[2-9A-HJ-NP-Z]{12}$/.test(code)) return refuse('bad-terminal-code');
   const taken = state.table(Terminals).first('code', code);
@@ -73,8 +73,9 @@ const progress = query('terminal-stage', {
   row: { stage: oneOf(['expected', 'announced', 'approved']), nick: text },
   isForGateways: true,
   answer: ({ state }, { code, hash }) => {
-    const person = state.invitedBy(hash, state.monotonicTime);
-    if (person?.code === hash && person.codeBy === person.key) return [{ stage: 'approved', nick: person.nick }];
+    const approved = state.credentialWithHash(hash);
+    if (approved?.kind === 'device code' && state.isUsable(approved))
+      return [{ stage: 'approved', nick: state.nickOf(approved.owner) }];
     const row = pendingWith(state, code, state.monotonicTime);
     return row ? [{ stage: row.announced ? 'announced' : 'expected', nick: state.nickOf(row.person) }] : [];
   },

@@ -12,7 +12,7 @@ import { type PersonKey, withoutCommand } from '../ids';
 import { kindOfBot } from '../names';
 import type { Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { type EditablePerson, endMembership, isBot, isWorkingBot, type Person } from './people';
+import { type EditablePerson, endMembership, isBot, type Person } from './people';
 
 /** When one command removes many bots from rooms, at most this many get a leave event. The others leave silently. */
 export const MAX_BOT_LEAVE_EVENTS = 512;
@@ -21,9 +21,14 @@ const MAX_ANNOUNCED_ROOMS = 1024;
 /** The maximum number of bots named in one notice about disabled bots. */
 const MAX_ANNOUNCED_BOTS = 4;
 
+/** Whether the account is a bot or webhook whose token has not been revoked. */
+export function isWorkingBot(state: ChatState, person: Person): boolean {
+  return isBot(person) && state.credentialsOf(person.key).length > 0;
+}
+
 /** Whether this bot would let its owner read a private room that they may not enter. */
 export function isStray(state: ChatState, bot: Person, room: Room): boolean {
-  return bot.role === 'bot' && bot.devices.length > 0 && !mayOwnerRead(state, bot, room);
+  return bot.role === 'bot' && isWorkingBot(state, bot) && !mayOwnerRead(state, bot, room);
 }
 
 /**
@@ -57,7 +62,7 @@ export function ownedBy(state: ChatState, owner: PersonKey): readonly Person[] {
 
 /** A person's bots and webhooks that have a valid token. */
 export function workingBotsOf(state: ChatState, owner: PersonKey): readonly Person[] {
-  return ownedBy(state, owner).filter(isWorkingBot);
+  return ownedBy(state, owner).filter((one) => isWorkingBot(state, one));
 }
 
 /** The keys of the rooms that these people are in, sorted. */
@@ -105,7 +110,7 @@ export function watchForMuting(
 ): (by: Author, why: string) => void {
   const { state } = application;
   const canPost = (bot: Person, room: string) => !refuseInRoom(state, state.roomsByKey.get(room) as Room, bot.key);
-  const bots = accounts.filter(isWorkingBot);
+  const bots = accounts.filter((one) => isWorkingBot(state, one));
   const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
   const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];
   return (by, why) => announceStopped(application, by, bots, () => why, mutedIn);

@@ -2,7 +2,7 @@
 
 import { flag, optional, text, type ValuesOf } from '../../lib/schema';
 import { clipped } from '../messages/text';
-import { NAME_CHARACTERS, skeletonsOf } from '../names';
+import { NAME_CHARACTERS, STABLE, skeletonsOf } from '../names';
 
 /** The longest display name or title, in UTF-16 units. */
 export const MAX_PROFILE_UNITS = 80;
@@ -33,6 +33,15 @@ export function cleanProfileText(text: string): string {
     .replace(/\s/g, ' ')
     .replace(HIDDEN, '');
   return clipped(visible.replace(/ +/g, ' ').trim(), MAX_PROFILE_UNITS);
+}
+
+/** The same for "José Adams" and `jose-adams`, and on every server. */
+export function comparableName(name: string): string {
+  const stable = [...name].filter((character) => STABLE.test(character)).join('');
+  return stable
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/[\u0300-\u036f]|[ ,.'’_-]/g, '');
 }
 
 /** A text as a search for people compares it: without case and accents. Applying a round must not use it. */

@@ -3,7 +3,7 @@
  * never to members. Both kinds have a generated key that is never reused, so nobody can inherit their leftover data.
  */
 
-import { revokeJoinLinks } from '../access/join-link-table';
+import { EmailAddresses } from '../access/identity-state';
 import type { Application } from '../application';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../ids';
 import type { Refusal } from '../refusals';
@@ -24,7 +24,7 @@ export function isOverdue(state: ChatState, person: Person, monotonicTime: numbe
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
   if (hasLostGateway(state, person)) return true;
   if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
-  return person.code !== '' && person.codeUntil < monotonicTime;
+  return (state.codeOf(person.key)?.expiry?.monotonicTime ?? monotonicTime) < monotonicTime;
 }
 
 /** Only their gateway's process had the key of such an anonymous user, so they cannot return. */
@@ -60,19 +60,12 @@ export function cancelLink(application: Application, person: EditablePerson): vo
   else application.state.endCode(person);
 }
 
-/** Cancels all outstanding invitation links, join links and one-time codes that a person has created. */
-export function cancelLinksOf(application: Application, maker: PersonKey): void {
-  const { state } = application;
-  for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
-  revokeJoinLinks(state, maker);
-}
-
 /** Cancels unused admin invitation links made with a server's key. `synod run` prints such a link, so others may have seen it. */
 export function cancelRescueLinks(application: Application): void {
   const { state } = application;
-  for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
-    if (role === 'admin' && now === 'invited' && code !== '' && codeBy === '')
-      cancelLink(application, state.editPerson(key));
+  for (const { owner } of state.linksOf('')) {
+    const person = state.editPerson(owner);
+    if (person.role === 'admin' && person.state === 'invited') cancelLink(application, person);
   }
 }
 
@@ -82,6 +75,15 @@ export function forget(application: Application, person: EditablePerson, text: s
   const { key } = person;
   for (const { id } of state.sessionsOf(key)) application.end(state.edit(id), refusal);
   application.removeEverywhere(person, text);
+  // Without the address, single sign-on would take a guest or a removed invitee for a new member.
+  if (state.table(EmailAddresses).has(key) && (person.role === 'guest' || refusal)) {
+    state.endCode(person);
+    return state.updatePerson(person, {
+      until: 0,
+      state: 'removed',
+      role: person.role === 'guest' ? 'guest' : 'member',
+    });
+  }
   state.removePerson(key);
   for (const { room } of person.past) dropForgotten(state, room);
   for (const room of [...state.conversations(key)]) {

@@ -1,19 +1,19 @@
 /** Opens and resumes sessions in two steps: credentials.ts identifies the person, and this file admits them if the limits allow. */
 
 import type { AccessRules } from '../access/access';
+import type { Credential } from '../access/credential-table';
 import { cameAs, type Identity, identify, isGateway, isRequestedPerson, mayStay } from '../access/credentials';
 import { refuseOtherSignIn } from '../access/identity-state';
-import { JoinLinks, roomsOfLink } from '../access/join-link-table';
 import { refuseNewPerson } from '../access/preconditions';
-import { addSignedInDevice, enterAutoJoinRooms, redeemCredential } from '../access/sign-in';
-import { refuseAccess } from '../access/visibility';
+import { addDevice } from '../access/sign-in';
 import type { Application } from '../application';
 import type { Open } from '../commands';
+import { requestAccount } from '../features/confirmations';
+import { updateProfile } from '../features/profiles';
 import { isReader, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../people/nicks';
-import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from '../people/people';
-import { leaksToInviter } from '../quotas/allowances';
+import { type EditablePerson, newPerson, type Role } from '../people/people';
 import { isExempt, payerOf, sessionsInPool } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
@@ -39,7 +39,7 @@ export function applyOpen(application: Application, open: Open): void {
   }
   const identity = identify(state, open);
   if ('code' in identity) return reject(identity);
-  const refusal = refuseByProvider(state, open, identity) ?? refuseAdmission(application, open, identity);
+  const refusal = refuseNewcomer(application, open, identity) ?? refuseAdmission(application, open, identity);
   if (refusal) return reject(refusal);
   const known = state.sessions.get(id);
   const person = known?.person ?? admit(application, open, identity);
@@ -81,14 +81,13 @@ function isOpenedBySameDevice(session: Session | undefined, { key }: Open): sess
   return session?.device === key;
 }
 
-/** Refuses a suspended person, and a newcomer who must use single sign-on. Invited admins are exempt, so a server's key can always make one. */
-function refuseByProvider(state: ChatState, open: Open, identity: Identity): Refusal | undefined {
-  if (identity.kind === 'reader') return undefined;
-  if (identity.kind === 'new')
-    return state.isFirstAdmin(open.key) ? undefined : refuseOtherSignIn(state, identity.role);
-  const { person } = identity;
-  if (person.state === 'invited' && person.role === 'member') return refuseOtherSignIn(state, person.role);
-  return refuseAccess(state, person);
+/** Refuses a new account to somebody who must use single sign-on, or for whom an imported account waits. */
+function refuseNewcomer(application: Application, open: Open, identity: Identity): Refusal | undefined {
+  const { state } = application;
+  if (identity.kind !== 'new' || state.isFirstAdmin(open.key)) return undefined;
+  return (
+    refuseOtherSignIn(state, identity.role) ?? (identity.source && requestAccount(application, identity.source, open))
+  );
 }
 
 function refuseAdmission(application: Application, open: Open, identity: Identity): Refusal | undefined {
@@ -144,11 +143,7 @@ function admit(application: Application, open: Open, identity: Identity): Person
   const first = runs.length;
   const person =
     identity.kind === 'known' ? state.editPerson(identity.person.key) : addPerson(application, open, identity.role);
-  if (identity.kind === 'known' && identity.credential) {
-    redeemCredential(application, person, identity.credential);
-    addSignedInDevice(application, person, open.key, open.device);
-  }
-  if (!hasDevice(person, open.key)) addDevice(application, person, open);
+  if (!state.credentialWithKey(open.key)) addKey(application, person, identity.source, open);
   makeFirstAdmin(application);
   if (person.cameAs === 'command' && open.visit === undefined) {
     person.cameAs = 'chat';
@@ -164,7 +159,7 @@ function makeFirstAdmin(application: Application): void {
   const { state } = application;
   const device = state.access.firstAdmin ?? '';
   const person = state.isFirstAdmin(device) ? state.people.get(state.personOf(device)) : undefined;
-  if (person?.role !== 'member' || !hasDevice(person, device)) return;
+  if (person?.role !== 'member' || !state.isUsable(state.credentialWithKey(device))) return;
   state.setRights(state.editPerson(person.key), 'admin');
   application.audit(withoutCommand(person.nick, person.number), `is the first admin`);
   // End this device's read-only sessions: they belong to no person, so removing the device later would not end them.
@@ -176,44 +171,18 @@ function makeFirstAdmin(application: Application): void {
 function addPerson({ state, round }: Application, open: Open, role: Role): EditablePerson {
   const key = role === 'anonymous' ? syntheticKey('anon', open.session, round, state.position) : open.key;
   const person = newPerson(key, nickName(open.nick, state.limits) as string);
+  if (open.fullName && role === 'member') updateProfile(state, key, { name: open.fullName });
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
 
-/** Adds the device and consumes its code. With their first device, a member joins the auto-join rooms and those of their join link. */
-function addDevice(application: Application, person: EditablePerson, { key, code, device }: Open): void {
-  const { state, time } = application;
-  const links = state.table(JoinLinks);
-  const link = links.get(code);
-  if (link) {
-    links.put({ ...link, joined: [...link.joined, person.number] });
-    state.updatePerson(person, { inviter: link.by });
-  } else if (code !== person.code) return state.bindPassword(person, code, key);
-  const isNew = person.state === 'invited';
-  if (isNew) withdrawLostRooms(application, person);
-  state.endCode(person);
-  state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
-  if (!isNew || person.role === 'anonymous') return;
-  if (person.inviter !== '') {
-    const author = withoutCommand(person.nick, person.number);
-    const how = link ? ` with join link ${link.number}` : '';
-    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
-  }
-  enterAutoJoinRooms(application, person, link && roomsOfLink(state, link));
-}
-
-/** Takes an invitee out of the private rooms that their inviter has lost since the invitation. */
-function withdrawLostRooms(application: Application, person: EditablePerson): void {
+/** Registers the key of a session. @param source the credential that lets it in, if it needs one */
+function addKey(application: Application, person: EditablePerson, source: Credential | undefined, open: Open): void {
   const { state } = application;
-  const inviter = state.people.get(person.inviter);
-  if (inviter?.role !== 'member') return;
-  for (const { key, invited } of state.roomsByKey.values()) {
-    if (!(person.rooms.has(key) || invited.includes(person.key)) || !leaksToInviter(state, person, key)) continue;
-    const room = state.editRoom(key);
-    for (const list of ['invited', 'moderators'] as const) room[list] = room[list].filter((one) => one !== person.key);
-    if (!person.rooms.has(key)) continue;
-    application.addAbout(room, person, { kind: 'leave', text: `their inviter, ${inviter.nick}, is not in this room` });
-    application.remove(person, room);
-  }
+  if (source?.kind === 'token' || source?.kind === 'password') return state.bindKey(source, open.key);
+  if (source) state.markUsed(source);
+  if (source?.kind === 'recovery code')
+    application.audit(withoutCommand(person.nick, person.number), 'has signed in with a recovery code');
+  addDevice(application, person, source, open.key, open.device);
 }
 
 /** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */

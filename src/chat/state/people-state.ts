@@ -1,21 +1,30 @@
-/** The base class of `ChatState` that holds people, their devices, one-time codes and sessions. */
+/** The base class of `ChatState` that holds people, their credentials and sessions. */
 
 import { type AccessRules, OPEN_TO_ALL } from '../access/access';
-import { ALERT_SENDER, HOST_ADMIN, type PersonKey, recoveryCodeKey, type SessionId } from '../ids';
+import {
+  BLANK_CREDENTIAL,
+  byId,
+  type Credential,
+  Credentials,
+  isLink,
+  isOneTimeCode,
+  LastCredential,
+  MAX_DEVICE_UNITS,
+  type NewCredential,
+} from '../access/credential-table';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey, type SessionId } from '../ids';
 import type { ChatEvent } from '../messages/events';
+import { clipped } from '../messages/text';
 import { ALERT_SENDER_NICK, fold } from '../names';
 import type { Nicks } from '../people/nick-index';
 import {
   ANONYMOUS_MS,
   copyPerson,
-  type Device,
   type EditablePerson,
-  hasDevice,
   MAX_FORMER_NICKS,
   People,
   type Person,
   type Role,
-  unusedPasswordKey,
 } from '../people/people';
 import {
   copySession,
@@ -36,6 +45,7 @@ export abstract class PeopleState extends LogState {
   access = OPEN_TO_ALL;
 
   private readonly personTable = this.table(People);
+  private readonly credentials = this.table(Credentials);
   private readonly sessionTable = this.table(Sessions);
   /** Cache of the owners of the devices in `access.unlimited`; undefined if it must be recomputed. */
   private unlimited: ReadonlySet<PersonKey> | undefined;
@@ -68,7 +78,6 @@ export abstract class PeopleState extends LogState {
   /** Changes fields of a person that are indexed. */
   updatePerson({ key }: EditablePerson, change: Partial<Person>): void {
     this.personTable.update(key, change);
-    if (change.devices || change.revoked) this.unlimited = undefined;
   }
 
   /** Forgets a person: deletes them from the state. */
@@ -90,45 +99,53 @@ export abstract class PeopleState extends LogState {
     this.updatePerson(person, { role, state });
   }
 
-  /** Adds a device. The first device makes an invited person active. */
-  addDevice(person: EditablePerson, device: Device): void {
-    this.updatePerson(person, { devices: [...person.devices, device], until: 0, state: 'active' });
+  newCredentialId(): number {
+    const id = this.table(LastCredential).of().id + 1;
+    this.table(LastCredential).put({ id });
+    return id;
   }
 
-  markDeviceUsed(person: EditablePerson, key: PersonKey): void {
-    const devices = person.devices.map((one) => (one.key === key ? { ...one, lastUse: this.time } : one));
-    this.personTable.update(person.key, { devices });
+  /** A one-time code replaces the account's earlier one. The first device or token makes an invited account active. */
+  addCredential(fields: NewCredential): Credential {
+    const { id = this.newCredentialId(), kind, owner } = fields;
+    const usesLeft = isOneTimeCode(fields) || kind === 'recovery code' ? 1 : fields.usesLeft;
+    const name = isLink(fields) ? '' : this.freeDeviceName(owner, fields.name ?? kind);
+    const person = this.editPerson(owner);
+    if (isOneTimeCode(fields)) this.endCode(person);
+    if (kind === 'device' || kind === 'token') this.updatePerson(person, { until: 0, state: 'active' });
+    const row = { ...BLANK_CREDENTIAL, since: this.time, ...fields, id, name, usesLeft };
+    this.credentials.put(row);
+    this.unlimited = undefined;
+    return row;
   }
 
-  /** On the first use of a password, replaces its placeholder with the real device key. Afterwards only that key logs in. */
-  bindPassword(person: EditablePerson, code: string, key: PersonKey): void {
-    const device = person.devices.find((one) => one.key === unusedPasswordKey(code)) as Device;
-    this.updatePerson(person, { devices: person.devices.filter((one) => one !== device) });
-    this.addDevice(person, { ...device, key });
+  /** Records a use, which may be the last that the credential allows. A join link then stays, to say that it is used up. */
+  markUsed(row: Credential): void {
+    this.credentials.merge({ id: row.id, lastUse: this.time, usesLeft: row.usesLeft && row.usesLeft - 1 });
+    if (row.usesLeft === 1 && row.kind !== 'join link') this.revoke(row);
   }
 
-  /** Revokes these devices. Also cancels the person's outstanding one-time code, which one of the devices may have created. */
-  revokeDevices(person: EditablePerson, devices: readonly Device[]): void {
-    const keys = devices.map(({ key }) => key);
-    const kept = person.devices.filter(({ key }) => !keys.includes(key));
-    this.updatePerson(person, { devices: kept, revoked: [...person.revoked, ...keys] });
-    for (const key of keys) this.trigger('deviceRevoked', person, key);
-    this.endCode(person);
+  /** At the first use of a token or password, records the key that is derived from it. Afterwards only that key logs in. */
+  bindKey({ id }: Credential, key: PersonKey): void {
+    this.credentials.merge({ id, key });
+    this.unlimited = undefined;
+  }
+
+  /** Changes only the row. `revoke` in access/revocation.ts also ends its sessions. */
+  revoke(row: Credential): void {
+    if (isOneTimeCode(row)) this.endCode(this.personTable.of(row.owner));
+    else this.credentials.merge({ id: row.id, isRevoked: true, passkey: undefined });
   }
 
   /** Keeps only the newest `kept` revoked tokens. Only for accounts that no link or sign-in can add a key to, such as bots. */
-  trimRevoked(person: EditablePerson, kept: number): void {
-    this.updatePerson(person, { revoked: person.revoked.slice(-kept) });
+  trimRevoked({ key }: Person, kept: number): void {
+    this.credentials.deleteAll(this.revokedOf(key).slice(0, -kept));
+    this.unlimited = undefined;
   }
 
-  /** Sets the one-time code that adds a device to the person. @param code its hash @param until its expiry, on the monotonic clock */
-  setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
-    this.updatePerson(person, { code, codeUntil: until, codeBy: by });
+  endCode(person: Person): void {
+    this.credentials.deleteAll(this.credentials.find('code', person.key));
     this.trigger('codeChanged', person);
-  }
-
-  endCode(person: EditablePerson): void {
-    this.setCode(person, '', 0, '');
   }
 
   addSession(session: Session): void {
@@ -165,7 +182,7 @@ export abstract class PeopleState extends LogState {
 
   /** The person who owns or owned the device with this key. Any other key is returned unchanged, as a person key. */
   personOf(key: PersonKey): PersonKey {
-    return (this.personTable.first('device', key) ?? this.personTable.first('revoked', key))?.key ?? key;
+    return this.credentialWithKey(key)?.owner ?? key;
   }
 
   /** The person who has this nick now, in upper or lower case. */
@@ -177,26 +194,58 @@ export abstract class PeopleState extends LogState {
     return this.personTable.first('number', number);
   }
 
-  /** The person to whom the code with this hash adds a device; undefined if the code is wrong, used or expired. */
-  invitedBy(code: string, monotonicTime: number): Person | undefined {
-    const person = this.personTable.first('code', code);
-    if (person) return person.codeUntil >= monotonicTime ? person : undefined;
-    const unused = unusedPasswordKey(code);
-    const owner = this.people.get(this.personOf(unused));
-    return owner && hasDevice(owner, unused) ? owner : undefined;
+  credentialWithKey(key: PersonKey): Credential | undefined {
+    return this.credentials.first('publicKey', key);
   }
 
-  /** Whether this code hash is already in use, even if the code has expired. */
-  hasCode(code: string): boolean {
-    return (
-      this.personTable.count('code', code) > 0 ||
-      [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.people.has(this.personOf(key)))
-    );
+  credentialWithHash(hash: string): Credential | undefined {
+    return this.credentials.first('hash', hash);
   }
 
-  /** The people for whom `maker` has created an outstanding code. Sorted, so that the order is the same on every server. */
-  linksOf(maker: PersonKey): readonly PersonKey[] {
-    return [...this.personTable.keys('codeBy', maker)].sort();
+  /** An account's credentials, oldest first, without links and revoked ones. */
+  credentialsOf(owner: PersonKey, kind?: Credential['kind']): readonly Credential[] {
+    return this.credentials.find('current', owner).filter((row) => row.kind === (kind ?? row.kind));
+  }
+
+  /** An account's revoked credentials, oldest first. */
+  revokedOf(owner: PersonKey): readonly Credential[] {
+    return this.credentials.find('revoked', owner).sort(byId);
+  }
+
+  /** The invitation or device code that adds a device to an account. It may have expired. */
+  codeOf(owner: PersonKey): Credential | undefined {
+    return this.credentials.first('code', owner);
+  }
+
+  /** The links that a person has created, oldest first. */
+  linksOf(creator: PersonKey): readonly Credential[] {
+    return this.credentials.find('linkBy', creator);
+  }
+
+  expiryIn(ms: number): Credential['expiry'] {
+    return { time: this.time + ms, monotonicTime: this.monotonicTime + ms };
+  }
+
+  /** When a credential expires by the earlier of its two clocks, in milliseconds since the epoch. */
+  expiryOf({ expiry }: Credential): number {
+    if (!expiry) return Number.POSITIVE_INFINITY;
+    return Math.min(expiry.time, this.time + expiry.monotonicTime - this.monotonicTime);
+  }
+
+  /** Whether a credential works now, provided that its owner has access. */
+  isUsable(row: Credential | undefined): boolean {
+    if (!row || row.isRevoked || row.isSuspended || row.isUnconfirmed) return false;
+    return row.usesLeft !== 0 && this.expiryOf(row) >= this.time;
+  }
+
+  /** The first of `laptop`, `laptop 2`, `laptop 3`, … that no credential of the account has. */
+  freeDeviceName(owner: PersonKey, wanted: string): string {
+    const plain = clipped(wanted.replace(/[\s\p{Cc}]+/gu, ' ').trim(), MAX_DEVICE_UNITS - 4) || 'device';
+    const taken = new Set(this.credentialsOf(owner).map(({ name }) => name));
+    let name = plain;
+    // Digits or `*` alone would select other credentials for removal.
+    for (let number = 2; taken.has(name) || /^(\d+|\*)$/.test(name); number += 1) name = `${plain} ${number}`;
+    return name;
   }
 
   /** Whom a person has invited, in any order. */

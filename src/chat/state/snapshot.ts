@@ -7,6 +7,7 @@ import { shareStrings } from '../../lib/compact';
 import { addCount, addTo } from '../../lib/multimap';
 import { count, flag, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../../lib/schema';
 import { AccessRules } from '../access/access';
+import { type Credential, Credentials, LastCredential } from '../access/credential-table';
 import { FEATURES } from '../features';
 import { isReader, type PersonKey } from '../ids';
 import { PresentLimits } from '../limits';
@@ -32,6 +33,8 @@ export const TABLES: readonly TableDeclaration[] = [
   Sessions,
   Rooms,
   EndedSessions,
+  Credentials,
+  LastCredential,
   ...ERASURE_TABLES,
   ...FEATURES.flatMap(({ tables }) => tables),
 ].sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
@@ -240,13 +243,14 @@ class Consistency {
     if (message && message.index > this.messagesOf(message.room))
       throw new SchemaError(`the snapshot has a row in ${name} for a message that does not exist`);
     declaration.check?.(row, this);
+    if (declaration === Credentials && !this.isPerson((row as Credential).owner))
+      throw new SchemaError('the snapshot has a credential of a person who does not exist');
     if (declaration === People) this.addPerson(row as Person);
     if (declaration === Sessions) this.addSession(row as Session);
     if (declaration === Rooms) this.addRoom(row as Room);
   }
 
-  private addPerson({ nick, revoked, rooms }: Person): void {
-    for (const key of revoked) this.once('people', 'device', key);
+  private addPerson({ nick, rooms }: Person): void {
     this.once('people', 'nick', fold(nick));
     for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
   }

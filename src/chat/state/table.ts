@@ -16,8 +16,8 @@ export type IndexValues = IndexValue | readonly IndexValue[] | undefined;
 /** The type of a method, so that the declarations of different rows fit into one list. */
 type IndexOf<Row> = { of(row: Row): IndexValues }['of'];
 
-/** The changes that can delete the rows which refer to a person, a device or a room. triggers.ts explains them. */
-export type Removal = 'personRemoved' | 'personForgotten' | 'personErased' | 'deviceRevoked' | 'roomRemoved';
+/** The changes that can delete the rows which refer to a person or a room. triggers.ts explains them. */
+export type Removal = 'personRemoved' | 'personForgotten' | 'personErased' | 'roomRemoved';
 
 /** `room` is the room's key. */
 export interface MessageId {

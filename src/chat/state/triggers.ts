@@ -13,7 +13,8 @@ export interface TriggerArguments {
   personForgotten: [person: Person];
   /** Everything that the person wrote was deleted. */
   personErased: [person: Person];
-  deviceRevoked: [person: Person, device: PersonKey];
+  /** A device was revoked or suspended. */
+  deviceLockedOut: [person: PersonKey, device: PersonKey];
   /** The person's one-time code was set, used or cancelled. */
   codeChanged: [person: Person];
   roomLeft: [person: Person, room: string];
@@ -55,7 +56,6 @@ export function cascadeOf(declaration: TableDeclaration): Triggers<Tables> {
     personRemoved: (state, { key, number }) => cascade(state, 'personRemoved', key, number),
     personForgotten: (state, { key, number }) => cascade(state, 'personForgotten', key, number),
     personErased: (state, { key, number }) => cascade(state, 'personErased', key, number),
-    deviceRevoked: (state, _, device) => cascade(state, 'deviceRevoked', device),
     roomRemoved(state, room) {
       cascade(state, 'roomRemoved', room);
       historyDeleted(state, { room, index: Number.POSITIVE_INFINITY });

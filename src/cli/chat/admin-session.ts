@@ -59,7 +59,7 @@ export async function withRole(
       if (!isRefused) throw error;
     });
   if (hasRole) return;
-  const code = newCode('add-bot', thisMachine);
+  const code = newCode('add-token', thisMachine);
   await rescue(hostConfig, { nick: HOST_ADMIN_NICK, code });
   tell('using the key of the server on this host');
   await withUserSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);

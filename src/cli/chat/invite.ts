@@ -1,6 +1,9 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
+
 import { encode } from 'uqr';
+import { formatEffect } from '../../chat/features/invitations';
 import { fold } from '../../chat/names';
+import type { ArgsOf } from '../../chat/queries';
 import { endOfDay } from '../../client/text/dates';
 import { formatInvitation } from '../../client/text/events';
 import { print, tell } from '../context';
@@ -30,6 +33,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
       await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
       return tell(`the link for ${nick} no longer works`);
     }
+    if (!isSelf) await tellEffect(user, { nick, rooms: [room ?? ''], guest: flags.guest });
     if (flags.guest && room !== undefined) {
       const guest = await done(session.invite({ type: 'invite-guest', nick, room, until }));
       return printLink(nick, guest.link ?? '', formatInvitation(guest), flags);
@@ -38,6 +42,11 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
     if (!isSelf && room !== undefined) await inviteToRoom(user, nick, room);
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
+}
+
+/** Says which role and private rooms a link gives. */
+export async function tellEffect({ session, inTime }: UserSession, args: ArgsOf<'invitation-effect'>): Promise<void> {
+  for (const row of (await inTime(session.query('invitation-effect', args))) ?? []) tell(formatEffect(row));
 }
 
 /** Parses `--until`. @returns the end of that day in this host's time zone; 0 without the flag */

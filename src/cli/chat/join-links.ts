@@ -5,13 +5,15 @@ import { answerLines, formatInvitation } from '../../client/text/events';
 import { printResult, tell } from '../context';
 import { usageError } from '../errors';
 import { asAdmin, postAsAdmin } from './admin-session';
-import { printLink } from './invite';
+import { printLink, tellEffect } from './invite';
 import type { SessionFlags } from './user-session';
 
 export function add(flags: SessionFlags & { days: number; uses: number; room?: readonly string[] }): Promise<void> {
   const { days, uses, room: rooms = [] } = flags;
   if (rooms.length > JOIN_LINKS.maxRooms) throw usageError(`--room: name at most ${JOIN_LINKS.maxRooms} rooms`);
-  return asAdmin(flags, 'command', async ({ session, done }) => {
+  return asAdmin(flags, 'command', async (user) => {
+    const { session, done } = user;
+    await tellEffect(user, { rooms });
     const invited = await done(session.invite({ type: 'add-join-link', days, uses, rooms }));
     printLink('', invited.link ?? '', formatInvitation(invited), flags);
   });

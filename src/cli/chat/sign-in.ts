@@ -61,8 +61,9 @@ export async function prepareKeys(target: Target, flags: SessionFlags, code: str
   const replaced: string[] = [];
   for (const identity of identityFilesOf(flags)) {
     const isKept = await hasAccount(target, { identity, connectTimeout: flags.connectTimeout }).catch((error) => {
-      if (error.cause?.code === 'suspended') return true;
-      if (['not-invited', 'device-removed', 'removed', 'no-anonymous-users'].includes(error.cause?.code)) return false;
+      if (error.cause?.code === 'account-unconfirmed') return true;
+      if (['not-invited', 'device-removed', 'removed', 'suspended', 'no-anonymous-users'].includes(error.cause?.code))
+        return false;
       throw error;
     });
     if (isKept) continue;
@@ -74,7 +75,7 @@ export async function prepareKeys(target: Target, flags: SessionFlags, code: str
 
 /** Shows the code, and polls until it is approved. @throws ExitError */
 export async function approval(url: string, pollMs = POLL_MS): Promise<Invitation> {
-  const secret = newCode('add-token', thisMachine);
+  const secret = newCode('recover', thisMachine);
   const { code } = await poll(url, secret);
   tell(`to sign in, open ${url}#terminal in your browser, and enter this code:`);
   tell(sanitizeLine(code));

@@ -17,7 +17,7 @@ import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../context';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
-import { confirm } from './prompt';
+import { confirm, prompt } from './prompt';
 import { rescue } from './rescue';
 
 /** The flags of the commands that revoke a person's access: remove, erase and recover. */
@@ -118,6 +118,7 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
     const [before] = (await user.inTime(session.query('account', { nick }))) ?? [];
     const bots = await handleBotsOf(user, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
+    await offerToRevokeLinks(user, nick);
     if (flags.json) return print(JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots }));
     if (before?.state !== 'active' || before.role === 'anonymous') return print(`${nick} is removed`);
     print(
@@ -128,6 +129,17 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
         : []),
     );
   });
+}
+
+/** Any open join link may have been passed on to a person, who could return with it under another name. */
+async function offerToRevokeLinks({ session, inTime, done }: UserSession, nick: string): Promise<void> {
+  for (const { number, status, joined } of (await inTime(session.query('join-links', {}))) ?? []) {
+    if (status !== 'open') continue;
+    const warning = `${nick} ${joined.includes(nick) ? 'came by' : 'may know'} join link ${number}, which is still open`;
+    if (!process.stdin.isTTY) tell(`${warning}; synod join-link revoke ${number} ends it`);
+    else if (/^y(es)?$/.test(await prompt(`${warning}. Revoke it? (yes/no) `)))
+      await done(session.post({ type: 'revoke-join-link', number }));
+  }
 }
 
 /** Asks the servers what a command would do, by sending it without confirmation. @throws ExitError if they refuse it */
@@ -148,6 +160,7 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
     if (!flags.yes) await confirm(`${what}. It cannot be undone`);
     await handleBotsOf(user, nick, flags.bots);
     await done(session.post({ ...command, confirmed: true }));
+    await offerToRevokeLinks(user, nick);
     if (!flags.json) print(`the messages of ${nick} are deleted; waiting until the servers have erased them`);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
     if (!how) throw new ExitError(EXIT.unconfirmed, 'erasing the messages was not confirmed in time; see synod status');
@@ -161,6 +174,10 @@ export function recover(nick: string, flags: RemovalFlags): Promise<void> {
     await handleBotsOf(user, nick, flags.bots);
     const invited = await user.done(user.session.invite({ type: 'recover', nick }));
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
+    const waiting = await user.query('waiting-accounts');
+    for (const { id, name, status } of waiting.rows)
+      if (status === 'suspended')
+        tell(`${name} was invited from a lost device, and is suspended until /people confirm ${id}`);
   });
 }
 

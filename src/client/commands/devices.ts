@@ -1,21 +1,40 @@
 /** `/devices`: manages the user's own devices, passwords and tokens. */
-import { type Action, invite, post, problem, queryRows } from './actions';
+import { toDate } from '../../lib/format';
+import { type Action, invite, needs, post, problem, queryRows } from './actions';
 import type { CommandEntry } from './entry';
 
 export const DEVICES: CommandEntry = {
   name: 'devices',
   usage: '[add|remove NAME|…]',
-  help: 'list your devices; add gives a link for a new one, recovery a recovery code, password a password for IRC, token a token for HTTP',
+  help: 'list your devices; add gives a link for a new one, recovery a recovery code, password one for IRC, token one for HTTP; stolen NAME also ends all that was made with it',
   action: devices,
 };
 
 export function devices(typed: string): Action {
   const [, verb, name = ''] = /^(\S*)\s*(.*)$/s.exec(typed) ?? [];
-  if (verb === '') return queryRows('devices');
-  if (verb === 'add' && name === '') return invite({ type: 'invite' });
-  if (verb === 'recovery' && name === '') return invite({ type: 'add-recovery-code' });
-  if (verb === 'password') return invite({ type: 'add-password', name });
-  if (verb === 'token') return invite({ type: 'add-token', name });
-  if (verb === 'remove' && name !== '') return post({ type: 'remove-device', device: name });
-  return problem('/devices takes add, recovery, password, token, or remove NAME');
+  if (verb === 'password' || verb === 'token') {
+    const rest = name.replace(/(^|\s)--full(?!\S)/, '');
+    return invite({ type: `add-${verb}`, name: rest.trim(), full: rest !== name || undefined });
+  }
+  if (name === '') {
+    if (verb === '') return queryRows('devices');
+    if (verb === 'removed') return queryRows('devices', { removed: true });
+    if (verb === 'add') return invite({ type: 'invite' });
+    if (verb === 'recovery') return invite({ type: 'add-recovery-code' });
+  } else {
+    if (verb === 'remove') return post({ type: 'remove-device', device: name });
+    if (verb === 'unused') return post({ type: 'remove-device', device: name, stolen: false });
+    if (verb === 'stolen') return stolen(name);
+    if (verb === 'resume') return post({ type: 'resume-device', device: name });
+  }
+  return problem(
+    '/devices takes add, recovery, removed, password or token [--full], or remove, unused, stolen or resume NAME',
+  );
+}
+
+function stolen(typed: string): Action {
+  const [, device = '', day, ids] = /^(.*?)(?: since (\S+))?(?: keep (\d[\d, ]{0,999}))?$/s.exec(typed) ?? [];
+  const since = day === undefined ? undefined : toDate(`${day}T00:00`).getTime();
+  if (since !== undefined && !(since >= 0)) return needs('devices stolen', 'NAME [since YYYY-MM-DD] [keep ID…]');
+  return post({ type: 'remove-device', device, stolen: true, since, keep: ids?.match(/\d{1,15}/g)?.map(Number) });
 }

@@ -1,7 +1,9 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
 import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/limits';
+import { queryOf } from '../../chat/queries';
 import { count, text, withDefault } from '../../lib/schema';
+import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
 import { endOfDay } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, queryRows, roomOnly } from './actions';
@@ -20,6 +22,8 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people link [DAYS [USES]] [#ROOM…]', 'create one join link for the whole team'],
   ['/people links', 'list the join links, and who came by them'],
   ['/people revoke-link NUMBER', 'revoke a join link'],
+  ['/people waiting', 'list the accounts that were requested with a join link, or suspended after a theft'],
+  ['/people confirm|decline NUMBER…', 'let those accounts in, or not'],
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
   ['/people role NICK admin|member', 'give somebody that role'],
   ['/people role NICK guest [LAST-DAY]', 'limit somebody to the rooms that they are in, or change their end date'],
@@ -39,20 +43,40 @@ export const PEOPLE_FOR_ADMINS = [
 ] as const;
 
 /**
- * Removing or recovering an account disables its webhooks and bots. For those actions, returns a query that lists the webhooks
- * and bots, and a warning that asks the admin to confirm by repeating the command.
- * @returns undefined for any other action
+ * For an action that ends more than it names, returns queries that list the rest, and a warning that asks the user to confirm by
+ * repeating the command.
  */
-export function reviewBefore(action: Action): { readonly query: Query; readonly advice: string } | undefined {
+export function reviewBefore(
+  action: Action,
+): { readonly queries: readonly Query[]; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
+  const again = 'Nothing was changed yet: enter it again to confirm.';
+  if (sent?.type === 'remove-device' && sent.stolen) {
+    const { device, since, keep } = sent;
+    const advice = `${again} To spare what you made yourself, add since YYYY-MM-DD, or keep ID…; /bot renew NAME gives a bot a new token`;
+    return { queries: [queryOf('made-with', { device, since, keep })], advice };
+  }
   const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
   if (nick === undefined) return undefined;
   const keep =
     '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
+  const [bots, advice] = [
+    queryOf('owned-bots', { owner: nick }),
+    `${again} The webhooks and bots of ${nick} then stop working. ${keep}`,
+  ];
+  if (sent?.type === 'recover') return { queries: [bots], advice };
   return {
-    query: { type: 'query', what: 'owned-bots', args: { owner: nick } },
-    advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,
+    queries: [bots, queryOf('join-links')],
+    advice: `${advice}. /people revoke-link NUMBER ends a join link that they know`,
   };
+}
+
+/** The query that says what a link for other people gives. Its answer is shown above the link. */
+export function effectOf(invitation: Invitation): readonly Query[] {
+  if (invitation.type === 'add-join-link') return [queryOf('invitation-effect', { rooms: invitation.rooms })];
+  if (invitation.type === 'invite-person') return [queryOf('invitation-effect', { nick: invitation.nick })];
+  if (invitation.type !== 'invite-guest') return [];
+  return [queryOf('invitation-effect', { nick: invitation.nick, rooms: [invitation.room], guest: true })];
 }
 
 /** The JSON requests (`synod chat --json`) for `/people`, other than those generated from the schemas in `src/chat`. */
@@ -89,6 +113,13 @@ function people(typed: string, _: unknown, room: string): Action {
       return joinLink(typed.split(/[\s,]+/).slice(1));
     case 'links':
       return queryRows('join-links');
+    case 'waiting':
+      return queryRows('waiting-accounts');
+    case 'confirm':
+    case 'decline':
+      return /^\w+(\s+\d{1,15}){1,500}$/.test(typed)
+        ? post({ type: 'confirm-accounts', ids: typed.split(/\s+/).slice(1).map(Number), on: verb === 'confirm' })
+        : needs(`people ${verb}`, 'a NUMBER from /people waiting');
     case 'revoke-link':
       return /^\d{1,9}$/.test(who)
         ? post({ type: 'revoke-join-link', number: Number(who) })

@@ -12,7 +12,7 @@ import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
-import { reviewBefore } from '../commands/people';
+import { effectOf, reviewBefore } from '../commands/people';
 import { type DisplayedMessages, withTargetMessage } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
@@ -138,7 +138,8 @@ class Headless {
     if (review) {
       this.confirming = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
       this.complain(review.advice);
-      return this.client.sendQuery(review.query, origin);
+      for (const query of review.queries) this.client.sendQuery(query, origin);
+      return;
     }
     if (action.type === 'invite') this.confirming = undefined;
     switch (action.type) {
@@ -158,6 +159,8 @@ class Headless {
       case 'help':
         return this.output.write(this.options.format.help(action.about));
       case 'invite':
+        for (const query of this.options.input.isTTY ? effectOf(action.invitation) : [])
+          this.client.sendQuery(query, origin);
         return this.client.invite(action.invitation, origin);
       case 'quit':
         return this.leave();

@@ -10,7 +10,7 @@ import type { ByName } from '../../chat/rooms/address';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
-import { reviewBefore } from '../commands/people';
+import { effectOf, reviewBefore } from '../commands/people';
 import type { MessageCommand } from '../commands/table';
 import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
@@ -176,7 +176,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
     case 'window':
       return runLocally(model, action.command);
     case 'invite':
-      return { model, effects: [action] };
+      return { model, effects: [...effectOf(action.invitation).map((query) => sendQuery(query)), action] };
     case 'quit':
       return quit(model);
     case 'problem':
@@ -291,12 +291,15 @@ function confirmFirst(
   return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. One that would disable somebody's bots only lists them at first, and runs when entered again. */
+/** Executes an action. One that ends more than it names only lists that at first, and runs when entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
   const confirmation = { typed, room: model.current.name, id: '', isWarned: true };
-  return { model: notice({ ...model, confirmation }, review.advice), effects: [sendQuery(review.query)] };
+  return {
+    model: notice({ ...model, confirmation }, review.advice),
+    effects: review.queries.map((query) => sendQuery(query)),
+  };
 }
 
 /** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */

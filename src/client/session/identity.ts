@@ -31,6 +31,8 @@ export interface IdentityOptions {
   readonly code?: string;
   /** What a passkey has signed to add this device to its user. */
   readonly passkey?: PasskeyProof;
+  /** The display name of somebody who comes by a join link. */
+  readonly fullName?: string;
   /** Generates the random salt from which a new session's ID is derived. */
   readonly newSalt: () => Uint8Array;
   /** The balancer's public key in Z85, which may change; '' on a transport without keys. */
@@ -86,11 +88,12 @@ export class Identity {
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, logId, isOpened: resume } = this;
-    const { device, code = '', named = false, anonymous = false, balancerKey, passkey } = this.options;
+    const { device, code = '', named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
       type: 'open',
+      fullName,
       passkey: isNew ? passkey : undefined,
       key: signer.key,
       salt,

@@ -1,7 +1,9 @@
 /** Commands that authorize a new device. The client generates a secret code, and only its hash is written to the log. */
+
 import type { CommandOf } from '../../chat/commands';
 import { baseUrlOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
+import { SECRET_CHARS } from '../../protocol/wire/proof';
 
 /** If `person` is given, that number decides who is meant, and `nick` only labels the link. */
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> & { nick?: string; person?: number } : never;
@@ -23,21 +25,20 @@ export type Invitation = WithoutCode<
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
-/**
- * Length of a code for adding one's own device. Short enough to type: it expires in ten minutes, and guesses are rate-limited.
- */
-const SHORT_CHARS = 8;
-const LONG_CHARS = 24;
-/** A recovery code has its own length, so that no gateway takes it for a password or token, which would work more than once. */
-const RECOVERY_CHARS = 20;
-const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5}[2-9A-HJ-NP-Z]{4}$/;
+const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){6}[2-9A-HJ-NP-Z]{4}$/;
+/** The commands that are not listed make links. */
+const SECRETS: { readonly [Type in Invitation['type']]?: keyof typeof SECRET_CHARS } = {
+  invite: 'deviceCode',
+  'add-recovery-code': 'recoveryCode',
+  'add-password': 'password',
+  'add-token': 'token',
+  'add-bot': 'token',
+  'add-webhook': 'token',
+};
 
 /** Generates a random code, in hyphenated groups of four characters. */
 export function newCode(type: Invitation['type'], machine: Pick<Machine, 'randomBytes'>): string {
-  const random = machine.randomBytes(
-    type === 'invite' ? SHORT_CHARS : type === 'add-recovery-code' ? RECOVERY_CHARS : LONG_CHARS,
-  );
-  return codeOfBytes(random);
+  return codeOfBytes(machine.randomBytes(SECRET_CHARS[SECRETS[type] ?? 'link']));
 }
 
 /** Turns each byte into one character of a code. */

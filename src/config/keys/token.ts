@@ -19,9 +19,10 @@ export interface Token {
   readonly clientKey: KeyFile | undefined;
 }
 
-/** @returns undefined if the text is not a well-formed token */
+/** The secrets of 0.3.0 have 24 characters. @returns undefined if the text is not a well-formed token */
 export function parseToken(token: string): Token | undefined {
-  const [, secret, encoded] = /^(?:synod_|xoxb-|xapp-)?([2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
+  const [, secret, encoded] =
+    /^(?:synod_|xoxb-|xapp-)?([2-9a-z]{26}|[2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
   if (!secret) return undefined;
   const link = encoded && Buffer.from(encoded, 'base64url').toString().replace('#', '#join=-/');
   return { secret, clientKey: link ? parseInvitation(link)?.key : undefined };

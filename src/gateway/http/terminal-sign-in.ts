@@ -3,9 +3,9 @@
 import { Hono } from 'hono';
 import { sha256 } from '#crypto';
 import { MAX_TERMINAL_NAME } from '../../chat/limits';
-import { codeOfBytes, isMadePassword, linkOf } from '../../client/session/invitations';
+import { codeOfBytes, linkOf } from '../../client/session/invitations';
 import { SchemaError } from '../../lib/schema';
-import { hashOfCode } from '../../protocol/wire/proof';
+import { hashOfCode, plainCode, SECRET_CHARS } from '../../protocol/wire/proof';
 import type { ClusterConnection } from '../cluster-connection';
 import type { GatewaySession } from '../gateway-session';
 import { fail } from '../http-error';
@@ -42,7 +42,11 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
     requests.run(env, async (request) => {
       const [secret, device] = [bearerOf(env.incoming.headers) ?? '', req.query('device') ?? ''];
       // The name must look like a host name, so that it cannot put instructions into the approval dialog.
-      if (!isMadePassword(secret) || !/^[\w.-]+$/.test(device) || device.length > MAX_TERMINAL_NAME)
+      if (
+        plainCode(secret).length !== SECRET_CHARS.link ||
+        !/^[\w.-]+$/.test(device) ||
+        device.length > MAX_TERMINAL_NAME
+      )
         throw new SchemaError('the secret or the name of the device is malformed; use synod chat URL');
       if (unanswered >= MAX_UNANSWERED || !throttle.mayTry('', env.address, connection.machine.clock.monotonicMs()))
         throw tooMany('too many terminals are signing in');

@@ -131,7 +131,7 @@ export class Registration {
       return 'wrong';
     });
     // Only the right password gets this refusal.
-    if (session?.problem.code === 'suspended') return session.problem.message;
+    if (session && ['suspended', 'account-unconfirmed'].includes(session.problem.code)) return session.problem.message;
     if (verdict !== 'right' || !session) return verdict === 'too-many' ? TOO_MANY_TRIES : WRONG_PASSWORD;
     if (connection.isGone) return void session.close();
     await this.switchSession(session, name, () => {

@@ -116,6 +116,8 @@ const OpenRequest = typed('open', {
   visit: optional(Visit),
   /** Set for a new device for which a passkey vouches. */
   passkey: optional(PasskeyProof),
+  /** The display name of somebody who comes by a join link. */
+  fullName: optional(Name),
   /** Set by a gateway that relays the request: the device has not shown the client key, which an open cluster requires of strangers. */
   isRelayed: optional(flag),
 });

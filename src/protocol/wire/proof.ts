@@ -24,9 +24,19 @@ export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
   return sha256(Uint8Array.of(...key, ...salt)).slice(0, 16);
 }
 
+/**
+ * The length of each kind of secret, at 5 bits a character. The lengths differ, so that none is taken for another kind. People type
+ * the first two. A device code expires in ten minutes, and guesses are rate-limited.
+ */
+export const SECRET_CHARS = { deviceCode: 8, recoveryCode: 20, token: 26, link: 27, password: 28 } as const;
+
+export function plainCode(code: string): string {
+  return code.toUpperCase().replace(/[^0-9A-Z]/g, '');
+}
+
 /** Hashes a device's invitation code, so that the log need not store the code itself. Ignores case and separators. */
 export function hashOfCode(code: string): string {
-  const plain = code.toUpperCase().replace(/[^0-9A-Z]/g, '');
+  const plain = plainCode(code);
   return plain && sha256(ENCODER.encode(`synod device ${plain}`)).slice(0, 32);
 }
 

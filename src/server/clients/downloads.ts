@@ -4,7 +4,6 @@ import { hasAccess, mayRead, maySee } from '../../chat/access/visibility';
 import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
 import { typeOf } from '../../chat/messages/attachments';
-import { hasDevice } from '../../chat/people/people';
 import type { ChatState } from '../../chat/state/state';
 import { isSignature } from '../../lib/signer';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
@@ -20,7 +19,7 @@ export function deviceOfTicket(state: ChatState, ticket: string, file: string, b
   const [, number, start = '', signature = ''] = TICKET.exec(ticket) ?? [];
   const isForAll = number === '0';
   const person = isForAll ? state.people.get(state.personOf(start)) : state.personNumbered(Number(number));
-  const device = person?.devices.find(({ key }) => key.startsWith(start));
+  const device = person && state.credentialsOf(person.key).find(({ key }) => key.startsWith(start));
   if (!device) return '';
   const signed = isForAll ? ticketBytes() : ticketBytes(file, balancerKey);
   const isValid = isSignature(Buffer.from(device.key, 'base64url'), signed, Buffer.from(signature, 'base64url'));
@@ -30,7 +29,7 @@ export function deviceOfTicket(state: ChatState, ticket: string, file: string, b
 /** The person who is signed in on a device; '' if the device was removed, or the person has lost access. */
 export function personOnDevice(state: ChatState, device: PersonKey): PersonKey {
   const person = state.people.get(state.personOf(device));
-  return person && hasDevice(person, device) && hasAccess(state, person.key) ? person.key : '';
+  return person && state.isUsable(state.credentialWithKey(device)) && hasAccess(state, person.key) ? person.key : '';
 }
 
 /** @param reader '' for a client without a session */

@@ -4,15 +4,24 @@
  *
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
-import { Passkeys } from '../../chat/features/passkeys';
-import { passkeyKey } from '../../chat/ids';
+
+import { explain, refuse } from '../../chat/refusals';
+import { identityOfToken } from '../../config/keys/token';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { OpenRequest, PasskeyProof } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
-import { hashOfCode, isProof, NONCE_BYTES, passkeyChallenge, sessionOf } from '../../protocol/wire/proof';
+import {
+  hashOfCode,
+  isProof,
+  NONCE_BYTES,
+  passkeyChallenge,
+  plainCode,
+  SECRET_CHARS,
+  sessionOf,
+} from '../../protocol/wire/proof';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 import { backoffMs } from './pending';
@@ -92,7 +101,9 @@ export class Openings {
     const { options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
     const { passkey } = request;
-    const refusal = this.refuse(client, request, session) ?? (passkey && this.refusePasskey(request.key, passkey));
+    const refusal =
+      this.refuse(client, request, session) ??
+      (passkey ? this.refusePasskey(request.key, passkey) : this.refuseSecret(client, request));
     if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
     const previous = clients.bind(client, session);
     if (previous) this.context.unassign(previous.assignment);
@@ -104,7 +115,9 @@ export class Openings {
       session,
       key: keyText(request.key),
       device,
-      code: passkey ? passkeyKey(passkey.id) : hashOfCode(request.code),
+      code: passkey ? passkey.id : hashOfCode(request.code),
+      isPasskey: passkey && true,
+      fullName: request.fullName,
       nick,
       named,
       anonymous,
@@ -122,10 +135,21 @@ export class Openings {
     this.context.propose([bytes]);
   }
 
+  /** A token registers only the key that is derived from it, and a password only one that a gateway has derived. */
+  private refuseSecret({ via }: AssignedClient, { key, code, isRelayed }: OpenRequest) {
+    if (this.context.chat.credentialWithKey(keyText(key))) return undefined;
+    const { length } = plainCode(code);
+    const isMisused =
+      length === SECRET_CHARS.token
+        ? keyText(identityOfToken(code).signer.key) !== keyText(key)
+        : length === SECRET_CHARS.password && (!via || isRelayed);
+    return isMisused ? explain(refuse('wrong-code')) : undefined;
+  }
+
   private refusePasskey(device: Uint8Array, proof: PasskeyProof) {
     const { chat, options } = this.context;
     const refusal = (message: string) => ({ code: 'bad-passkey', message });
-    const passkey = chat.table(Passkeys).get(passkeyKey(proof.id));
+    const passkey = chat.credentialWithHash(proof.id)?.passkey;
     if (!passkey) return refusal('this passkey was removed, or belongs to another chat; sign in another way');
     if (Math.abs(options.clock.wallMs() - proof.time) > CHALLENGE_MS)
       return refusal('this sign-in has expired; try again, and if that fails, ask an admin to check the clocks');

@@ -148,23 +148,29 @@ interface FormProps {
   /** The message shown after a successful submit. */
   readonly done?: string;
   readonly look?: 'primary';
+  /** Called with the values of the fields whenever the user changes one. */
+  onChange?(value: (name: string) => string): void;
   readonly children: ComponentChildren;
 }
 
-export function Form({ label, of, action, done, look, children }: FormProps) {
+export function Form({ label, of, action, done, look, onChange, children }: FormProps) {
   const { run, isBusy, note } = useAction(label);
   const [isDone, setDone] = useState(false);
   const onSubmit = async (event: Event) => {
     event.preventDefault();
     if (isBusy) return;
     const form = event.target as HTMLFormElement;
-    const data = new FormData(form);
-    const isGood = await run(({ confirmed }) => action((name) => String(data.get(name) ?? '').trim(), confirmed));
+    const values = valuesOf(form);
+    const isGood = await run(({ confirmed }) => action(values, confirmed));
     setDone(isGood);
     if (isGood) form.reset();
   };
+  const onInput = ({ currentTarget }: Event) => {
+    setDone(false);
+    onChange?.(valuesOf(currentTarget as HTMLFormElement));
+  };
   return (
-    <form class="entry" onSubmit={onSubmit} onInput={() => setDone(false)}>
+    <form class="entry" onSubmit={onSubmit} onInput={onInput}>
       {children}
       <button type="submit" class={look} aria-label={of && `${label}: ${of}`} aria-disabled={isBusy}>
         {label}
@@ -177,6 +183,11 @@ export function Form({ label, of, action, done, look, children }: FormProps) {
       )}
     </form>
   );
+}
+
+function valuesOf(form: HTMLFormElement): (name: string) => string {
+  const data = new FormData(form);
+  return (name) => String(data.get(name) ?? '').trim();
 }
 
 /** A form that edits a setting. */

@@ -1,7 +1,6 @@
 /** The dialog that lists the user's credentials: browsers, terminals, passkeys, the recovery code, IRC passwords and API tokens. */
 
 import { useEffect } from 'preact/hooks';
-import { isPasskey, isRecoveryCode } from '../../chat/ids';
 import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
 import { Button, Field, Form } from './controls';
@@ -9,12 +8,15 @@ import { formatDevice } from './format';
 import { DialogLink, Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { OwnSignOn } from './sign-on';
+import { ReportStolen } from './stolen';
 
 export function Devices() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
   const devices = useRows('devices', {});
   const [methods] = useRows('sign-in-methods', {}).rows ?? [];
+  const { rows: removed = [] } = useRows('devices', { removed: true });
+  const remove = (device: number | '*') => requests.post({ type: 'remove-device', device, stolen: false });
   useEffect(() => () => void chat.checkSignInMethods(), []);
   return (
     <>
@@ -42,9 +44,13 @@ export function Devices() {
       <List title="Your devices" {...devices} empty="You have no devices." filter="Find a device">
         {(device) => (
           <Entry
-            icon={isPasskey(device.key) || isRecoveryCode(device.key) ? 'key' : 'device'}
+            icon={device.kind === 'device' ? 'device' : 'key'}
             title={device.name}
-            tags={[device.current && 'this device']}
+            tags={[
+              device.current && 'this device',
+              device.suspended && 'suspended',
+              device.scope === 'chat' && 'only chats',
+            ]}
             detail={formatDevice(device, model.time)}
           >
             {device.current ? (
@@ -52,20 +58,40 @@ export function Devices() {
                 Sign out
               </button>
             ) : (
-              <Button
-                label="Remove"
-                of={device.name}
-                look="danger"
-                confirmText="It will stop working immediately, as will unused links that you created. If it was stolen, also remove whatever was added to this list since then."
-                action={() => requests.post({ type: 'remove-device', device: device.name })}
-              />
+              <>
+                {device.suspended && (
+                  <Button
+                    label="Resume"
+                    of={device.name}
+                    confirmText="Do this only if you are sure that it is yours."
+                    action={() => requests.post({ type: 'resume-device', device: device.id })}
+                  />
+                )}
+                <Button
+                  label="No longer used"
+                  of={device.name}
+                  confirmText="It will stop working immediately. Whatever was made with it keeps working."
+                  action={() => remove(device.id)}
+                />
+                <ReportStolen {...device} />
+              </>
             )}
           </Entry>
         )}
       </List>
+      <Group>
+        <Entry title="All other browsers and terminals" detail="Your passkeys, tokens and passwords keep working">
+          <Button
+            label="Sign out all others"
+            look="danger"
+            confirmText="Each of them will have to sign in again."
+            action={() => remove('*')}
+          />
+        </Entry>
+      </Group>
       <Group
         title="IRC clients and programs"
-        hint="A password or token is shown only once, and is then listed as one of your devices."
+        hint="A password or token is shown only once. It can chat as you. For one that can also manage devices and accounts, enter /devices token --full."
       >
         <Form
           label="Create password"
@@ -77,6 +103,15 @@ export function Devices() {
           <Field label="Program" name="name" placeholder="Name" />
         </Form>
       </Group>
+      {removed.length > 0 && (
+        <Group title="Removed devices" hint="If one of these was stolen, you can still end what was made with it.">
+          {removed.map((device) => (
+            <Entry key={device.id} title={device.name} detail={formatDevice(device, model.time)}>
+              <ReportStolen {...device} />
+            </Entry>
+          ))}
+        </Group>
+      )}
     </>
   );
 }
@@ -98,7 +133,7 @@ export function SignOut() {
       forgetUser();
       chat.ending = { type: 'error', code: 'signed-out', message: 'You have signed out.' };
     };
-    const outcome = await chat.requests.post({ type: 'remove-device', device: device?.name ?? '' });
+    const outcome = await chat.requests.post({ type: 'remove-device', device: device?.id ?? 0, stolen: false });
     if (outcome.type !== 'error' || outcome.code !== 'last-device') return outcome;
     chat.onRevoked = undefined;
     const advice = methods ? 'create a passkey or a recovery code' : 'link your account or add a device';

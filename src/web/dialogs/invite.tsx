@@ -1,8 +1,11 @@
 /** The dialog for creating an invitation link, and for listing the unused ones. */
 
 import { useState } from 'preact/hooks';
+import { formatEffect } from '../../chat/features/invitations';
+import type { ArgsOf } from '../../chat/queries';
 import { findRoom } from '../../client/model/rooms';
 import { endOfDay } from '../../client/text/dates';
+import { sentence } from '../notice-text';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
@@ -16,6 +19,7 @@ export function Invite() {
   const { requests, model } = chat;
   const invitations = useRows('invitations', {});
   const [asGuest, setAsGuest] = useState(false);
+  const [entered, setEntered] = useState<ArgsOf<'invitation-effect'>>({});
   if (!me) return <Placeholder />;
   const invite = async (nick: string, room: string, until = 0) => {
     if (asGuest) return requests.invite({ type: 'invite-guest', nick, room, until });
@@ -27,12 +31,10 @@ export function Invite() {
       chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);
     return invited;
   };
-  /** Several words are a full name, from which the username is derived. */
   const inviteByName = async (name: string, room: string, until?: number) => {
-    if (!name.includes(' ')) return invite(normalizeName(name), room, until);
-    const who = normalizeName(name.replace(/[,'’]/g, '')).toLowerCase();
+    const who = usernameOf(name);
     const invited = await invite(who, room, until);
-    if (invited.type !== 'error') await requests.post({ type: 'set-profile', who, name });
+    if (invited.type !== 'error' && name.includes(' ')) await requests.post({ type: 'set-profile', who, name });
     return invited;
   };
   return (
@@ -47,6 +49,7 @@ export function Invite() {
         <Form
           label="Create link"
           look="primary"
+          onChange={(value) => setEntered({ nick: usernameOf(value('nick')), rooms: [value('room')] })}
           action={(value) => inviteByName(value('nick'), value('room'), endOfDay(value('until')))}
         >
           <Field label="Their username or full name" name="nick" required placeholder="maria" focusOnMount />
@@ -55,13 +58,14 @@ export function Invite() {
             <span>Their role</span>
             <select
               value={asGuest ? 'guest' : 'member'}
-              onChange={(event) => setAsGuest(event.currentTarget.value === 'guest')}
+              onInput={(event) => setAsGuest(event.currentTarget.value === 'guest')}
             >
               <option value="member">Member</option>
               <option value="guest">Guest</option>
             </select>
           </label>
           {asGuest && <LastDayField />}
+          <LinkEffect {...entered} guest={asGuest} />
         </Form>
       </Group>
       {me.admin && (
@@ -87,5 +91,20 @@ export function Invite() {
         )}
       </List>
     </>
+  );
+}
+
+/** Several words are a full name, from which the username is derived. */
+function usernameOf(name: string): string {
+  return name.includes(' ') ? normalizeName(name.replace(/[,'’]/g, '')).toLowerCase() : normalizeName(name);
+}
+
+/** Says what a link would give, before it is made. */
+export function LinkEffect(args: ArgsOf<'invitation-effect'>) {
+  const [row] = useRows('invitation-effect', args).rows ?? [];
+  return (
+    <p class="remark" aria-live="polite">
+      {row && sentence(formatEffect(row))}
+    </p>
   );
 }

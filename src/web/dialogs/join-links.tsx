@@ -1,9 +1,11 @@
 /** The dialog in which admins create and revoke join links, and see who came by them. */
 
+import { useState } from 'preact/hooks';
 import { JOIN_LINKS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
+import { LinkEffect } from './invite';
 import { Entry, Group, List, normalizeName } from './layout';
 import { useDialogContext, useRows } from './queries';
 
@@ -11,13 +13,14 @@ export function JoinLinks() {
   const { requests, model } = useDialogContext().chat;
   const { rows, refusal } = useRows('join-links', {});
   const { name: room, isPrivate } = model.current;
-  const create = (value: (name: string) => string) => {
-    const rooms = value('rooms')
-      .split(/[\s,]+/)
-      .filter(Boolean)
-      .map(normalizeName);
-    return requests.invite({ type: 'add-join-link', days: Number(value('days')), uses: Number(value('uses')), rooms });
-  };
+  const firstRoom = isPrivate || isConversation(room) ? '' : room;
+  const [typed, setTyped] = useState(firstRoom);
+  const rooms = typed
+    .split(/[\s,]+/)
+    .filter(Boolean)
+    .map(normalizeName);
+  const create = (value: (name: string) => string) =>
+    requests.invite({ type: 'add-join-link', days: Number(value('days')), uses: Number(value('uses')), rooms });
   const number = { type: 'number', min: 1, required: true } as const;
   return (
     <>
@@ -40,8 +43,10 @@ export function JoinLinks() {
           <Field
             label="Rooms to start in, separated by commas"
             name="rooms"
-            defaultValue={isPrivate || isConversation(room) ? '' : room}
+            value={typed}
+            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
           />
+          <LinkEffect rooms={rooms.slice(0, JOIN_LINKS.maxRooms)} />
         </Form>
       </Group>
       <List
@@ -62,15 +67,7 @@ export function JoinLinks() {
               rooms.map((one) => `#${one}`).join(' '),
             )}
           >
-            {status === 'open' && (
-              <Button
-                label="Revoke"
-                of={name}
-                look="danger"
-                confirmText="The link will stop working. Those who came by it stay."
-                action={() => requests.post({ type: 'revoke-join-link', number })}
-              />
-            )}
+            {status === 'open' && <Revoke number={number} />}
             {joined.length > 0 && (
               <details class="remark">
                 <summary>Who came</summary>
@@ -81,5 +78,39 @@ export function JoinLinks() {
         )}
       </List>
     </>
+  );
+}
+
+/** For an admin who is about to remove somebody: the links by which that person could return. */
+export function KnownLinks({ nick }: { nick: string }) {
+  const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
+  if (rows.length === 0) return null;
+  return (
+    <div class="affected">
+      <p>With an open join link, they can return under another name. Revoke those that they know.</p>
+      {rows.map(({ number, joined }) => (
+        <Entry
+          key={number}
+          icon="invite"
+          title={`Link ${number}`}
+          detail={joined.includes(nick) && `${nick} came by it`}
+        >
+          <Revoke number={number} />
+        </Entry>
+      ))}
+    </div>
+  );
+}
+
+function Revoke({ number }: { number: number }) {
+  const { requests } = useDialogContext().chat;
+  return (
+    <Button
+      label="Revoke"
+      of={`Link ${number}`}
+      look="danger"
+      confirmText="The link will stop working. Those who came by it stay."
+      action={() => requests.post({ type: 'revoke-join-link', number })}
+    />
   );
 }

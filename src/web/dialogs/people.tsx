@@ -10,8 +10,9 @@ import { Filter } from '../view/filter';
 import { presenceOf } from '../view/people';
 import { goTo as showRoom } from '../view/sidebar';
 import { DialogButton } from './catalog';
+import { Button } from './controls';
 import { formatPresence, roleOf } from './format';
-import { DialogLink, List, normalizeName } from './layout';
+import { DialogLink, Entry, Group, List, normalizeName } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 type Listed = RowOf<'directory'>;
@@ -63,8 +64,39 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
 export function People() {
   const { chat } = useDialogContext();
   return (
-    <Directory beside={<DialogButton chat={chat} to="invite" label="Invite" class="primary" />}>
-      {(row) => <DialogLink to={{ person: row.person }} {...personSummary(row)} />}
-    </Directory>
+    <>
+      <Waiting />
+      <Directory beside={<DialogButton chat={chat} to="invite" label="Invite" class="primary" />}>
+        {(row) => <DialogLink to={{ person: row.person }} {...personSummary(row)} />}
+      </Directory>
+    </>
+  );
+}
+
+/** For admins: the accounts that wait for confirmation. */
+function Waiting() {
+  const { chat, me } = useDialogContext();
+  const { rows = [] } = useRows('waiting-accounts', me?.admin ? {} : undefined);
+  if (rows.length === 0) return null;
+  const answer = (id: number, on: boolean) => chat.requests.post({ type: 'confirm-accounts', ids: [id], on });
+  return (
+    <Group title="Waiting for you" hint="Confirm only if the person has told you that it is really them.">
+      {rows.map(({ id, name, role, status, device }) => (
+        <Entry
+          key={id}
+          icon="invite"
+          title={name}
+          tags={[role]}
+          detail={
+            status === 'requested'
+              ? `Asks for this account with the number ${id}, on ${device}`
+              : 'Was invited from a lost or stolen device'
+          }
+        >
+          <Button label="Decline" of={name} action={() => answer(id, false)} />
+          <Button label="Confirm" of={name} look="primary" action={() => answer(id, true)} />
+        </Entry>
+      ))}
+    </Group>
   );
 }

@@ -10,6 +10,7 @@ import { DialogButton, isGuest } from './catalog';
 import { Button, Field, SaveForm, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { GuestAccess } from './guests';
+import { KnownLinks } from './join-links';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { AddToRoom } from './members';
 import { goTo, personSummary } from './people';
@@ -66,7 +67,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   const { requests, model } = useDialogContext().chat;
   const [settings] = useSettings().rows ?? [];
   if (!settings) return null;
-  const [{ name: room, mayModerate, maySetModerator, mutedIds }, { name, person: who }] = [settings, person];
+  const [{ name: room, mayModerate, mutedIds }, { name, person: who }] = [settings, person];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
     if (person.bot || !mayAddMembers(settings)) return null;
     return (
@@ -75,21 +76,19 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
       </Group>
     );
   }
-  if (!mayModerate || (isSelf && !maySetModerator)) return null;
+  if (!mayModerate) return null;
   const comesBack = model.current.isPrivate
     ? 'They need a new invitation to come back.'
     : 'The room is public, so they can join again. To stop them from posting, mute them.';
   return (
     <Group title={`In #${room}`}>
-      {maySetModerator && (
-        <Switch
-          title="Room moderator"
-          detail="Can change its settings, and remove people"
-          value={person.moderatorOf.includes(room)}
-          confirmOff={isSelf ? 'Only another moderator can make you one again.' : undefined}
-          set={(on) => requests.post({ type: 'set-moderator', room, who, on })}
-        />
-      )}
+      <Switch
+        title="Room moderator"
+        detail="Can change its settings, and remove people"
+        value={person.moderatorOf.includes(room)}
+        confirmOff={isSelf ? 'Only another moderator can make you one again.' : undefined}
+        set={(on) => requests.post({ type: 'set-moderator', room, who, on })}
+      />
       {!isSelf && (
         <>
           <Switch
@@ -127,6 +126,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
+  const beforeRemoval = [affected, isPerson && <KnownLinks key="links" nick={name} />];
   return (
     <>
       <Group title="Account" hint="Only admins see this.">
@@ -144,7 +144,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (
-          <Entry key={device.key} icon="device" title={device.name} detail={formatDevice(device, model.time)} />
+          <Entry key={device.id} icon="device" title={device.name} detail={formatDevice(device, model.time)} />
         ))}
         {devices.length === 0 && <Entry title="No devices" />}
         {linkUntil > 0 && (
@@ -215,7 +215,8 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Recover"
               confirmText={
-                devices.length > 0 && `All devices, passwords and tokens of ${name} will stop working immediately.`
+                devices.length > 0 &&
+                `All devices, passwords and tokens of ${name} will stop working immediately.${role !== 'admin' && invited.length > 0 ? ' Those whom they invited are suspended until you confirm them.' : ''}`
               }
               details={affected}
               action={() => requests.invite({ type: 'recover', nick: name, person: who })}
@@ -229,7 +230,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               look="danger"
               confirmText={`${name} will be signed out immediately and removed from all rooms.`}
               hasReason
-              details={affected}
+              details={beforeRemoval}
               action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
             />
           </Entry>
@@ -239,7 +240,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Erase"
               look="danger"
-              details={affected}
+              details={beforeRemoval}
               action={({ confirmed }) => requests.post({ type: 'erase-person', who, confirmed })}
             />
           </Entry>

@@ -57,7 +57,7 @@ function useArrival({ what, nick }: InvitedEvent): string {
       .rows ?? [];
   const [before, arrival] = [useRef(devices), useRef('')];
   before.current ??= devices;
-  const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));
+  const added = devices?.find(({ id }) => !before.current?.some((one) => one.id === id));
   arrival.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${nick} has joined` : '';
   return arrival.current;
 }

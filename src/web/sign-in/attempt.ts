@@ -10,8 +10,7 @@ import { isAccessRevoked } from '../offline-copy-store';
 import { clientOptions, GatewaySockets } from '../socket';
 import { deviceKey, GATEWAYS, GREETING, load } from '../storage';
 
-type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'passkey' | 'signer'>>;
-type OnOpen = (session: ChatSession) => Promise<unknown>;
+type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'fullName' | 'passkey' | 'signer'>>;
 
 /**
  * The key with which to sign in. If the browser has lost its access, what its last user left is deleted, and a revoked key is
@@ -34,9 +33,9 @@ export function forgetUser(): void {
     if (name !== GREETING && name !== GATEWAYS) localStorage.removeItem(name);
 }
 
-/** Signs in, runs `onOpen`, and loads the chat. @returns only if the servers refuse */
-export async function signIn(credential: Credential, onOpen?: OnOpen): Promise<ErrorEvent> {
-  const refusal = await openOnce(credential.signer ?? (await keyForSignIn()), credential, onOpen);
+/** Signs in, and loads the chat. @returns only if the servers refuse */
+export async function signIn(credential: Credential): Promise<ErrorEvent> {
+  const refusal = await openOnce(credential.signer ?? (await keyForSignIn()), credential);
   if (refusal) return refusal;
   void navigator.storage?.persist?.();
   if (location.hash.startsWith('#join=')) history.replaceState(null, '', location.pathname);
@@ -44,7 +43,7 @@ export async function signIn(credential: Credential, onOpen?: OnOpen): Promise<E
   return new Promise(() => {});
 }
 
-async function openOnce(signer: DeviceKey, credential: Credential, onOpen?: OnOpen): Promise<ErrorEvent | undefined> {
+async function openOnce(signer: DeviceKey, credential: Credential): Promise<ErrorEvent | undefined> {
   const greeted = deferred<Greeting>();
   const socket = new GatewaySockets(greeted.resolve);
   const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);
@@ -52,7 +51,6 @@ async function openOnce(signer: DeviceKey, credential: Credential, onOpen?: OnOp
   const session = new ChatSession((hooks) => new Client({ ...options, ...credential, ...hooks }), { onEvent() {} });
   const opened = await session.opened;
   if (opened.type === 'error') return opened;
-  await onOpen?.(session);
   await session.close();
   return undefined;
 }

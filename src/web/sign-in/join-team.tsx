@@ -1,7 +1,6 @@
 /** The page of a join link, where a newcomer chooses a name and a username. */
 
 import { useState } from 'preact/hooks';
-import { fold } from '../../chat/names';
 import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
@@ -25,11 +24,9 @@ export function JoinTeam({ code }: { code: string }) {
     event.preventDefault();
     if (isBusy) return;
     setBusy(true);
-    const { message } = await signIn({ code: code.slice(0, MAX_CHARS), nick }, async (session) => {
-      // A browser that is already signed in stays with its account, whose name must not be overwritten.
-      if (fold(session.nick) === fold(nick.normalize('NFKC')))
-        await session.post({ type: 'set-profile', name, who: '' });
-    }).catch((error: Error) => error);
+    const { message } = await signIn({ code: code.slice(0, MAX_CHARS), nick, fullName: name }).catch(
+      (error: Error) => error,
+    );
     setRefusal(sentence(message));
     setBusy(false);
   };

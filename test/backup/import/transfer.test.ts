@@ -7,7 +7,6 @@ import { linesOf, Sorter } from '../../../src/backup/import/files';
 import { importFiles } from '../../../src/backup/import/import';
 import { NewChat } from '../../../src/backup/import/new-chat';
 import { mayRead } from '../../../src/chat/access/visibility';
-import { Passkeys } from '../../../src/chat/features/passkeys';
 import { Pins } from '../../../src/chat/features/pins';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
@@ -235,7 +234,7 @@ describe('in JSON Lines exports and imports,', () => {
       ['old', 'bot', 'removed', 'bob'],
       ['alerts', 'webhook', 'active', 'bob'],
     ]);
-    expect(chat.invitedBy(code('alerts'), chat.monotonicTime)?.nick).toBe('alerts');
+    expect(chat.nickOf(chat.credentialWithHash(code('alerts'))?.owner ?? '')).toBe('alerts');
   });
 
   test('passkeys come back, and recovery codes are not exported', async () => {
@@ -244,7 +243,7 @@ describe('in JSON Lines exports and imports,', () => {
     const all = jsonl(...(await exported(await backupOf(world))));
     expect(all).not.toContain(code('paper'));
     const { chat } = await imported({ all });
-    expect(chat.table(Passkeys).rows()).toEqual([world.state.table(Passkeys).rows()[0]]);
+    expect(chat.credentialWithHash(addPasskey(1).id)).toEqual({ ...world.state.credentialWithHash(addPasskey(1).id) });
   });
 
   test('the fencing numbers of locks keep increasing, even if they were ahead of the clock', async () => {

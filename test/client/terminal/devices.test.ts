@@ -108,7 +108,20 @@ test('/devices lists devices, adds and removes them', () => {
     ]);
   }
   const [since, lastUse] = [23, 24].map((day) => new Date(2026, 10, day).getTime()) as [number, number];
-  const devices = [{ name: 'laptop', key: 'abcdefghijklmnop', current: false, online: false, since, lastUse }];
+  const devices = [
+    {
+      name: 'laptop',
+      key: 'abcdefghijklmnop',
+      current: false,
+      online: false,
+      since,
+      lastUse,
+      id: 1,
+      kind: 'device',
+      scope: 'full',
+      suspended: false,
+    } as const,
+  ];
   const story = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'answer',
     what: 'devices',

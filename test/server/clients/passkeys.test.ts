@@ -1,6 +1,5 @@
 /** The server itself verifies a passkey. */
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { passkeyKey } from '../../../src/chat/ids';
 import type { PasskeyProof } from '../../../src/protocol/wire/client';
 import { addPasskey, ORIGIN, passkeyProof } from '../../passkey';
 import { openRequest, person } from '../../people';
@@ -62,7 +61,7 @@ test.each(
 
 test("a passkey's ID is refused as a sign-in code", () => {
   const { id } = addPasskey(PASSKEY);
-  expect([outcomeOf(id), outcomeOf(passkeyKey(id))]).toEqual(['bad-code', 'bad-code']);
+  expect(outcomeOf(id)).toBe('bad-code');
 });
 
 test("a passkey for the chat's former host name works only while that name is configured", () => {

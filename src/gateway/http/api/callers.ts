@@ -40,7 +40,14 @@ const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
 /** The error codes that mean the token itself is invalid. */
-const INVALID_TOKEN_CODES = ['bad-code', 'device-removed', 'removed', 'suspended', 'other-person'];
+const INVALID_TOKEN_CODES = [
+  'bad-code',
+  'device-removed',
+  'removed',
+  'suspended',
+  'account-unconfirmed',
+  'other-person',
+];
 /** The size of each API token's cache of posted messages (`Caller.indexes`): enough for all its concurrent requests. */
 const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 

@@ -234,8 +234,8 @@ function invitation(form: JsonForm, summary: string): Operation {
 function secretForm(type: 'add-password' | 'add-token'): JsonForm {
   return {
     type,
-    fields: { name: withDefault(text, '') },
-    action: ({ name }) => invite({ type, name: name as string }),
+    fields: { name: withDefault(text, ''), full: withDefault(flag, false) },
+    action: ({ name, full }) => invite({ type, name: name as string, full: full as boolean }),
   };
 }
 
@@ -255,7 +255,10 @@ const INVITATIONS = [
     'make a recovery code, which replaces your earlier one',
   ),
   invitation(secretForm('add-password'), 'make a password for IRC'),
-  invitation(secretForm('add-token'), 'make one more token of your own'),
+  invitation(
+    secretForm('add-token'),
+    'make one more token of your own; only with `full` can it manage credentials and accounts',
+  ),
 ];
 
 // ---- Queries ------------------------------------------------------------------------------------------------------

@@ -57,7 +57,7 @@ async function showQuery<What extends QueryKind>(
   connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }
 
-/** Manages the user's devices. Passwords are stored as devices, so this is also how an IRC user replaces a password. */
+/** Manages the user's devices. Changes need a password that was made with `--full`. */
 async function devices(connection: Connection, { params }: Call): Promise<void> {
   const action = parseDevices(params.join(' '));
   if (action.type === 'problem') return connection.notice(action.message);
@@ -65,7 +65,9 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
     const invited = await connection.session.invite(action.invitation);
     return connection.notice(...(invited.type === 'error' ? [invited.message] : invitationLines(invited)));
   }
-  if (action.type !== 'command') return showQuery(connection, 'devices');
+  if (action.type !== 'command') return showQuery(connection, 'devices', { removed: params.length > 0 });
+  if (!['remove', 'unused'].includes(params[0] ?? ''))
+    return connection.notice('do that in the terminal or the web app');
   const outcome = await connection.session.post(action.command);
   connection.notice(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
 }

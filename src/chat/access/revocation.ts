@@ -1,0 +1,58 @@
+/** Ends credentials, and finds what a thief could have made with one (ADR 67). */
+import type { Application } from '../application';
+import type { PersonKey } from '../ids';
+import { isBot, type Person } from '../people/people';
+import { cancelLink } from '../people/temporary-accounts';
+import { type Refusal, refuse } from '../refusals';
+import type { ChatState } from '../state/state';
+import { byId, type Credential, Credentials, isLink, isOneTimeCode } from './credential-table';
+import { tellAdmins } from './notices';
+
+/** Revokes a credential for good. @param refusal what its sessions are told */
+export function revoke(application: Application, row: Credential, refusal?: Refusal): void {
+  const { state } = application;
+  if (isOneTimeCode(row)) return cancelLink(application, state.editPerson(row.owner));
+  application.disconnect(row, refusal);
+  state.revoke(row);
+}
+
+/** Revokes all invitations, join links and device codes that a person has created. */
+export function cancelLinksOf(application: Application, creator: PersonKey): void {
+  for (const link of application.state.linksOf(creator)) revoke(application, link);
+}
+
+/** The person who has a credential's secret: its owner, or whoever made the link or the bot's token. */
+export function holderOf(state: ChatState, row: Credential): PersonKey {
+  return isLink(row) || isBot(state.people.get(row.owner) as Person) ? row.creator : row.owner;
+}
+
+/**
+ * The roots and all that was made with them, oldest first. Revoked rows are included, or a thief could hide behind one.
+ * @param isSpared leaves out a descendant together with its own descendants
+ */
+export function withDescendants(
+  state: ChatState,
+  roots: readonly Credential[],
+  isSpared: (row: Credential) => boolean,
+): readonly Credential[] {
+  const found = new Set(roots);
+  for (const { id } of found)
+    for (const child of state.table(Credentials).find('parent', id)) if (!isSpared(child)) found.add(child);
+  return [...found].sort(byId);
+}
+
+/** Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them. */
+export function suspendInvitees(application: Application, victim: Person, rows: readonly Credential[]): void {
+  const { state } = application;
+  const others = rows.filter((row) => !row.isRevoked && !row.isUnconfirmed && holderOf(state, row) !== victim.key);
+  for (const row of others) {
+    application.disconnect(row, refuse('account-unconfirmed'));
+    if (isLink(row)) revoke(application, row);
+    else state.table(Credentials).merge({ id: row.id, isUnconfirmed: true });
+  }
+  if (others.length > 0)
+    tellAdmins(
+      application,
+      `${victim.nick} has lost a device, so people who were invited with it are suspended. Confirm those whom you know under People, or see /people waiting.`,
+    );
+}

@@ -1,0 +1,140 @@
+/** A thief has one credential of Bob's, and does anything with it. The test itself keeps track of what the thief knows. */
+import fc from 'fast-check';
+import type { Command, Open } from '../../src/chat/commands';
+import { DAY_MS } from '../../src/chat/limits';
+import { personOnDevice } from '../../src/server/clients/downloads';
+import { addPasskey } from '../passkey';
+import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
+import { RULES, vouching } from './vouching';
+import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
+
+const GATEWAY = id(0xd00);
+/** What lets a new key in. */
+type Secret = Pick<Open, 'code' | 'isPasskey'> | { readonly subject: string };
+
+const MAKERS = {
+  device: (code) => ({ type: 'invite', code }),
+  token: (code) => ({ type: 'add-token', name: '', code }),
+  'full token': (code) => ({ type: 'add-token', name: '', code, full: true }),
+  password: (code) => ({ type: 'add-password', name: '', code }),
+  passkey: (id) => ({ ...PASSKEY, id }),
+  'recovery code': (code) => ({ type: 'add-recovery-code', code }),
+  bot: (code, nick) => ({ type: 'add-bot', nick, room: 'lobby', renew: false, code }),
+  webhook: (code, nick) => ({ type: 'add-webhook', nick, room: 'lobby', renew: false, code }),
+  renewal: (code) => ({ type: 'add-bot', nick: 'robot', room: '', renew: true, code }),
+  member: (code, nick) => ({ type: 'invite-person', nick, code }),
+  guest: (code, nick) => ({ type: 'invite-guest', nick, room: 'lobby', until: 0, code }),
+} satisfies Record<string, (code: string, nick: string) => Command>;
+const PASSKEY = addPasskey(1);
+const KINDS = [...(Object.keys(MAKERS) as (keyof typeof MAKERS)[]), 'provider'] as const;
+const OWN = ['device', 'token', 'full token', 'password', 'passkey', 'recovery code', 'provider'] as const;
+
+class Chat extends World {
+  private serial = 0x1000;
+
+  constructor() {
+    super({ sessions: 999, sessionsPerPerson: 999, people: 99, botsPerMember: 9, invitationsPerMember: 5 });
+    this.open(ALICE, 'alice');
+    this.open(BOB, 'bob');
+    this.join(BOB, 'lobby');
+    this.governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
+    this.open(GATEWAY, '', { visit: 'reading' });
+    this.apply({ type: 'sign-in-rules', rules: RULES });
+  }
+
+  make(device: string, kind: (typeof KINDS)[number], nick = `n${this.round}`): Secret | undefined {
+    const hash = code(`secret ${this.round}`);
+    if (!this.sends(device, MAKERS[kind === 'provider' ? 'device' : kind](hash, nick))) return undefined;
+    if (kind !== 'provider') return { code: hash, isPasskey: kind === 'passkey' };
+    return this.sends(GATEWAY, vouching(nick, device, { consent: hash, attempt: nick }))
+      ? { subject: nick }
+      : undefined;
+  }
+
+  /** @returns the new device, if it got in */
+  use(secret: Secret | undefined): readonly string[] {
+    this.serial += 1;
+    const device = id(this.serial);
+    if (secret && 'subject' in secret) this.does(GATEWAY, vouching(secret.subject, device, { mayJoin: false }));
+    return this.knock(device, '', { ...(secret && 'code' in secret && secret) }) === 'in' ? [device] : [];
+  }
+
+  sends(device: string, command: Command): boolean {
+    if (device !== GATEWAY && !this.works(device)) return false;
+    return verdicts(this.does(device, command))[0] === 'ok';
+  }
+
+  works = (device: string) => this.knock(device, '') === 'in';
+
+  restart(): void {
+    const state = restored(this.state);
+    expect(fullDigest(state)).toBe(fullDigest(this.state));
+    Object.assign(this, { state });
+  }
+}
+
+const OTHER_STEPS = ['use', 'sign out', 'remove', 'report', 'resume', 'restart', 'outage', 'month'] as const;
+const steps = fc.array(
+  fc.record({
+    what: fc.constantFrom(...KINDS, ...OTHER_STEPS),
+    actor: fc.nat(9),
+    target: fc.nat(30),
+    usesAtOnce: fc.boolean(),
+  }),
+  { maxLength: 30, size: 'max' },
+);
+
+test('after one step of the owner or an admin, the thief is out and unrelated credentials work', () => {
+  const property = fc.property(fc.constantFrom(...OWN), steps, fc.boolean(), (kind, taken, prefersAdmin) => {
+    const chat = new Chat();
+    const ofOthers = [ALICE, ...chat.use(chat.make(ALICE, 'member'))];
+    const unrelated = (['device', 'token', 'bot', 'member'] as const).flatMap((one) =>
+      chat.use(chat.make(BOB, one, one === 'bot' ? 'robot' : 'friend')),
+    );
+    const secrets = [chat.make(BOB, kind)];
+    const newest = () => chat.state.credentialsOf(keyFor(BOB)).at(-1)?.id ?? 0;
+    const made = newest();
+    const devices = [...chat.use(secrets[0])];
+    const stolen = kind === 'device' ? newest() : made;
+    expect([unrelated.length, devices.length]).toEqual([4, 1]);
+
+    for (const { what, actor, target, usesAtOnce } of taken) {
+      const device = devices.at(-1 - (actor % devices.length)) as string;
+      if (what === 'use') devices.push(...chat.use(secrets[target % secrets.length]));
+      else if (what === 'sign out')
+        chat.sends(device, { type: 'remove-device', device: keyFor(device), stolen: false });
+      else if (what === 'remove' || what === 'report')
+        chat.sends(device, { type: 'remove-device', device: target || '*', stolen: what === 'report' });
+      else if (what === 'resume') chat.sends(device, { type: 'resume-device', device: target });
+      else if (what === 'restart') chat.restart();
+      else if (what === 'outage') chat.jumpMs += 400 * DAY_MS;
+      else if (what === 'month') chat.sweep(30 * DAY_MS);
+      else {
+        secrets.push(chat.make(device, what));
+        if (usesAtOnce) devices.push(...chat.use(secrets.at(-1)));
+      }
+    }
+
+    const working = [BOB, ...unrelated].filter(chat.works);
+    const byAdmin = prefersAdmin || !working.includes(BOB);
+    const isDone = byAdmin
+      ? chat.sends(ALICE, { type: 'recover', nick: 'bob', code: code('link') })
+      : chat.sends(BOB, { type: 'remove-device', device: stolen, stolen: true });
+    expect(isDone).toBe(true);
+    const connected = [...chat.state.sessions.values()].map(({ device }) => device);
+    expect(devices.map(keyFor).filter((key) => connected.includes(key) || personOnDevice(chat.state, key))).toEqual([]);
+    const mustWork = [...ofOthers, ...(byAdmin ? [chat.use({ code: code('link') })[0] as string] : working)];
+    for (const _ of ['at once', 'after a restart and a year']) {
+      for (const secret of secrets)
+        for (const device of devices)
+          if (secret && 'subject' in secret)
+            chat.does(GATEWAY, vouching(secret.subject, device, { mayJoin: false, attempt: `${chat.round}` }));
+      expect([...devices.filter(chat.works), ...secrets.flatMap((secret) => chat.use(secret))]).toEqual([]);
+      expect(mustWork.filter(chat.works)).toEqual(mustWork);
+      chat.restart();
+      chat.sweep(365 * DAY_MS);
+    }
+  });
+  fc.assert(property, { numRuns: 150 });
+});
