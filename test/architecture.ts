@@ -149,7 +149,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/sign-in': {
     lib: 'all',
-    config: ['problems', 'schema'],
+    config: ['problems', 'provider-presets', 'schema'],
     'protocol/wire': ['sign-in'],
     chat: ['limits', 'messages/text'],
     client: 'types',

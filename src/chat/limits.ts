@@ -17,6 +17,8 @@ export const MAX_GROUP_COMMANDS = 4096;
 export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
 /** The maximum length of an identity provider's refresh token after encryption. */
 export const MAX_SEALED_TOKEN_UNITS = 8192;
+/** Bounds the text that says what a refused sign-in lacked. */
+export const MAX_LACK_UNITS = 200;
 /** How many people a gateway checks with the identity provider at once, and how long no other gateway may check them. */
 export const CHECK_BATCH = 16;
 export const CHECK_LEASE_MS = 2 * 60_000;

@@ -360,6 +360,7 @@ export const REFUSAL_TEXTS = {
     'identity-taken': (holder: string, nick: string) =>
       `that account at the provider belongs to ${holder}, not to ${nick}`,
     'ignoring-self': () => 'you cannot ignore yourself',
+    'issuer-changed': () => 'the identity provider has changed, and an admin must accept that first',
     'not-bot-owner': (owner: string, bot: string) => `only its owner, ${owner}, can let ${bot} into a room`,
     'not-for-guests': () => 'guests cannot do that; ask a member',
     'not-for-server-key': () =>
@@ -384,6 +385,7 @@ export const REFUSAL_TEXTS = {
     'unknown-provider': () =>
       'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
     'unknown-push-key': () => 'no gateway of this chat sends push notifications with this key',
+    'unused-issuer': () => 'no account was linked at that issuer',
     'webhook-has-room': (nick: string) => `${nick} is a webhook, and has only one room`,
     'webhook-only-posts': () => 'a webhook can only post messages, and only in its own room',
   },

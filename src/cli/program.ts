@@ -324,6 +324,10 @@ function peopleCommands(people: Command): void {
   add('sign-on [nick]', 'list who is suspended, must sign in again or lacks single sign-on; or show one person').action(
     async (nick, flags) => (await load()).signOn(nick ?? '*', flags),
   );
+  add(
+    'same-as <issuer>',
+    'after a change of issuer: name the former one if people kept their subjects, or none',
+  ).action(async (issuer, flags) => (await load()).sameAs(issuer, flags));
   add('unlink <nick>', 'detach an account from single sign-on').action(async (nick, flags) =>
     (await load()).unlink(nick, flags),
   );

@@ -1,4 +1,5 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
+
 import { isIPv4, isIPv6 } from 'node:net';
 import * as z from 'zod';
 import {
@@ -12,6 +13,7 @@ import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
 import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
+import { PRESETS } from './provider-presets';
 
 /** The possible numbers of servers: 2f+1 for f = 0, 1, 2, 3. */
 export const CLUSTER_SIZES: readonly number[] = [1, 3, 5, 7];
@@ -143,12 +145,15 @@ const oidc = object('an object with issuer, clientId and clientSecretFile', {
   issuer: z.string(AN_ISSUER).max(MAX_ISSUER_UNITS, AN_ISSUER).refine(isWebAppUrl, AN_ISSUER),
   clientId: shortText,
   clientSecretFile: file.unwrap(),
+  preset: z.enum(Object.keys(PRESETS), { error: `one of ${Object.keys(PRESETS).join(', ')}` }).optional(),
   name: shortText.optional(),
   domains: listOf(z.string(A_DOMAIN).regex(/^[\w-]+(\.[\w-]+)*$/, A_DOMAIN)),
   groups: listOf(shortText),
   anyone: flag,
   adminGroup: shortText.optional(),
   required: flag,
+  trustEmail: flag,
+  allowUnchecked: flag,
   scopes: listOf(shortText),
   groupsClaim: shortText.default('groups'),
   checkIntervalMs: wholeNumber(100, MAX_CHECK_INTERVAL_MS, ' of milliseconds').default(MAX_CHECK_INTERVAL_MS),

@@ -2,9 +2,9 @@
 
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
-import { keyOfToken, parseToken } from '../config/keys/token';
+import { parseToken } from '../config/keys/token';
 import type { Timers } from '../lib/machine';
-import { newKey } from '../lib/secret-keys';
+import { keyOfToken, newKey } from '../lib/secret-keys';
 import { keyOfPassword } from './accounts';
 import { isLoopback } from './client-addresses';
 

@@ -1,5 +1,5 @@
 /** Device secret keys that are not stored in a key file: those for passwords, tokens and anonymous users. */
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type JsonWebKey, sign } from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, type JsonWebKey, sign } from 'node:crypto';
 import { keyText, type Signer, signerOf } from './signer';
 
 /** The PKCS#8 encoding of an Ed25519 private key is this prefix followed by the seed (RFC 8410). */
@@ -27,4 +27,9 @@ export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
   return { key: Buffer.from(x, 'base64url'), sign: (bytes) => sign(null, bytes, secret) };
+}
+
+/** Derives the device's secret key from a token's secret. The secret is long and random, so a single hash is enough. */
+export function keyOfToken(secret: string): string {
+  return keyOfSeed(createHash('sha256').update(`synod token ${secret}`).digest());
 }

@@ -76,7 +76,7 @@ test('after a restore, a person whose refresh token is refused gets a grace peri
   const world = World.withTwo();
   world.apply({ type: 'sign-in-rules', rules: RULES });
   const row = (await restore(await backupOf(world))).chat.table(IdentityProvider).of();
-  expect(judge(confirmedAt(world.timeMs), 'revoked', 9, row, () => [])).toMatchObject({
+  expect(judge(confirmedAt(world.timeMs), { result: 'revoked', groups: 0 }, 9, row, () => [])).toMatchObject({
     refusedAt: 0,
     isSuspended: false,
   });

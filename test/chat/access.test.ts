@@ -92,7 +92,7 @@ const COMMANDS = `
   expect-terminal    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
-  resume-device      yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  resume-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-passkey        yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-recovery-code  yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -130,6 +130,8 @@ const COMMANDS = `
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
   vouch               .       .      .        .        .     .    .     .      .        .      .       .
   claim-checks        .       .      .        .        .     .    .     .      .        .      .       .
+  report-refusal      .       .      .        .        .     .    .     .      .        .      .       .
+  accept-issuer      yes      .      .        .        .     .    .     .      .        .      .       .
   report-check        .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
@@ -185,7 +187,7 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
-  made-with          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  made-with          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   invitation-effect  .P.     .P.    .P.      ...      ...   .P.  ...   ...    ...      ...    ...     ...
   waiting-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
   sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -203,6 +205,7 @@ const QUERIES = `
   sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
   may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
+  sign-on-health      .       .      .        .        .     .    .     .      .        .      .       .
   claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
   attach              .       .      .        .        .     .    .     .      .        .      .       .
@@ -430,6 +433,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'invite', ...hash },
     { type: 'add-password', name: '', ...hash },
     { type: 'remove-device', device: 'spare' },
+    { type: 'resume-device', device: 'spare' },
+    { type: 'confirm-accounts', ids: [], on: true },
     { type: 'invite-person', nick: 'other', ...hash },
     { type: 'uninvite', nick: 'invited' },
     { type: 'role', who, role: 'admin' },
@@ -447,6 +452,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'unsubscribe', endpoint: text },
     vouching('new', id(0x5501)),
     ...checking('linked', 'denied'),
+    { type: 'report-refusal', lack: text },
+    { type: 'accept-issuer', sameAs: '' },
     { type: 'set-email', who, email: 'one@example.org' },
     { type: 'unlink-identity', who },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
@@ -729,10 +736,15 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'absent':
     case 'guests':
     case 'join-links':
+    case 'waiting-accounts':
     case 'terminal':
     case 'terminal-stage':
     case 'settings':
       return queriesWith(what, room).flatMap(runQuery).length > 0;
+    case 'made-with':
+      return lists({ device: 'spare' }, 'password "spare"');
+    case 'invitation-effect':
+      return JSON.stringify(query({ rooms: [room] })).includes(`"privateRooms":["${room}"]`);
     case 'profile':
       return lists({ nick: 'dora' }, 'dora');
     case 'sync':
@@ -791,6 +803,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'sign-on:other':
       return lists({ nick: 'dora' }, 'dora') || lists({ nick: '*' }, 'dora');
     case 'may-vouch':
+    case 'sign-on-health':
     case 'claimed-checks':
       return query({ key: 'key', attempt: 'attempt', issuer, batch: '' }).some(({ type }) => type === 'answer');
     case 'owned-bots':

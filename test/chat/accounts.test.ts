@@ -1,9 +1,10 @@
 /** Removing people, recovering accounts, roles, and rescuing an admin with a server's key. */
 
-import { DEVICE_ALLOWANCE, newPerson } from '../../src/chat/access/credential-table';
+import { DEVICE_ALLOWANCE } from '../../src/chat/access/credential-table';
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { auditedMessages } from '../../src/chat/features/people';
+import { newPerson } from '../../src/chat/people/people';
 import { keyFor } from '../people';
 import { listMembers, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';

@@ -119,7 +119,9 @@ test("the invitations query lists a member's own unused links, and all of them f
   world.does(BOB, invite('tom'), invite('ida'), { type: 'invite', code: code('tablet') });
   world.open(CAROL, '', { code: code('ida') });
   const open = (session: string) => runQuery(world.state, personOf(world, session), 'invitations');
-  expect(open(BOB)).toEqual([{ name: 'tom', person: 6, by: 'bob', until: WEEK_MS }]);
+  expect(open(BOB)).toEqual([
+    { name: 'tom', person: world.state.personNamed('tom')?.number, by: 'bob', until: WEEK_MS },
+  ]);
   expect(open(ALICE)?.map(({ name }) => name)).toEqual(['tom', 'eve']);
   world.timeMs += WEEK_MS;
   world.say(ALICE, 'lobby', 'a week later');

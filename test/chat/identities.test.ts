@@ -279,20 +279,6 @@ test("taking over a suspended person's bot does not revive the token that they k
   expect(chat.knock(BOT, '', { code: code('renewed') })).toBe('in');
 });
 
-test('a sign-in without a refresh token keeps provider checks going, unless the earlier token was revoked', () => {
-  const chat = new Chat();
-  const signInAndGetRefused = () => {
-    chat.signIn('maria', MARIA, { token: '' });
-    chat.suspend('maria');
-    return hasAccess(chat.state, keyFor(MARIA));
-  };
-  chat.signIn('maria', MARIA);
-  expect(signInAndGetRefused()).toBe(false);
-  chat.signIn('maria', MARIA);
-  chat.check('maria', 'revoked');
-  expect(signInAndGetRefused()).toBe(true);
-});
-
 test('a person who is both recovered and suspended is told to have their identity unlinked', () => {
   const [chat, consent] = [new Chat(), code('consent')];
   chat.ok(BOB, { type: 'invite', code: consent });

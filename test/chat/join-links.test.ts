@@ -48,15 +48,19 @@ test.each<[string, (world: World) => unknown]>([
 });
 
 test.each([
-  ['signs out, links stay valid', 'laptop', 'in'],
-  ['removes another device, links are revoked', 'stolen', 'bad-code'],
-])('when the creator of invitation links %s', (_, device, verdict) => {
+  ['signs out, links stay valid', 'laptop', false],
+  ['reports another credential as stolen, links stay valid', 'stolen', true],
+])('when the creator of invitation links %s', (_, device, stolen) => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'tom', code: code('tom') });
-  world.does(ALICE, { type: 'add-token', name: 'stolen', code: code('token') }, { type: 'invite', code: code('own') });
-  world.does(ALICE, { type: 'remove-device', device });
+  world.does(
+    ALICE,
+    { type: 'add-token', name: 'stolen', code: code('token'), full: true },
+    { type: 'invite', code: code('own') },
+  );
+  expect(verdicts(world.does(ALICE, { type: 'remove-device', device, stolen }))).toEqual(['ok']);
   const tries = ['team', 'tom', 'own'].map((name, at) => world.knock(id(1 + at), name, { code: code(name) }));
-  expect(tries).toEqual([verdict, verdict, 'bad-code']);
+  expect(tries).toEqual(['in', 'in', 'in']);
 });
 
 test("a member cannot register a join link's code as their own credential to capture a newcomer", () => {

@@ -55,7 +55,23 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
   const device = fc.oneof(fc.constantFrom(...NAMES, ...SPARE_KEYS), key);
   return fc.oneof(
     { weight: 3, arbitrary: fc.record({ type: fc.constant('invite' as const), code: fc.constantFrom('', ...CODES) }) },
-    { weight: 1, arbitrary: fc.record({ type: fc.constant('remove-device' as const), device }) },
+    {
+      weight: 1,
+      arbitrary: fc.record({
+        type: fc.constant('remove-device' as const),
+        device,
+        stolen: fc.constantFrom(true, false, undefined),
+      }),
+    },
+    { weight: 1, arbitrary: fc.record({ type: fc.constant('resume-device' as const), device }) },
+    {
+      weight: 1,
+      arbitrary: fc.record({
+        type: fc.constant('confirm-accounts' as const),
+        ids: fc.tuple(fc.nat(12)),
+        on: fc.boolean(),
+      }),
+    },
     {
       weight: 1,
       arbitrary: fc.record({

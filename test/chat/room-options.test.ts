@@ -89,12 +89,17 @@ test('admins are moderators everywhere', () => {
   expect(verdicts(world.does(CAROL, topic, op('bob'), quiet('alice')))).toEqual(['ok', 'ok', 'ok']);
 });
 
-test('in a room without moderators any member may set the topic, until an admin names a moderator', () => {
+test('a room without moderators is managed by admins only', () => {
   const world = three().governedBy(ALICE);
   world.does(ALICE, op('alice', false));
-  expect(verdicts(world.does(BOB, topic, op('bob')))).toEqual(['ok', 'missing-role']);
-  world.does(ALICE, op('bob'));
-  expect(verdicts(world.does(CAROL, topic))).toEqual(['missing-role']);
+  const commands = [
+    topic,
+    quiet('carol'),
+    { type: 'set-room-option', room: 'lobby', option: 'invite-only', on: false } as const,
+    op('bob'),
+  ];
+  expect(verdicts(world.does(BOB, ...commands))).toEqual(commands.map(() => 'missing-role'));
+  expect(verdicts(world.does(ALICE, ...commands))).toEqual(commands.map(() => 'ok'));
 });
 
 const isPrivate = (on: boolean): Command => ({ type: 'set-room-option', room: 'lobby', option: 'invite-only', on });

@@ -73,8 +73,9 @@ function logOf(seed: number): readonly Round[] {
       roundOf(0xd00, sent),
     ),
     ...['one', 'two'].map((name) => roundOf(1, [{ type: 'set-email', who: 'bob', email: `${name}@example.org` }])),
-    roundOf(1, [{ type: 'add-join-link', days: 1, uses: 1, rooms: [room], code: 'f'.repeat(32) }]),
-    roundOf(1, [{ type: 'revoke-join-link', number: 1 }]),
+    roundOf(1, [{ type: 'join', room: 'attic' }]),
+    roundOf(1, [{ type: 'add-join-link', days: 1, uses: 1, rooms: ['attic'], code: 'f'.repeat(32) }]),
+    roundOf(1, [{ type: 'delete-room', room: 'attic', confirmed: true }]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
@@ -104,6 +105,6 @@ test('after random commands, no table mutates a row in place, and the state matc
     }
     for (const name of watcher.changedLists) unchanged.delete(name);
   }
-  // A new table needs commands above that change its rows. These two have no field that could change.
-  expect([...unchanged]).toEqual(['endedSessions', 'deletedFiles']);
+  // A new table needs commands above that change its rows. The rows of these are only added, replaced whole or deleted.
+  expect([...unchanged]).toEqual(['endedSessions', 'deletedFiles', 'accountRequests']);
 });

@@ -18,8 +18,8 @@ describe('opening a session', () => {
     const key = keyFor(ALICE);
     const session = { person: key, device: key, server: 1, assignment: `${ALICE}-1`, online: true, lastSeq: 0 };
     expect(world.state.sessions.get(ALICE)).toMatchObject(session);
-    const devices = [{ key, name: 'laptop', since: 0 }];
-    expect(world.state.people.get(key)).toMatchObject({ key, nick: 'Alice', devices, rooms: new Map() });
+    expect(world.state.credentialsOf(key)).toMatchObject([{ key, name: 'laptop', since: 0 }]);
+    expect(world.state.people.get(key)).toMatchObject({ key, nick: 'Alice', rooms: new Map() });
   });
 
   test('a second time, after a lost response, returns the same start position', () => {

@@ -41,7 +41,9 @@ describe('the chunks of a snapshot', () => {
       [5, 'sessions'],
       [6, 'sessions'],
       [7, 'rooms'],
-      [8, 'end'],
+      ...[8, 9, 10].map((at) => [at, 'credentials']),
+      [11, 'lastCredential'],
+      [12, 'end'],
     ]);
     expect([4, 5, 6].map((at) => (chunks[at]?.[2].length ?? 0) / Session.width)).toEqual([2, 2, 1]);
     expect(walk.next(2)).toBeUndefined();
@@ -51,9 +53,7 @@ describe('the chunks of a snapshot', () => {
     const { state } = busy();
     const sessions = chunksOf(state.beginSnapshot(), 100).filter(([, kind]) => kind === 'sessions');
     expect(sessions.map(([, , row]) => (row as unknown[]).length / Session.width)).toEqual([1, 1]);
-    expect(chunksOf(state.beginSnapshot(), 0)).toHaveLength(
-      2 + state.people.size + state.sessions.size + state.roomsByKey.size,
-    );
+    expect(chunksOf(state.beginSnapshot(), 0)).toHaveLength(state.tables.reduce((sum, { size }) => sum + size, 2));
   });
 
   test('of an empty state restore to an empty state', () => {
@@ -149,7 +149,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       (chunks) => chunks.splice(1, 0, [1, ...(chunks[0] as []).slice(1)]),
       'chunk 1 of the snapshot is of an unknown kind',
     ],
-    ['data after the end', (chunks) => chunks.push([9, 'end']), `chunk 9 ${OUT}`],
+    ['data after the end', (chunks) => chunks.push([12, 'end']), `chunk 12 ${OUT}`],
     ['another version', field([0, 1], 3), 'the snapshot has version 3, not 16'],
     ['a wrong row count', field([0, 3, 1], 3), 'the snapshot has 2 sessions, not 3'],
     ['an unknown chunk kind', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
@@ -165,17 +165,26 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a person twice', field([2, 2, 0], keyFor(ALICE)), 'the snapshot has two rows in people with the same key'],
     ['a nick twice', field([2, 2, 1], 'ALICE'), 'the snapshot has two rows in people with the same nick'],
     ['a non-string nick', field([1, 2, 1], 7), 'nick: not a text'],
-    ['a device twice', field([2, 2, 17], [keyFor(ALICE)]), 'the snapshot has two rows in people with the same device'],
+    [
+      'a device twice',
+      field([9, 2, 8], keyFor(ALICE)),
+      'the snapshot has two rows in credentials with the same publicKey',
+    ],
+    [
+      'a credential without a person',
+      field([9, 2, 2], keyFor(id(7))),
+      'the snapshot has a credential of a person who does not exist',
+    ],
     [
       'a code twice',
       (chunks) => {
-        for (const at of [1, 2]) field([at, 2, 7], 'x')(chunks);
+        for (const at of [8, 9]) field([at, 2, 7], 'x')(chunks);
       },
-      'the snapshot has two rows in people with the same code',
+      'the snapshot has two rows in credentials with the same hash',
     ],
-    ['a truncated membership', field([1, 2, 18], ['lobby']), 'rooms: not a list of at most 262144'],
-    ['a mistyped membership', field([1, 2, 18], [1, 2]), 'room: not a text'],
-    ['an unknown room', field([1, 2, 18], ['attic', 1]), 'alice is in attic, which does not exist'],
+    ['a truncated membership', field([1, 2, 13], ['lobby']), 'rooms: not a list of at most 262144'],
+    ['a mistyped membership', field([1, 2, 13], [1, 2]), 'room: not a text'],
+    ['an unknown room', field([1, 2, 13], ['attic', 1]), 'alice is in attic, which does not exist'],
     ['a session twice', field([4, 2, 0], ALICE), 'the snapshot has two rows in sessions with the same key'],
     [
       'a session without a person',
@@ -209,7 +218,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['no retention floor', field([5, 2, 7], []), `position: ${NO_COUNT}`],
   ])('this defect: %s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
-    expect(chunks).toHaveLength(9);
+    expect(chunks).toHaveLength(12);
     spoil(chunks);
     expect(() => fromChunks(chunks)).toThrow(new SchemaError(reason));
   });

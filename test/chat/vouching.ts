@@ -15,7 +15,7 @@ export const identityOf = (subject: string) => createHash('sha256').update(subje
 export function vouching(subject: string, session: string, more: Partial<CommandOf<'vouch'>> = {}): Command {
   const person = { email: '', mayJoin: true, username: subject, name: `${subject} Lopez`, inAdminGroup: false };
   const browser = { attempt: session, key: keyFor(session), device: 'Chrome', consent: '' };
-  return { type: 'vouch', issuer, id: identityOf(subject), token: 'token', ...person, ...browser, ...more };
+  return { type: 'vouch', issuer, id: identityOf(subject), token: 'token', groups: 0, ...person, ...browser, ...more };
 }
 
 export function checking(
@@ -25,7 +25,7 @@ export function checking(
 ): readonly Command[] {
   return [
     { type: 'claim-checks', issuer, batch: 'batch' },
-    { type: 'report-check', id: identityOf(subject), batch: 'batch', result, token: '', inAdminGroup },
+    { type: 'report-check', id: identityOf(subject), batch: 'batch', result, token: '', groups: 0, inAdminGroup },
   ];
 }
 
@@ -33,9 +33,13 @@ export function checking(
 export const signOnCommands: fc.Arbitrary<readonly Command[]> = fc
   .tuple(fc.constantFrom('bob', 'cy'), fc.integer({ min: 2, max: 4 }), fc.boolean(), fc.nat(9))
   .chain(([subject, device, inAdminGroup, attempt]) =>
-    fc.constantFrom(
+    fc.constantFrom<readonly Command[]>(
       [vouching(subject, id(device), { inAdminGroup, attempt: String(attempt), email: 'one@example.org' })],
       [...checking(subject, 'denied'), ...checking(subject, 'denied')],
+      [
+        { type: 'report-refusal', lack: 'a claim' },
+        { type: 'accept-issuer', sameAs: inAdminGroup ? issuer : '' },
+      ],
       checking(subject, attempt % 2 ? 'confirmed' : 'expired', inAdminGroup),
     ),
   );

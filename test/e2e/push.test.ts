@@ -73,7 +73,7 @@ testWith(
     await enter('/set notify desktop');
     await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
     await enter('/devices password');
-    const password = /(?:[2-9A-Z]{4}-){5}[2-9A-Z]{4}/;
+    const password = /(?:[2-9A-Z]{4}-){6}[2-9A-Z]{4}/;
     const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
     const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
     await worker.evaluate(LISTEN);

@@ -19,7 +19,7 @@ test("an account's key is derived only from its name, its password and the gatew
 });
 
 test('a generated password works under any name, depends on the secret, and does not wait for slow hashes', async () => {
-  const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF';
+  const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGGG';
   const slow = keyOfPassword(SECRET, 'alice', 'sesame');
   const key = await Promise.race([slow, keyOfPassword(SECRET, 'alice', password)]);
   expect(await keyOfPassword(SECRET, 'bob', password)).toBe(key);

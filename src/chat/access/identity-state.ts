@@ -1,5 +1,5 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
-import { count, flag, listOf, type Of, record, textLike, textTo } from '../../lib/schema';
+import { count, flag, listOf, type Of, record, text, textLike, textTo } from '../../lib/schema';
 import { PersonKey } from '../ids';
 import { MAX_SEALED_TOKEN_UNITS } from '../limits';
 import type { Person, Role } from '../people/people';
@@ -39,12 +39,20 @@ export type LinkedIdentity = Of<typeof LinkedIdentity>;
 /** The field values that stop the periodic checks of a person. */
 export const UNCHECKED = { token: '', dueAt: 0, batch: '' };
 
-/** The configured provider, and how well it works. */
-export const IdentityProvider = singleRow('identityProvider', record({ rules: SignInRules, ...PROVIDER_HEALTH }), {
-  rules: NO_SIGN_IN,
-  workedAt: 0,
-  suspectedAt: 0,
-});
+/** The configured provider, and how well it works. An admin said that `acceptedIssuer` has the subjects of `sameAs`; '' for none. */
+export const IdentityProvider = singleRow(
+  'identityProvider',
+  record({
+    rules: SignInRules,
+    acceptedIssuer: ISSUER,
+    sameAs: ISSUER,
+    /** What the last refused sign-in lacked, and when it was. */
+    lack: text,
+    lackedAt: count,
+    ...PROVIDER_HEALTH,
+  }),
+  { rules: NO_SIGN_IN, acceptedIssuer: '', sameAs: '', lack: '', lackedAt: 0, workedAt: 0, suspectedAt: 0 },
+);
 
 /** A row outlives its credential, so that revoking that ends no checks, and a removed person cannot sign in as somebody new. */
 export const Identities = table('identities', {
@@ -96,6 +104,19 @@ export function exemptFromChecks(state: ChatState, person: PersonKey): void {
 
 export function signInRules(state: ChatState): SignInRules {
   return state.table(IdentityProvider).of().rules;
+}
+
+/** The issuer under which people are linked. It stays when a provider moves, because their IDs are hashed with it. */
+export function issuerOfLinks(state: ChatState): string {
+  const { rules, acceptedIssuer, sameAs } = state.table(IdentityProvider).of();
+  return (rules.issuer === acceptedIssuer && sameAs) || rules.issuer;
+}
+
+/** The other issuers at which people are linked, until an admin has accepted the configured one. */
+export function undecidedIssuers(state: ChatState): readonly string[] {
+  const { rules, acceptedIssuer } = state.table(IdentityProvider).of();
+  const links = rules.issuer === '' || rules.issuer === acceptedIssuer ? [] : state.table(Identities).rows();
+  return [...new Set(links.map(({ issuer }) => issuer))].filter((issuer) => issuer !== rules.issuer);
 }
 
 /** Refuses an invitation, a join link, a passkey or a recovery code if people with this role must use single sign-on. */

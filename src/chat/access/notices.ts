@@ -5,13 +5,11 @@ import { shorten } from '../messages/text';
 import { ALERT_SENDER_NICK } from '../names';
 import { conversationKey } from '../rooms/rooms';
 
-const AUTHOR = withoutCommand(ALERT_SENDER_NICK);
-
 /** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
 export function tell(application: Application, person: PersonKey, text: string): void {
   if (person === HOST_ADMIN) return;
   const key = conversationKey(person, person);
-  application.addEvent(roomOfKey(application.state, key, key), AUTHOR, { kind: 'notice', text });
+  application.addEvent(roomOfKey(application.state, key, key), withoutCommand('sign-in'), { kind: 'notice', text });
 }
 
 /** Sends each admin a direct message, which they can read while they are one. */
@@ -20,6 +18,6 @@ export function tellAdmins(application: Application, text: string): void {
   const message = { kind: 'message', text: shorten(text, state.limits.textBytes), bot: true } as const;
   for (const admin of [...state.admins].sort()) {
     const room = conversationKey(admin, ALERT_SENDER);
-    application.addEvent(roomOfKey(state, room, room), AUTHOR, message);
+    application.addEvent(roomOfKey(state, room, room), withoutCommand(ALERT_SENDER_NICK), message);
   }
 }

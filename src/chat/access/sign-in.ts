@@ -16,7 +16,7 @@ import {
   madeWith,
   type NewCredential,
 } from './credential-table';
-import { Identities, signInRules } from './identity-state';
+import { Identities, issuerOfLinks } from './identity-state';
 import { JoinLinks, roomsOfLink } from './join-link-table';
 import { tell } from './notices';
 import { revoke } from './revocation';
@@ -135,6 +135,6 @@ function makeRoomForDevice(application: Application, person: PersonKey, name: st
 
 /** Whether the person can sign in with single sign-on. */
 export function hasProvider(state: ChatState, { key }: Person): boolean {
-  const isCurrent = state.table(Identities).get(key)?.issuer === signInRules(state).issuer;
+  const isCurrent = state.table(Identities).get(key)?.issuer === issuerOfLinks(state);
   return isCurrent && state.credentialsOf(key, 'single sign-on').length > 0;
 }

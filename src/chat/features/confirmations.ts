@@ -10,7 +10,6 @@ import { tellAdmins } from '../access/notices';
 import { holderOf, revoke } from '../access/revocation';
 import { addDevice } from '../access/sign-in';
 import type { Application, Request } from '../application';
-import type { Open } from '../commands';
 import { feature, listed, query } from '../feature';
 import { PersonKey } from '../ids';
 import { MAX_KEYS } from '../limits';
@@ -50,7 +49,11 @@ function openRequests(state: ChatState) {
 }
 
 /** If an imported account waits under the newcomer's name, asks the admins for it. @returns why the session is not opened then */
-export function requestAccount(application: Application, link: Credential, open: Open): Refusal | undefined {
+export function requestAccount(
+  application: Application,
+  link: Credential,
+  open: { key: PersonKey; device: string; nick: string; fullName?: string | undefined },
+): Refusal | undefined {
   const { state, monotonicTime } = application;
   const { key, nick, fullName = '' } = open;
   const namesakes = [fullName, nick].flatMap((name) =>
@@ -89,7 +92,7 @@ const confirm = adminCommand(
     const requests = openRequests(state).filter(({ id }) => ids.includes(id));
     const suspended = [...unconfirmed(state)].filter(([, rows]) => rows.some(({ id }) => ids.includes(id)));
     const people = [...requests.map(({ person }) => person), ...suspended.map(([holder]) => holder)];
-    if (ids.length === 0 || people.length < new Set(ids).size) return refuse('nobody-waits');
+    if (people.length < new Set(ids).size) return refuse('nobody-waits');
     if (on && new Set(people).size < people.length) return refuse('competing-requests');
     const refusal = on && requests.length > 0 && refuseOtherSignIn(state, 'member');
     if (refusal) return refusal;
@@ -102,7 +105,7 @@ const confirm = adminCommand(
       if (on) reinstate(request, holder, rows);
       else for (const row of rows) revoke(application, row);
     }
-    return `${on ? 'confirmed' : 'declined'} ${people.map((key) => state.nickOf(key)).join(', ')}`;
+    return `${on ? 'confirmed' : 'declined'} ${people.map((key) => state.nickOf(key)).join(', ') || 'nobody'}`;
   },
 ).publish('let in the accounts with these IDs from waiting-accounts; on: false declines them; for admins');
 

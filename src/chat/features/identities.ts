@@ -14,12 +14,14 @@ import {
   IdentityId,
   IdentityProvider,
   isSuspended,
+  issuerOfLinks,
   type LinkedIdentity,
   MAX_ATTEMPTS,
   RandomId,
   SealedToken,
   signInRules,
   stopChecks,
+  undecidedIssuers,
 } from '../access/identity-state';
 import { tell } from '../access/notices';
 import { refuseNewPerson } from '../access/preconditions';
@@ -72,11 +74,12 @@ const vouch = gatewayCommand(
     username: Name,
     name: Name,
     inAdminGroup: flag,
+    groups: count,
     token: SealedToken,
   },
   (application, vouched): Result => {
     const { state, monotonicTime: now } = application;
-    const { issuer, id, attempt, key, token } = vouched;
+    const { id, attempt, key, token, email, groups } = vouched;
     const found = accountFor(application, vouched);
     if (found && 'reason' in found) return found;
     const person = found
@@ -86,14 +89,17 @@ const vouch = gatewayCommand(
     const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
     const [before, known] = [identities.get(person.key), holderOfId(state, Identities, id)];
     identities.put({
-      ...{ person: person.key, id, issuer, token, batch: '', standing: confirmedAt(now) },
+      ...{ person: person.key, id, issuer: issuerOfLinks(state), token, batch: '' },
+      standing: confirmedAt(now, token === '' ? 0 : groups),
       attempts: [...(before?.attempts ?? []), attempt].slice(-MAX_ATTEMPTS),
       inAdminGroup: before?.inAdminGroup ?? false,
       dueAt: now + (token === '' ? UNCHECKED_DAYS * DAY_MS : signInRules(state).checkIntervalMs),
-      // A person can delete `offline_access` from the provider's URL, which must not end their checks.
-      ...(token === '' && before?.id === id && workingCheckOf(before)),
     });
     state.table(IdentityProvider).merge({ workedAt: now });
+    // If subjects ever change, only the address prevents a second account, or the return of somebody who was removed.
+    const addresses = state.table(EmailAddresses);
+    if (EMAIL_ADDRESS.test(email) && !addresses.has(person.key) && !addresses.first('id', email))
+      addresses.put({ person: person.key, id: email });
     if (before?.id !== id) {
       if (profiles.of(person.key).name === '') updateProfile(state, person.key, { name: vouched.name });
       application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
@@ -110,11 +116,6 @@ const vouch = gatewayCommand(
   },
 );
 type Vouched = Omit<Of<typeof vouch>, 'type'>;
-
-/** The fields of the periodic check; undefined if there is no token, or the provider has refused it. */
-function workingCheckOf({ token, batch, dueAt, standing }: LinkedIdentity): Partial<LinkedIdentity> | undefined {
-  return token === '' || standing.refusedAt || standing.graceUntil ? undefined : { token, batch, dueAt, standing };
-}
 
 /** Adds the device, or ends its own suspension. @param isSameIdentity whether the account was linked to this identity before */
 function signInDevice(
@@ -154,8 +155,7 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
   if (owner) {
     if (hasProvider(state, owner)) return refuse('browser-has-other-identity', owner.nick);
     const code = state.codeOf(owner.key);
-    const isOwnCode = code?.kind === 'device code' && code.parent === state.credentialWithKey(key)?.id;
-    const hasAgreed = isOwnCode && code.hash === consent && state.isUsable(code);
+    const hasAgreed = code?.kind === 'device code' && code.hash === consent && state.isUsable(code);
     return hasAgreed ? owner : refuse('browser-not-linked', owner.nick);
   }
   const addressed = holderOfId(state, EmailAddresses, email);
@@ -167,6 +167,7 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
 
 function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer: string): Refusal | undefined {
   if (issuer === '' || issuer !== signInRules(state).issuer) return refuse('unknown-provider');
+  if (undecidedIssuers(state).length > 0) return refuse('issuer-changed');
   const owner = state.people.get(state.personOf(key));
   // The servers have no proof of the key, so a gateway must not register one that carries rights of its own.
   if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key)) return refuse('reserved-key');
@@ -181,11 +182,11 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
 const mayVouch = query('may-vouch', {
   summary: 'fails if the servers would refuse this attempt of a device to sign in',
   args: { key: text, attempt: text, issuer: text },
-  row: { name: text },
+  row: { issuerOfLinks: text },
   isForGateways: true,
   answer: ({ state }, { key, attempt, issuer }) => {
     const refusal = refuseAttempt(state, key, attempt, issuer);
-    return refusal ? explain(refusal).message : [];
+    return refusal ? explain(refusal).message : [{ issuerOfLinks: issuerOfLinks(state) }];
   },
   format: () => [],
 });
@@ -205,7 +206,7 @@ function followAdminGroup(application: Application, person: Person, inAdminGroup
 // ---- The periodic check -------------------------------------------------------------------------------------------
 
 function checkedIdentities(state: ChatState): readonly LinkedIdentity[] {
-  const { issuer } = signInRules(state);
+  const issuer = issuerOfLinks(state);
   return state
     .table(Identities)
     .rows()
@@ -217,7 +218,7 @@ const claimChecks = gatewayCommand(
   'claim-checks',
   { issuer: ISSUER, batch: RandomId },
   ({ state, monotonicTime: now }, { issuer, batch }): Result => {
-    const due = checkedIdentities(state).filter((row) => row.dueAt <= now && row.issuer === issuer);
+    const due = checkedIdentities(state).filter((row) => row.dueAt <= now && issuer === signInRules(state).issuer);
     for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
       // A gateway that never reported may have died just after the provider replaced the token.
       const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
@@ -240,15 +241,22 @@ const claimedChecks = query('claimed-checks', {
 /** `token`: the renewed token, or ''. A report is ignored if another batch has claimed the check, or the person has signed in since. */
 const reportCheck = gatewayCommand(
   'report-check',
-  { id: IdentityId, batch: RandomId, result: CheckResult, token: SealedToken, inAdminGroup: optional(flag) },
-  (application, { id, batch, result, token, inAdminGroup }): Result => {
+  {
+    id: IdentityId,
+    batch: RandomId,
+    result: CheckResult,
+    token: SealedToken,
+    groups: count,
+    inAdminGroup: optional(flag),
+  },
+  (application, { id, batch, result, token, groups, inAdminGroup }): Result => {
     const { state, monotonicTime: now } = application;
     const [identities, provider] = [state.table(Identities), state.table(IdentityProvider)];
-    const { issuer, checkIntervalMs } = provider.of().rules;
+    const { checkIntervalMs } = provider.of().rules;
     const person = holderOfId(state, Identities, id);
     const row = person && identities.get(person.key);
-    if (!person || !row || batch === '' || row.batch !== batch || row.issuer !== issuer) return;
-    const verdict = judge(row.standing, result, now, provider.of(), () =>
+    if (!person || !row || batch === '' || row.batch !== batch || row.issuer !== issuerOfLinks(state)) return;
+    const verdict = judge(row.standing, { result, groups }, now, provider.of(), () =>
       checkedIdentities(state).map((one) => one.standing),
     );
     const standing = verdict === 'suspect-provider' ? row.standing : verdict;
@@ -286,7 +294,7 @@ function suspend(application: Application, person: Person): void {
 function suspectProvider(application: Application): void {
   const { state, monotonicTime } = application;
   state.table(IdentityProvider).merge({ suspectedAt: monotonicTime });
-  const text = `The identity provider refuses most people at once, so they are not suspended, but asked to sign in again within ${GRACE_DAYS} days. Check the provider. If they have really left, remove them.`;
+  const text = `The identity provider refuses most people or a whole group at once, so they are not suspended, but asked to sign in again within ${GRACE_DAYS} days. Check the provider. If they have really left, remove them.`;
   application.audit(withoutCommand(AUTHOR), text);
   for (const admin of [...state.admins].sort().slice(0, MAX_TOLD_ADMINS)) tell(application, admin, text);
 }
@@ -358,7 +366,7 @@ function signOnRow(state: ChatState, { key, nick: name }: Person) {
     email: state.table(EmailAddresses).get(key)?.id ?? '',
   });
   if (row?.standing.isSuspended) return shown('suspended');
-  if (row?.issuer !== issuer) return shown('not linked');
+  if (row?.issuer !== issuerOfLinks(state)) return shown('not linked');
   const { graceUntil } = row.standing;
   if (graceUntil > 0) return shown('must sign in again', state.time + Math.max(0, graceUntil - state.monotonicTime));
   return shown(

@@ -31,6 +31,7 @@ import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { settings } from './settings';
+import { signOnSetup } from './sign-on-setup';
 import { terminals } from './terminals';
 import { threads } from './threads';
 import { topic } from './topic';
@@ -72,4 +73,5 @@ export const FEATURES = [
   lookups,
   alerts,
   confirmations,
+  signOnSetup,
 ] as const;

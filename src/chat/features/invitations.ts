@@ -141,7 +141,7 @@ const effect = query('invitation-effect', {
   format: (rows) => rows.map(formatEffect),
 });
 
-export function formatEffect({ role, privateRooms }: { role: Role; privateRooms: readonly string[] }): string {
+function formatEffect({ role, privateRooms }: { role: Role; privateRooms: readonly string[] }): string {
   if (role === 'admin') return 'the link makes an admin, who can enter every private room';
   const opened = privateRooms.length > 0 ? `these private rooms: #${privateRooms.join(', #')}` : 'no private room';
   return `the link makes a ${role}, and opens ${opened}`;

@@ -86,5 +86,8 @@ export const terminals = feature({
   commands: [expect, announce],
   queries: [waiting, progress],
   tables: [Terminals],
-  triggers: { codeChanged: (state, { key }) => state.table(Terminals).delete(key) },
+  triggers: {
+    codeChanged: (state, { key }) => state.table(Terminals).delete(key),
+    deviceLockedOut: (state, person) => state.table(Terminals).delete(person),
+  },
 });

@@ -1,11 +1,10 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 
 import { encode } from 'uqr';
-import { formatEffect } from '../../chat/features/invitations';
 import { fold } from '../../chat/names';
-import type { ArgsOf } from '../../chat/queries';
+import { type ArgsOf, queryOf } from '../../chat/queries';
 import { endOfDay } from '../../client/text/dates';
-import { formatInvitation } from '../../client/text/events';
+import { answerLines, formatInvitation } from '../../client/text/events';
 import { print, tell } from '../context';
 import { usageError } from '../errors';
 import { withRole } from './admin-session';
@@ -46,7 +45,8 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
 
 /** Says which role and private rooms a link gives. */
 export async function tellEffect({ session, inTime }: UserSession, args: ArgsOf<'invitation-effect'>): Promise<void> {
-  for (const row of (await inTime(session.query('invitation-effect', args))) ?? []) tell(formatEffect(row));
+  const answer = await inTime(session.sendQuery(queryOf('invitation-effect', args)));
+  if (answer.type === 'answer') tell(answerLines(answer).join());
 }
 
 /** Parses `--until`. @returns the end of that day in this host's time zone; 0 without the flag */

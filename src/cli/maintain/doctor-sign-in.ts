@@ -1,5 +1,7 @@
 /** The checks of `synod doctor` for single sign-on. They take each step of a sign-in that needs no person. */
 import { existsSync } from 'node:fs';
+import { DAY_MS } from '../../chat/limits';
+import type { RowOf } from '../../chat/queries';
 import { gatewayKeyOf, gatewaySecretFile, readClientSecret, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL, webAppAddress } from '../../config/keys/invitation-link';
 import { requireOwnerOnly } from '../../config/keys/text-file';
@@ -51,14 +53,14 @@ export async function* checkProvider(oidc: OidcConfig, redirectUri: string): Asy
   const scopes = `the scopes ${provider.scopes.join(' ')}`;
   yield error
     ? problem(`${issuer} refuses a sign-in with ${error}`, `give the client ${clientId} the redirect URI and ${scopes}`)
-    : ok(`${issuer} answers; the chat asks for ${scopes}`);
+    : ok(`${issuer} answers; the chat uses the preset ${provider.preset.name}, and asks for ${scopes}`);
   if (secret === '') return;
   // A provider authenticates the client before it looks at the token.
   const { problem: why } = await provider.check({ subject: '', refreshToken: UNKNOWN, expiresAt: undefined });
   yield why
     ? problem(
         `the provider cannot be asked about people: ${why}`,
-        `compare ${file} with the secret of ${clientId}, and allow it refresh tokens`,
+        `compare ${file} with the secret of ${clientId}, allow it refresh tokens, and check signIn.oidc.preset`,
       )
     : ok(`the provider accepts the client ${clientId} and its secret`);
   requireOwnerOnly(file);
@@ -84,9 +86,11 @@ async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
   const session = new GatewaySession(connectAsGateway(connection, secret));
   const args = { key: UNKNOWN, attempt: 'doctor', issuer: config.signIn?.rules.issuer ?? '' };
   const query = session.get().sendQuery({ type: 'query', what: 'may-vouch', args });
-  const answer = await Promise.race([query, settledWithin(TIMEOUT_MS, query)]);
+  const both = Promise.all([query, session.get().query('sign-on-health')]);
+  const [answer, health] = (await Promise.race([both, settledWithin(TIMEOUT_MS, both)])) || [];
   session.close();
   await connection.transport.close();
+  if (health?.[0]) yield* checkHealth(health[0], thisMachine.clock.wallMs());
   if (!answer)
     yield warning('the servers do not answer, so the gateway key was not checked', 'try again when they serve');
   else if (answer.type !== 'error') yield ok('the servers accept the issuer and the gateway key');
@@ -96,6 +100,19 @@ async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
       `the servers refuse the gateway key from ${file}`,
       `copy that file from a gateway that works, or set people.gatewayKey to ${gatewayKeyOf(secret)} and restart the servers`,
     );
+}
+
+export function* checkHealth({ linked, checked, undecided, lack, at }: RowOf<'sign-on-health'>, nowMs: number) {
+  for (const issuer of undecided) {
+    const advice = `if its people kept their subjects, run synod people same-as ${issuer}; otherwise synod people same-as none`;
+    yield problem(`accounts are linked at the former issuer ${issuer}`, advice);
+  }
+  const people = `${checked} of ${linked} linked people can be checked with the provider`;
+  if (linked === 0) yield warning('nobody is linked, so it is unknown whether people can be checked', 'sign in once');
+  else yield checked === linked ? ok(people) : warning(people, 'the others must sign in again, with a refresh token');
+  if (lack === '') return;
+  const refusal = `the last refused sign-in, at ${new Date(at).toISOString()}, lacked ${lack}`;
+  yield nowMs - at > DAY_MS ? ok(refusal) : warning(refusal, 'if it should have worked, see docs/how-to/sign-in.md');
 }
 
 function tryFetch(url: string | URL, init?: RequestInit): Promise<Response | undefined> {

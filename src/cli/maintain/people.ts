@@ -104,6 +104,11 @@ export async function unlink(nick: string, flags: SessionFlags): Promise<void> {
   printResult(flags, { nick, status: 'not linked' }, `${nick} no longer uses single sign-on`);
 }
 
+export async function sameAs(former: string, flags: SessionFlags): Promise<void> {
+  await postAsAdmin(flags, { type: 'accept-issuer', sameAs: former === 'none' ? '' : former.replace(/\/$/, '') });
+  printResult(flags, { sameAs: former }, 'people can sign in with the new issuer now');
+}
+
 export function signOn(nick: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
     const answer = await user.query('sign-on', { nick });

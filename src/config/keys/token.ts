@@ -7,8 +7,7 @@
  * invitation link without a code, in base64url. The HTTP API needs no LINK, and a webhook's URL contains only the SECRET.
  * Slack's libraries get the SECRET after the prefixes that they expect, `xoxb-` and `xapp-`.
  */
-import { createHash } from 'node:crypto';
-import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
+import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
 import type { Signer } from '../../lib/signer';
 import { parseInvitation } from './invitation-link';
 import type { KeyFile } from './key-file';
@@ -26,11 +25,6 @@ export function parseToken(token: string): Token | undefined {
   if (!secret) return undefined;
   const link = encoded && Buffer.from(encoded, 'base64url').toString().replace('#', '#join=-/');
   return { secret, clientKey: link ? parseInvitation(link)?.key : undefined };
-}
-
-/** Derives the device's secret key from a token's secret. The secret is long and random, so a single hash is enough. */
-export function keyOfToken(secret: string): string {
-  return keyOfSeed(createHash('sha256').update(`synod token ${secret}`).digest());
 }
 
 /** The client options for logging in with a token. The nick is empty because the servers supply it. */

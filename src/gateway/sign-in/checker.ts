@@ -29,9 +29,10 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
       : stored
         ? await provider.check(stored)
         : { result: 'expired' };
-    const { result, grant, inAdminGroup, problem } = checked;
+    const { result, grant, groups = 0, inAdminGroup, problem } = checked;
     if (problem) warn(problem);
-    await session.post({ type: 'report-check', id, batch, result, token: sealGrant(sealer, id, grant), inAdminGroup });
+    const renewed = sealGrant(sealer, id, grant);
+    await session.post({ type: 'report-check', id, batch, result, token: renewed, groups, inAdminGroup });
     return result !== 'failed' && result !== 'lost';
   });
   return (await Promise.all(checks)).includes(true) && rows.length === CHECK_BATCH;

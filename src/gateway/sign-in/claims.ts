@@ -1,26 +1,41 @@
 /** Reads what the identity provider says about a person, and applies the configured rules for who may join. */
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { clipped } from '../../chat/messages/text';
+import type { Preset } from '../../config/provider-presets';
 import type { OidcConfig } from '../../config/schema';
 
 export type Claims = Readonly<Record<string, unknown>>;
 
-export function isInGroups({ groupsClaim }: OidcConfig, claims: Claims, groups: readonly unknown[]): boolean {
-  return [claims[groupsClaim]].flat().some((group) => typeof group === 'string' && groups.includes(group));
+/** Further groups share bits, so that the set stays a positive 32-bit integer. */
+const GROUP_BITS = 31;
+
+/** `groups` has one bit for each configured group that the person is in. */
+export function groupsIn({ groupsClaim, groups = [], adminGroup }: OidcConfig, claims: Claims) {
+  const isIn = (group?: string) => group !== undefined && [claims[groupsClaim]].flat().includes(group);
+  const bits = [adminGroup, ...groups].map((group, at) => (isIn(group) ? 1 << (at % GROUP_BITS) : 0));
+  return { groups: bits.reduce((all, bit) => all | bit), inAdminGroup: isIn(adminGroup) };
 }
 
 export function isInRequiredGroups(config: OidcConfig, claims: Claims): boolean {
-  return !config.groups || isInGroups(config, claims, [...config.groups, config.adminGroup]);
+  return !config.groups || groupsIn(config, claims).groups !== 0;
+}
+
+/** What the claims lack for their address to count as the person's own; undefined if it does. */
+export function lackOfAddress({ trustEmail, domains }: OidcConfig, claims: Claims, preset: Preset): string | undefined {
+  const { verifiedClaim = 'email_verified', manager } = preset;
+  // Only ASCII counts: in lower case, the Kelvin sign would become the k of somebody else's address.
+  if (typeof claims.email !== 'string' || !/^[!-~]{3,254}$/.test(claims.email)) return 'an address in the claim email';
+  if (!trustEmail && String(claims[verifiedClaim]) !== 'true') return `the claim ${verifiedClaim} with the value true`;
+  if (!manager || domains?.some((domain) => domain.toLowerCase() === claims[manager.claim])) return undefined;
+  const isManaged = claims.email.toLowerCase().endsWith(`@${claims[manager.claim] ?? manager.otherwise}`);
+  return isManaged ? undefined : `the company's domain in the claim ${manager.claim}`;
 }
 
 /** The fields of the command `vouch` that follow from the claims. */
-export function personIn(config: OidcConfig, claims: Claims) {
+export function personIn(config: OidcConfig, claims: Claims, preset: Preset = {}) {
   const textOf = (value: unknown) => (typeof value === 'string' ? value.toWellFormed() : '');
   const address = textOf(claims.email);
-  // Only ASCII counts: in lower case, the Kelvin sign would become the k of somebody else's address.
-  const isVerified =
-    (claims.email_verified === true || claims.email_verified === 'true') && /^[!-~]{3,254}$/.test(address);
-  const email = isVerified ? address.toLowerCase() : '';
+  const email = lackOfAddress(config, claims, preset) ? '' : address.toLowerCase();
   const name = textOf(claims.name) || `${textOf(claims.given_name)} ${textOf(claims.family_name)}`.trim();
   const username = (textOf(claims.preferred_username) || address).replace(/@.*/s, '') || name;
   return {
@@ -28,6 +43,6 @@ export function personIn(config: OidcConfig, claims: Claims) {
     name: clipped(name, MAX_NAME_UNITS),
     username: clipped(username, MAX_NAME_UNITS),
     mayJoin: config.domains?.some((domain) => /^[^@]+@(.*)$/.exec(email)?.[1] === domain.toLowerCase()) ?? true,
-    inAdminGroup: isInGroups(config, claims, [config.adminGroup]),
+    ...groupsIn(config, claims),
   };
 }

@@ -1,15 +1,14 @@
 /** The OpenID Connect client. It hides how providers differ, and keeps nothing but the provider's metadata. */
 import * as client from 'openid-client';
 import type { CheckResult } from '../../chat/access/identity-policy';
+import { PRESETS, type Preset } from '../../config/provider-presets';
 import type { OidcConfig } from '../../config/schema';
 import type { Clock } from '../../lib/machine';
-import { type Claims, isInGroups, isInRequiredGroups } from './claims';
+import { type Claims, groupsIn, isInRequiredGroups } from './claims';
 
 const TIMEOUT_SECONDS = 10;
 /** A token this close to its expiry may have expired by the provider's clock. */
 const EXPIRY_MARGIN_MS = 60_000;
-/** Gitea answers `unauthorized_client` also for a bad code or token. Only these descriptions tell that from a wrong secret. */
-const GITEA_BAD_GRANTS = ['token was already used', 'unable to parse refresh token', 'client is not authorized'];
 
 /** What is needed to ask the provider about a person later. */
 export interface Grant {
@@ -30,6 +29,7 @@ export interface Checked {
   readonly result: CheckResult;
   /** Set if the provider has renewed the token. */
   readonly grant?: Grant;
+  readonly groups?: number;
   readonly inAdminGroup?: boolean | undefined;
   /** For the log: why the provider could not be asked. */
   readonly problem?: string;
@@ -43,13 +43,15 @@ export class Provider {
     private readonly config: OidcConfig,
     private readonly server: client.Configuration,
     private readonly clock: Clock,
+    readonly preset = presetOf(config, server.serverMetadata()),
   ) {}
 
   /** Fetches the provider's metadata, which also shows that it can be reached. */
   static async discover(config: OidcConfig, secret: string, clock: Clock): Promise<Provider> {
     const authenticate: client.ClientAuth = (server, ...request) => {
       const takesPost = server.token_endpoint_auth_methods_supported?.includes('client_secret_post') ?? true;
-      return (takesPost ? client.ClientSecretPost : client.ClientSecretBasic)(secret)(server, ...request);
+      const isBasic = presetOf(config, server).needsBasic || !takesPost;
+      return (isBasic ? client.ClientSecretBasic : client.ClientSecretPost)(secret)(server, ...request);
     };
     const execute = config.issuer.startsWith('http:') ? [client.allowInsecureRequests] : [];
     const options = { execute, timeout: TIMEOUT_SECONDS };
@@ -65,13 +67,9 @@ export class Provider {
     return [...new Set(['openid', ...(scopes ?? ['email', 'profile', ...supported])])];
   }
 
-  /**
-   * Keycloak ends the browser's session if `offline_access` is requested where the password is typed. So the browser first visits
-   * it without that scope. The second visit shows no page.
-   */
+  /** Whether the browser first visits the provider without `offline_access`. The second visit shows no page. */
   get needsTwoVisits(): boolean {
-    const endpoint = this.server.serverMetadata().authorization_endpoint;
-    return endpoint?.endsWith('/protocol/openid-connect/auth') === true && this.scopes.includes('offline_access');
+    return this.preset.needsTwoVisits === true && this.scopes.includes('offline_access');
   }
 
   async authorizationUrl(redirectUri: string, binding: Binding, isFirstOfTwo: boolean): Promise<string> {
@@ -84,7 +82,7 @@ export class Provider {
       code_challenge: await client.calculatePKCECodeChallenge(binding.verifier),
       code_challenge_method: 'S256',
       // The standard grants `offline_access` only together with this prompt.
-      ...(scopes.includes('offline_access') && { prompt: 'consent' }),
+      ...(this.preset.offline ?? (scopes.includes('offline_access') && { prompt: 'consent' })),
     }).href;
   }
 
@@ -93,7 +91,10 @@ export class Provider {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
     const tokens = await client.authorizationCodeGrant(this.server, callback, checks);
     const subject = (tokens.claims() as client.IDToken).sub;
-    return { subject, claims: await this.claimsOf(tokens, subject), grant: this.grantOf(tokens, subject) };
+    // Somebody who deletes the scope from Keycloak's URL still gets a token, but it ends with their session there.
+    const isShortLived = this.needsTwoVisits && tokens.scope?.includes('offline_access') === false;
+    const grant = isShortLived ? undefined : this.grantOf(tokens, subject);
+    return { subject, claims: await this.claimsOf(tokens, subject), grant };
   }
 
   /** Asks whether a person may still sign in. Some providers refuse the token refresh, others only userinfo. Never throws. */
@@ -112,8 +113,7 @@ export class Provider {
       if (!isRefusalOfGrant(error))
         return { result: isRefused && !isRefusalOfClient(error) ? 'expired' : 'failed', problem: describeError(error) };
       if (error.error !== 'invalid_grant') return { result: 'expired' };
-      // Keycloak's offline tokens state no expiry, so after an outage only this description rules that cause out.
-      if (error.error_description === 'User disabled') return { result: 'denied' };
+      if (this.preset.disabled?.test(error.error_description ?? '')) return { result: 'denied' };
       return { result: expiresAt === undefined ? 'invalid' : 'revoked' };
     }
     const grant = this.grantOf(tokens, subject) ?? before;
@@ -121,12 +121,12 @@ export class Provider {
       const claims = await this.claimsOf(tokens, subject);
       // A provider may list groups only in the ID token, and send none at a refresh. The groups are then unknown, not empty.
       if (!tokens.id_token && !(this.config.groupsClaim in claims)) return { result: 'confirmed', grant };
-      const result = isInRequiredGroups(this.config, claims) ? 'confirmed' : 'denied';
-      return { result, grant, inAdminGroup: isInGroups(this.config, claims, [this.config.adminGroup]) };
+      const result = isInRequiredGroups(this.config, claims) ? 'confirmed' : 'left';
+      return { result, grant, ...groupsIn(this.config, claims) };
     } catch (error) {
       const signed: Claims = tokens.claims() ?? {};
       const hasLeft = this.config.groupsClaim in signed && !isInRequiredGroups(this.config, signed);
-      if (hasLeft || isRefusalOfPerson(error)) return { result: 'denied', grant };
+      if (hasLeft || isRefusalOfPerson(error)) return { result: hasLeft ? 'left' : 'denied', grant };
       return { result: 'confirmed', grant, problem: describeError(error) };
     }
   }
@@ -138,7 +138,7 @@ export class Provider {
     const fetched: Claims = await client.fetchUserInfo(this.server, tokens.access_token, subject);
     // `email_verified` is about the address beside it, so it must not be combined with a different one.
     const differs = fetched.email !== undefined && fetched.email !== signed.email;
-    return { ...signed, ...(differs && { email_verified: false }), ...fetched };
+    return { ...signed, ...(differs && { [this.preset.verifiedClaim ?? 'email_verified']: false }), ...fetched };
   }
 
   private grantOf({ refresh_token: refreshToken, refresh_expires_in: seconds }: Tokens, subject: string) {
@@ -146,6 +146,13 @@ export class Provider {
     const stated = typeof seconds === 'number' && seconds > 0 && this.clock.wallMs() + 1000 * seconds;
     return { subject, refreshToken, expiresAt: stated || expiryInside(refreshToken) } satisfies Grant;
   }
+}
+
+function presetOf({ preset }: OidcConfig, server: client.ServerMetadata): Preset & { readonly name: string } {
+  const addresses = [server.issuer, server.authorization_endpoint, server.jwks_uri];
+  const matches = (name: string) => addresses.some((address) => PRESETS[name]?.address?.test(address ?? ''));
+  const name = preset ?? Object.keys(PRESETS).find(matches) ?? 'standard';
+  return { name, ...PRESETS[name] };
 }
 
 /** The expiry of a refresh token that is a JWT, as Gitea's are. */
@@ -157,7 +164,8 @@ function expiryInside(token: string): number | undefined {
 /** Whether the token endpoint has accepted the client, but not its code or refresh token. */
 function isRefusalOfGrant(error: unknown): error is client.ResponseBodyError {
   if (!(error instanceof client.ResponseBodyError)) return false;
-  return error.error === 'invalid_grant' || GITEA_BAD_GRANTS.includes(error.error_description ?? '');
+  const { error: code, error_description: description = '' } = error;
+  return code === 'invalid_grant' || Object.values(PRESETS).some(({ badGrant }) => badGrant?.test(description));
 }
 
 function isRefusalOfClient(thrown: unknown): boolean {
@@ -179,7 +187,7 @@ function statusOf(error: unknown): number {
   return found >= 300 ? found : 0;
 }
 
-/** One line without tokens or secrets. The provider's own description is left out, because it may quote them. */
+/** One line without tokens or secrets. The provider's description and JSON syntax errors are left out, because they may quote them. */
 export function describeError(thrown: unknown): string {
   const { message, error, cause } = thrown as Error & { error?: unknown };
   const { attribute, body } = (cause ?? {}) as { attribute?: string; body?: Claims };
@@ -189,5 +197,5 @@ export function describeError(thrown: unknown): string {
     return "it refuses the chat's client; an admin must check clientId and the client secret";
   if (typeof error === 'string') return `it answered ${/^\w{1,40}$/.test(error) ? error : 'with an error'}`;
   if (statusOf(thrown) > 0) return `it answered with HTTP status ${statusOf(thrown)}`;
-  return cause instanceof Error && cause.message !== '' ? cause.message : message;
+  return cause instanceof Error && cause.name !== 'SyntaxError' && cause.message !== '' ? cause.message : message;
 }

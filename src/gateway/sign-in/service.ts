@@ -5,8 +5,9 @@
  */
 import { createHash } from 'node:crypto';
 import { Hono } from 'hono';
-import { MAX_NAME_UNITS } from '../../chat/limits';
+import { MAX_LACK_UNITS, MAX_NAME_UNITS } from '../../chat/limits';
 import { clipped } from '../../chat/messages/text';
+import type { RowOf } from '../../chat/queries';
 import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, redirectUriOf } from '../../config/schema';
 import type { Logger } from '../../lib/log';
@@ -16,14 +17,14 @@ import { SchemaError } from '../../lib/schema';
 import { isKeyText, isSignature } from '../../lib/signer';
 import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
 import type { GatewaySession } from '../gateway-session';
-import { json, orThrow, problem, respond, statusOf, tooMany } from '../http/api/responses';
+import { json, problem, respond, statusOf, tooMany } from '../http/api/responses';
 import { GRACE_MS, type PendingRequest, type Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
 import { fail, type Problem } from '../http-error';
 import { LoginThrottle } from '../login-throttle';
 import { Sealer } from '../sealer';
 import { checkBatch, sealGrant } from './checker';
-import { isInRequiredGroups, personIn } from './claims';
+import { isInRequiredGroups, lackOfAddress, personIn } from './claims';
 import { type Binding, describeError, Provider } from './provider';
 
 /** How long somebody may take at the provider. */
@@ -148,27 +149,38 @@ export class SingleSignOn {
     const signature = Buffer.from(field('signature'), 'base64url');
     if (!isSignature(Buffer.from(key, 'base64url'), signedAnswer(field('answer')), signature))
       throw new SchemaError(BAD_STATE);
-    await request.wait(this.requireUnused(key, attempt));
-    const { subject, claims, grant } = await (await this.discover())
-      .signIn(callback, this.bindingOf(state))
-      .catch((error) => {
-        throw new SchemaError(`the sign-in with ${this.name} failed: ${describeError(error)}`);
-      });
-    if (!isInRequiredGroups(oidc, claims))
-      fail('not-allowed', `you are in no group at ${this.name} that may use this chat; ask an admin`);
-    const id = createHash('sha256').update(`${issuer} ${subject}`).digest('hex');
+    const { issuerOfLinks } = await request.wait(this.requireUnused(key, attempt));
+    const provider = await this.discover();
+    const { subject, claims, grant } = await provider.signIn(callback, this.bindingOf(state)).catch((error) => {
+      const message = `the sign-in with ${this.name} failed: ${describeError(error)}`;
+      this.refuse(`the provider's approval: ${describeError(error)}`, message, 'bad-request');
+    });
+    if (!isInRequiredGroups(oidc, claims)) {
+      const lack = `${oidc.groupsClaim in claims ? 'a required group in ' : ''}the claim ${oidc.groupsClaim}`;
+      this.refuse(lack, `you are in no group at ${this.name} that may use this chat; ask an admin`);
+    }
+    const id = createHash('sha256').update(`${issuerOfLinks} ${subject}`).digest('hex');
     const token = sealGrant(this.sealer, id, grant);
-    if (token === '')
-      this.warn('it gave no refresh token, so a disabled person keeps access for days; allow offline_access there');
+    if (token === '' && !oidc.allowUnchecked)
+      this.refuse('a usable refresh token', `${this.name} gave no token to check your account later; ask an admin`);
     const browser = { key, device: clipped(field('device'), MAX_NAME_UNITS), consent: clipped(field('consent'), 32) };
     request.markSubmitted();
-    const vouch = { type: 'vouch', issuer, id, attempt, token, ...browser, ...personIn(oidc, claims) } as const;
-    orThrow(await request.wait(gatewaySession.get().post(vouch)));
-    return json({});
+    const person = personIn(oidc, claims, provider.preset);
+    const vouch = { type: 'vouch', issuer, id, attempt, token, ...browser, ...person } as const;
+    const outcome = await request.wait(gatewaySession.get().post(vouch));
+    if (outcome.type !== 'error') return json({});
+    const lack = lackOfAddress(oidc, claims, provider.preset) ?? 'an address in one of the domains';
+    this.refuse(person.mayJoin ? `an account that it may use (${outcome.code})` : lack, outcome.message, outcome.code);
+  }
+
+  /** @param lack is kept by the servers for `synod doctor`, so unlike `message` it must hold nothing personal */
+  private refuse(lack: string, message: string, code = 'not-allowed'): never {
+    void this.options.gatewaySession.get().post({ type: 'report-refusal', lack: clipped(lack, MAX_LACK_UNITS) });
+    fail(code, message);
   }
 
   /** @throws HttpError if the servers would refuse this attempt, whoever signs in */
-  private async requireUnused(key: string, attempt: string): Promise<void> {
+  private async requireUnused(key: string, attempt: string): Promise<RowOf<'may-vouch'>> {
     const { gatewaySession, rules } = this.options;
     if (this.unanswered >= MAX_UNANSWERED) throw tooMany('too many people are signing in');
     this.unanswered += 1;
@@ -176,7 +188,7 @@ export class SingleSignOn {
       .get()
       .sendQuery({ type: 'query', what: 'may-vouch', args: { key, attempt, issuer: rules.issuer } });
     this.unanswered -= 1;
-    if (answer.type !== 'error') return;
+    if (answer.type !== 'error') return answer.rows[0] as RowOf<'may-vouch'>;
     if (answer.code === 'not-found') fail('not-allowed', answer.message);
     fail('unavailable', 'the servers refuse this gateway, so an admin must check people.gatewayKey');
   }

@@ -6,8 +6,8 @@
  */
 
 import { explain, refuse } from '../../chat/refusals';
-import { identityOfToken } from '../../config/keys/token';
 import { TokenBucket } from '../../lib/rate';
+import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
 import { keyText } from '../../lib/signer';
 import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -141,7 +141,7 @@ export class Openings {
     const { length } = plainCode(code);
     const isMisused =
       length === SECRET_CHARS.token
-        ? keyText(identityOfToken(code).signer.key) !== keyText(key)
+        ? keyText(signerOfKey(keyOfToken(code)).key) !== keyText(key)
         : length === SECRET_CHARS.password && (!via || isRelayed);
     return isMisused ? explain(refuse('wrong-code')) : undefined;
   }

@@ -1,17 +1,17 @@
 /** The dialog for creating an invitation link, and for listing the unused ones. */
 
 import { useState } from 'preact/hooks';
-import { formatEffect } from '../../chat/features/invitations';
 import type { ArgsOf } from '../../chat/queries';
 import { findRoom } from '../../client/model/rooms';
 import { endOfDay } from '../../client/text/dates';
+import { answerLines } from '../../client/text/events';
 import { sentence } from '../notice-text';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';
 import { DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext, useRows, useSubscription } from './queries';
 import { RoomField } from './room-field';
 
 export function Invite() {
@@ -101,10 +101,10 @@ function usernameOf(name: string): string {
 
 /** Says what a link would give, before it is made. */
 export function LinkEffect(args: ArgsOf<'invitation-effect'>) {
-  const [row] = useRows('invitation-effect', args).rows ?? [];
+  const answer = useSubscription(useDialogContext().chat, { what: 'invitation-effect', args });
   return (
     <p class="remark" aria-live="polite">
-      {row && sentence(formatEffect(row))}
+      {answer && sentence(answerLines(answer).join())}
     </p>
   );
 }

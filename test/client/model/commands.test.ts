@@ -98,11 +98,21 @@ test.each([
   'the command %s first lists the webhooks and bots that it would stop, and runs when entered again',
   (typed, effect) => {
     const client = TestClient.online();
-    expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'owned-bots', args: { owner: 'bob' } } }]);
+    expect(client.enter(typed).effects()).toMatchObject([
+      { query: { what: 'owned-bots', args: { owner: 'bob' } } },
+      ...('command' in effect ? [{ query: { what: 'join-links' } }] : []),
+    ]);
     expect(client.notices.join('\n')).toContain('enter it again to confirm');
     expect(client.enter(typed).effects()).toMatchObject([effect]);
   },
 );
+
+test('/devices stolen first lists what it would end, and runs when entered again', () => {
+  const [client, typed] = [TestClient.online(), '/devices stolen my phone since 2026-11-24 keep 4, 7'];
+  const args = { device: 'my phone', since: new Date(2026, 10, 24).getTime(), keep: [4, 7] };
+  expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'made-with', args } }]);
+  expect(client.enter(typed).effects()).toMatchObject([{ command: { ...args, stolen: true } }]);
+});
 
 test('a deleted room closes with a notice, and its draft is kept', () => {
   const client = TestClient.online().hear(message({ room: 'dev' }));
@@ -120,7 +130,8 @@ test('a generated IRC password is printed on a line of its own', () => {
 test.each(['/bot add x', '/webhook add x', '/people invite x guest'])(
   'the command %s needs confirmation only in a private room',
   (typed) => {
-    const [client, invitation] = [TestClient.online(), [{ invitation: { room: 'lobby' } }]];
+    const effect = typed.endsWith('guest') ? [{ query: { what: 'invitation-effect' } }] : [];
+    const [client, invitation] = [TestClient.online(), [...effect, { invitation: { room: 'lobby' } }]];
     expect(client.enter(typed).effects()).toMatchObject(invitation);
     client.hear(sidebar({ private: true })).effects();
     expect(client.enter(typed).effects()).toEqual([]);

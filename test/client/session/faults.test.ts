@@ -184,7 +184,8 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
       expect([event.room, event.index]).toEqual([event.room, indexes.get(event.room) ?? event.index]);
       indexes.set(event.room, event.index);
     }
-    if (event.type !== 'message') continue;
+    // The notice about a new device is in a conversation, and this check knows only rooms.
+    if (event.type !== 'message' || event.room === `@${client.nick}`) continue;
     const { room, index, position, text } = event;
     assert.deepEqual([room, index], [room, 1 + (indexes.get(room) ?? index - 1)]);
     indexes.set(room, index);

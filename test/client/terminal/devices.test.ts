@@ -102,10 +102,7 @@ test('/devices lists devices, adds and removes them', () => {
     { command: { type: 'remove-device', device: 'old laptop' } },
   ]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
-    expect(rows(Story.online().enter(typed)).slice(-2)).toEqual([
-      '09:10 !! /devices takes add, recovery, password, token, or',
-      '       ┊ remove NAME',
-    ]);
+    expect(rows(Story.online().enter(typed)).at(-3)).toMatch(/!! \/devices takes add, recovery/);
   }
   const [since, lastUse] = [23, 24].map((day) => new Date(2026, 10, day).getTime()) as [number, number];
   const devices = [

@@ -11,7 +11,7 @@ import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
 import { keyFor } from '../../people';
 
 const [GATEWAY, TERMINAL] = [id(1), id(2)];
-const SECRET = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF';
+const SECRET = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGG';
 
 function scene() {
   const world = World.withTwo().governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });

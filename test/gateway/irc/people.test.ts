@@ -62,7 +62,7 @@ test('a generated password works only with the current nick, and only until the 
     withAdmin(async (does) => {
       const [bob, before, after] = [gateway.client(), `bob${runs}`, `rob${runs}`];
       const told = await bob.does(...enter('bob'), 'DEVICES password');
-      const password = /(?:\w{4}-){5}\w{4}$/.exec(told.at(-1) ?? '')?.[0] ?? '';
+      const password = /(?:\w{4}-){6}\w{4}$/.exec(told.at(-1) ?? '')?.[0] ?? '';
       const outcome = async (name: string) => / 90[34] /.exec((await logIn(gateway, name, password)).lines.join())?.[0];
       expect([await outcome('op'), await outcome(before)]).toEqual([' 904 ', ' 903 ']);
       await bob.does(`NICK ${after}`);

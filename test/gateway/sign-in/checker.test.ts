@@ -24,6 +24,8 @@ const NO_TOKENS = { minutes: 0, isStated: false, rotates: false };
 class Team extends World {
   fault: (typeof FAULTS)[number] = 'none';
   disabled: readonly number[] = [];
+  /** Those who are in no required group any more. */
+  left: readonly number[] = [];
   readonly members: readonly number[];
   /** When each valid token expires. */
   readonly tokens = new Map<string, number>();
@@ -32,6 +34,7 @@ class Team extends World {
   constructor(
     size: number,
     private readonly kind = KINDS['rotating tokens of a month'],
+    private readonly groupsOf = (_member: number) => 0,
   ) {
     super({ people: 100, rooms: 100 });
     this.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) }).open(ALICE, 'alice');
@@ -57,7 +60,10 @@ class Team extends World {
   signIn(member: number): void {
     const subject = `p${member}`;
     const token = sealGrant(sealer, identityOf(subject), this.kind.minutes > 0 ? this.issue(subject) : undefined);
-    this.does(GATEWAY, vouching(subject, id(0x100 + member), { token, attempt: String(this.round) }));
+    this.does(
+      GATEWAY,
+      vouching(subject, id(0x100 + member), { token, groups: this.groupsOf(member), attempt: String(this.round) }),
+    );
   }
 
   async run(minutes: number, step = 1): Promise<void> {
@@ -84,7 +90,10 @@ class Team extends World {
     if ((this.tokens.get(refreshToken) ?? 0) < this.timeMs || this.disabled.includes(Number(subject.slice(1))))
       return { result: expiresAt === undefined ? 'invalid' : expiresAt < this.timeMs ? 'expired' : 'revoked' };
     if (this.kind.rotates) this.tokens.delete(refreshToken);
-    return this.fault === 'timeout' ? { result: 'lost' } : { result: 'confirmed', grant: this.issue(subject) };
+    if (this.fault === 'timeout') return { result: 'lost' };
+    const [member, grant] = [Number(subject.slice(1)), this.issue(subject)];
+    if (this.left.includes(member)) return { result: 'left', grant };
+    return { result: 'confirmed', grant, groups: this.groupsOf(member) };
   }
 
   private issue(subject: string): Grant {
@@ -153,4 +162,32 @@ test('without refresh tokens, people get one reminder, and must sign in again ev
   team.signIn(0);
   await team.run(2 * DAY, DAY);
   expect(team.lockedOut).toEqual([1]);
+});
+
+const warningsOf = (team: Team) => audited(team).filter((text) => /a whole group/.test(text));
+
+test.each([1, 3, 4])('if %i of 5 people leave the group, they are locked out within an hour', async (leavers) => {
+  const team = new Team(5, undefined, () => 1);
+  team.left = team.members.slice(0, leavers);
+  await team.run(55);
+  expect([team.lockedOut, team.asked, warningsOf(team)]).toEqual([team.left, [], []]);
+});
+
+test.each([2, 4, 5])('a renamed group with %i of 5 people locks nobody out, and admins are told once', async (size) => {
+  const team = new Team(5, undefined, (member) => (member < size ? 1 : 2));
+  team.left = team.members.slice(0, size);
+  await team.run(120);
+  expect([team.lockedOut, team.asked, warningsOf(team).length]).toEqual([[], team.left, 1]);
+  team.left = [0];
+  await team.run(35);
+  expect(team.lockedOut).toEqual([0]);
+});
+
+test('a group that is renamed while an answer is on its way locks nobody out', async () => {
+  const team = new Team(3, undefined, () => 1);
+  team.left = [0];
+  await team.run(13);
+  team.left = team.members;
+  await team.run(120);
+  expect(team.lockedOut).toEqual([]);
 });

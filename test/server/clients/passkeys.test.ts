@@ -1,6 +1,11 @@
 /** The server itself verifies a passkey. */
+
 import { generateKeyPairSync, sign } from 'node:crypto';
+import type { Command } from '../../../src/chat/commands';
+import { newCode } from '../../../src/client/session/invitations';
+import { thisMachine } from '../../../src/lib/machine';
 import type { PasskeyProof } from '../../../src/protocol/wire/client';
+import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { addPasskey, ORIGIN, passkeyProof } from '../../passkey';
 import { openRequest, person } from '../../people';
 import { ServerHarness } from '../harness';
@@ -11,7 +16,7 @@ const { key } = person(DEVICE);
 const proof = (how?: Parameters<typeof passkeyProof>[3]) => passkeyProof(PASSKEY, key, NOW, how);
 
 /** Alice registers a passkey, and a new device presents a proof or a code. @returns whom it is signed in as, or the refusal's code */
-function outcomeOf(shown: PasskeyProof | string, registered = addPasskey(PASSKEY), urls = {}) {
+function outcomeOf(shown: PasskeyProof | string, registered: Command = addPasskey(PASSKEY), urls = {}) {
   const server = new ServerHarness();
   Object.assign(Reflect.get(server.core, 'options'), urls);
   for (const assignment of [1, 2]) server.assign(assignment);
@@ -70,4 +75,13 @@ test("a passkey for the chat's former host name works only while that name is co
     outcomeOf(proof(), undefined, urls),
   );
   expect(outcomes).toEqual(['alice', 'bad-passkey']);
+});
+
+test.each([
+  ['add-token', 'bad-code'],
+  ['add-password', 'bad-code'],
+  ['invite', 'alice'],
+] as const)("the secret of %s, shown with a terminal's own key, gives %s", (type, outcome) => {
+  const secret = newCode(type, thisMachine);
+  expect(outcomeOf(secret, { type, name: '', code: hashOfCode(secret) } as Command)).toBe(outcome);
 });
