@@ -45,7 +45,7 @@ const withoutUnused = {
 
 /** A call that builds a schema. It has no side effects, so the schemas that only servers use can be left out. */
 const SCHEMA_CALL =
-  /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault)\(/g;
+  /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault|rebuilt|converted|countTo|countFrom)\(/g;
 
 /** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
@@ -55,7 +55,7 @@ const withoutRules = {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
-        contents = `${contents.slice(0, rule.pos)}undefined${contents.slice(rule.end)}`;
+        contents = `${contents.slice(0, rule.pos)}${ts.isObjectLiteralExpression(rule) ? '{}' : 'undefined'}${contents.slice(rule.end)}`;
       return { contents: contents.replace(SCHEMA_CALL, '/* @__PURE__ */ $&'), loader: 'ts' };
     }),
 };
@@ -78,12 +78,17 @@ const SERVER_ONLY = new Map([
   ['feature', ['tables', 'triggers']],
 ]);
 
+/** Only servers check rights, read the log, and make refusals. The web app gets their codes and words. */
+const SERVER_CONSTANTS = [
+  ...['REFUSAL_TEXTS', 'CODES', 'Refusal', 'Entry', 'Open'],
+  ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
+];
+
 /** The expressions that the web app does not need, such as the handler of each command, in the order of the text. */
 function rulesIn(node) {
-  // Only servers make and store refusals. The web app gets their codes and words.
-  if (ts.isVariableDeclaration(node) && ['REFUSAL_TEXTS', 'CODES', 'Refusal'].includes(node.name.text))
-    return [node.initializer];
+  if (ts.isVariableDeclaration(node) && SERVER_CONSTANTS.includes(node.name.text)) return [node.initializer];
   const name = ts.isCallExpression(node) && node.expression.text;
+  if (name === 'gatewayCommand') return node.arguments.slice(1);
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];
   if (name === 'roomChange') return [node.arguments[2]];

@@ -11,6 +11,8 @@ export const MAX_IN_CONVERSATION = 8;
 export const MAX_NAME_UNITS = 512;
 /** The maximum number of keys in one list of `AccessRules`. */
 export const MAX_KEYS = 2000;
+/** How many credentials one command can keep, or how many accounts it can confirm. */
+export const MAX_CREDENTIAL_IDS = 500;
 /** The maximum number of commands in one log entry. */
 export const MAX_GROUP_COMMANDS = 4096;
 /** The maximum size of a query result. It must fit in one network message, and in a client's queue at the balancer. */

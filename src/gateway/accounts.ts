@@ -15,6 +15,8 @@ import { KEY_BYTES } from '../lib/signer';
 
 /** The scrypt parameters: 16 MB and some tens of milliseconds per attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
+/** The length of the passwords that 0.3.0 generated. */
+const OLD_PASSWORD_CHARS = 29;
 /** Promise chains that each run one password hash at a time. One per two cores (at most 3), so logins cannot use all CPUs. */
 const hashQueues: Promise<unknown>[] = Array.from(
   { length: Math.min(3, Math.ceil(availableParallelism() / 2)) },
@@ -24,8 +26,11 @@ const hashQueues: Promise<unknown>[] = Array.from(
 /** Derives the secret key for a name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
   // A generated password has 140 random bits, and needs no slow hash. Without the name, it keeps working after a nick change.
-  if (isMadePassword(password)) return keyOfSeed(createHmac('sha256', secret).update(`password ${password}`).digest());
-  const salt = Buffer.concat([secret, Buffer.from(fold(name))]);
+  const isMade = isMadePassword(password);
+  if (isMade && password.length > OLD_PASSWORD_CHARS)
+    return keyOfSeed(createHmac('sha256', secret).update(`password ${password}`).digest());
+  // The passwords of 0.3.0 keep their keys.
+  const salt = Buffer.concat([secret, Buffer.from(isMade ? '' : fold(name))]);
   const hash = () =>
     new Promise<Buffer>((resolve, reject) => {
       scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));

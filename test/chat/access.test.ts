@@ -742,7 +742,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'settings':
       return queriesWith(what, room).flatMap(runQuery).length > 0;
     case 'made-with':
-      return lists({ device: 'spare' }, 'password "spare"');
+      return JSON.stringify(query({ device: 'spare' })).includes('password');
     case 'invitation-effect':
       return JSON.stringify(query({ rooms: [room] })).includes(`"privateRooms":["${room}"]`);
     case 'profile':

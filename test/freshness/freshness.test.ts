@@ -38,7 +38,9 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
 };
 
 const NEVER_APPLIED: Readonly<Record<string, string>> = {
+  'accept-issuer': 'single sign-on is off',
   'remove-device': 'each person has only one device',
+  'resume-device': 'nobody is suspended',
 };
 
 const FREQUENT = ['say', 'say', 'say', 'direct', 'edit', 'delete', 'react', 'join', 'leave', 'nick', ...INCIDENTS];

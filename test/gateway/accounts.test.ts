@@ -1,6 +1,7 @@
 /** Passwords: the same key from every gateway, and no quick way to try many. */
+import { scryptSync } from 'node:crypto';
 import { FailedLogins, keyOfPassword } from '../../src/gateway/accounts';
-import { signerOfKey } from '../../src/lib/secret-keys';
+import { keyOfSeed, signerOfKey } from '../../src/lib/secret-keys';
 import { keyText } from '../../src/lib/signer';
 
 const SECRET = Buffer.alloc(32, 1);
@@ -86,4 +87,9 @@ test('many wrong passwords delay new logins, but not an account at an address th
   expect(taken()).toEqual([1000, 1000]);
   await attempt('sue', 'home');
   expect(taken()).toEqual([]);
+});
+
+test('a password that 0.3.0 generated keeps its key', async () => {
+  const password = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF';
+  expect(await keyOfPassword(SECRET, 'bob', password)).toBe(keyOfSeed(scryptSync(password, SECRET, 32)));
 });

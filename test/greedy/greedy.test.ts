@@ -154,7 +154,8 @@ test('whatever abusive members send, log rounds and state stay within their limi
 });
 
 test('after one member has exhausted all their quotas, others can still post, create a room and invite', () => {
-  const world = World.withTwo({ ...SMALL, people: 8, rooms: 50 });
+  // There is a place for Alice, Bob, his three invitees, his twelve bot names, and Carol.
+  const world = World.withTwo({ ...SMALL, people: 18, rooms: 50 });
   const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, maxBytes: 2000, others: () => ['alice'] });
   let session = BOB;
   for (let burst = 0; burst < 600; burst += 1) {
@@ -173,7 +174,7 @@ test('after one member has exhausted all their quotas, others can still post, cr
     { type: 'invite-person', nick: 'carol', code: code('for carol') },
     { type: 'say', room: '@carol', text: 'welcome', kind: 'message' },
   ];
-  expect(verdicts(world.does(ALICE, ...commands))).toEqual(['ok', 'ok', 'ok', 'ok']);
+  expect(commands.flatMap((command) => verdicts(world.does(ALICE, command)))).toEqual(['ok', 'ok', 'ok', 'ok']);
 });
 
 test('a snapshot reads back however large the state is', async () => {

@@ -214,7 +214,7 @@ class Scene {
     server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
     this.sends(this.gateway, { type: 'send-pushes', vapid: VAPID, position: 0 });
     for (const nick of ['ann', 'bea', 'mal', ...WRITERS]) this.open(nick, '');
-    this.letsIn('mal', 'ivy', (code) => ({ type: 'invite-person', nick: 'ivy', code }));
+    this.letsIn('ann', 'ivy', (code) => ({ type: 'invite-person', nick: 'ivy', code }));
     const first = this.createRoom('first', [...PEOPLE, 'leaver', 'neighbour']);
     const second = this.createRoom('second', [...PEOPLE, 'leaver']);
     model.rooms.push(first, second);

@@ -1,7 +1,7 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
-import { count, flag, listOf, type Of, record, text, textLike, textTo } from '../../lib/schema';
+import { count, flag, listOf, type Of, record, textLike, textTo } from '../../lib/schema';
 import { PersonKey } from '../ids';
-import { MAX_SEALED_TOKEN_UNITS } from '../limits';
+import { MAX_LACK_UNITS, MAX_SEALED_TOKEN_UNITS } from '../limits';
 import type { Person, Role } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
@@ -47,7 +47,7 @@ export const IdentityProvider = singleRow(
     acceptedIssuer: ISSUER,
     sameAs: ISSUER,
     /** What the last refused sign-in lacked, and when it was. */
-    lack: text,
+    lack: textTo(MAX_LACK_UNITS),
     lackedAt: count,
     ...PROVIDER_HEALTH,
   }),

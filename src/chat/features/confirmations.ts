@@ -12,7 +12,7 @@ import { addDevice } from '../access/sign-in';
 import type { Application, Request } from '../application';
 import { feature, listed, query } from '../feature';
 import { PersonKey } from '../ids';
-import { MAX_KEYS } from '../limits';
+import { MAX_CREDENTIAL_IDS } from '../limits';
 import { comparableName } from '../people/display-names';
 import { type Person, Role } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
@@ -86,7 +86,7 @@ function unconfirmed(state: ChatState): ReadonlyMap<PersonKey, readonly Credenti
 
 const confirm = adminCommand(
   'confirm-accounts',
-  { ids: listOf(count, MAX_KEYS), on: withDefault(flag, true) },
+  { ids: listOf(count, MAX_CREDENTIAL_IDS), on: withDefault(flag, true) },
   (request, { ids, on }): AdminResult => {
     const { application, state, credential } = request;
     const requests = openRequests(state).filter(({ id }) => ids.includes(id));
@@ -120,7 +120,7 @@ function reinstate({ state, credential }: Request, holder: PersonKey, rows: read
 const waiting = query('waiting-accounts', {
   summary: 'the accounts that were `requested` with a join link, or `suspended` after a theft; for admins',
   row: { id: count, name: text, role: Role, status: oneOf(['requested', 'suspended']), device: text },
-  maxRows: MAX_KEYS,
+  maxRows: MAX_CREDENTIAL_IDS,
   answer: ({ state, person }) => {
     if (!state.isAdmin(person)) return 'only admins may see account details';
     const rowOf = (key: PersonKey, status: 'requested' | 'suspended', device: Pick<Credential, 'id' | 'name'>) => {
@@ -130,7 +130,7 @@ const waiting = query('waiting-accounts', {
     return [
       ...openRequests(state).map((request) => rowOf(request.person, 'requested', request)),
       ...Array.from(unconfirmed(state), ([holder, [first]]) => rowOf(holder, 'suspended', first as Credential)),
-    ].slice(0, MAX_KEYS);
+    ].slice(0, MAX_CREDENTIAL_IDS);
   },
   format: (rows) =>
     listed(

@@ -6,7 +6,7 @@ import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/re
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
 import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { Name, type PersonKey } from '../ids';
-import { MAX_INVITATIONS, MAX_KEYS } from '../limits';
+import { MAX_CREDENTIAL_IDS, MAX_INVITATIONS } from '../limits';
 import { announceStopped, ownedBy } from '../people/bot-owners';
 import { isBot, type Person } from '../people/people';
 import { explain, type Refusal, refuse } from '../refusals';
@@ -41,7 +41,7 @@ function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultN
 // ---- Removing -----------------------------------------------------------------------------------------------------
 
 /** `device`: `*` for all other devices. `since`, in milliseconds since the epoch, and `keep` spare some of what was made with it. */
-const SELECTION = { device: nameOrId, since: optional(count), keep: optional(listOf(count, MAX_KEYS)) };
+const SELECTION = { device: nameOrId, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
 
 function findOne(rows: readonly Credential[], wanted: string | number): Credential | undefined {
   const byKey = rows.filter(({ key }) => `${wanted}`.length >= MIN_KEY && key.startsWith(`${wanted}`));

@@ -103,7 +103,7 @@ const openLinks = query('invitations', {
       ? [...state.people.keys()].flatMap((key) => state.codeOf(key) ?? [])
       : state.linksOf(person);
     return all
-      .filter((link) => link.kind === 'invitation' && link.creator !== link.owner && state.isUsable(link))
+      .filter((link) => link.kind === 'invitation' && link.creator !== link.owner && state.expiryOf(link) > state.time)
       .sort((a, b) => b.id - a.id)
       .map((link) => ({
         name: state.nickOf(link.owner),

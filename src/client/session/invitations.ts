@@ -25,7 +25,8 @@ export type Invitation = WithoutCode<
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
-const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){6}[2-9A-HJ-NP-Z]{4}$/;
+/** Those of 0.3.0 have six groups. */
+const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5,6}[2-9A-HJ-NP-Z]{4}$/;
 /** The commands that are not listed make links. */
 const SECRETS: { readonly [Type in Invitation['type']]?: keyof typeof SECRET_CHARS } = {
   invite: 'deviceCode',

@@ -107,7 +107,7 @@ test('the examples of docs/reference/protocol.md open a session and post', async
   expect(page).toContain(`the session \`${session}\``);
   const texts = [balancer.publicKey, file.cluster, session].map((text) => Buffer.of(text.length, ...Buffer.from(text)));
   const signature = sign(null, Buffer.concat([Buffer.from('synod open 1\0'), nonce, ...texts]), secret);
-  const firstTime = ['laptop', '', 'ada', true, false, 0, '', 0, '', false, [], [], []];
+  const firstTime = ['laptop', '', 'ada', true, false, 0, '', 0, '', false, [], [], [], []];
   await send([numberOf('open', 'From a client:'), key, salt, signature, ...firstTime]);
   expect((await nextOf('welcome'))[1]).toBe(session);
 
