@@ -47,6 +47,9 @@ const withoutUnused = {
 const SCHEMA_CALL =
   /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault|rebuilt|converted|countTo|countFrom)\(/g;
 
+/** Of the log's entries, a client encodes only the first kind: its groups of commands. */
+const ENTRIES_OF_SERVERS = /(?<=const Entry = union\(\s+Group,).*?(?=\n\);)/s;
+
 /** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
   name: 'without the rules of the chat',
@@ -56,7 +59,10 @@ const withoutRules = {
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
         contents = `${contents.slice(0, rule.pos)}${ts.isObjectLiteralExpression(rule) ? '{}' : 'undefined'}${contents.slice(rule.end)}`;
-      return { contents: contents.replace(SCHEMA_CALL, '/* @__PURE__ */ $&'), loader: 'ts' };
+      return {
+        contents: contents.replace(ENTRIES_OF_SERVERS, '').replace(SCHEMA_CALL, '/* @__PURE__ */ $&'),
+        loader: 'ts',
+      };
     }),
 };
 
@@ -78,9 +84,9 @@ const SERVER_ONLY = new Map([
   ['feature', ['tables', 'triggers']],
 ]);
 
-/** Only servers check rights, read the log, and make refusals. The web app gets their codes and words. */
+/** Only servers check rights and make refusals. The web app gets their codes and words. */
 const SERVER_CONSTANTS = [
-  ...['REFUSAL_TEXTS', 'CODES', 'Refusal', 'Entry', 'Open'],
+  ...['REFUSAL_TEXTS', 'CODES', 'Refusal'],
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
 ];
 

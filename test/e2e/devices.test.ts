@@ -117,7 +117,7 @@ test('a user who has never chatted can create webhooks and bots, and stdout has 
     return stdout;
   };
   const address = await run('webhook', 'add', '#alerts', '--url', 'https://chat.example.org');
-  expect(address).toMatch(/^https:\/\/chat\.example\.org\/hooks\/\w{24}\n$/);
+  expect(address).toMatch(/^https:\/\/chat\.example\.org\/hooks\/\w{26}\n$/);
   expect(JSON.parse(await run('webhook', 'add', 'alerts', '--json'))).toMatchObject({ nick: 'alerts-webhook-2' });
   expect(await run('bot', 'add', 'ci', '--room', 'builds')).toMatch(/^synod_\S+\n$/);
   expect(await run('bot', 'renew', 'ci')).toMatch(/^synod_\S+\n$/);

@@ -370,7 +370,7 @@ test('every error of the client library has an error code', async () => {
     import { DEFAULT_PAXOS_LIMITS, PaxosError, Replica, seededRandom } from 'synod/paxos';
     const [, key, token] = process.argv;
     const tries = [
-      undefined, { token: undefined }, { key, nick: 'a b' }, { key: '/none', nick: 'x' }, { token: token.replace(/\\w{24}\\./, 'a'.repeat(24) + '.') },
+      undefined, { token: undefined }, { key, nick: 'a b' }, { key: '/none', nick: 'x' }, { token: token.replace(/\\w{26}\\./, 'a'.repeat(26) + '.') },
       { key, nick: 'x', signal: AbortSignal.abort() },
     ];
     const codes = [];

@@ -59,7 +59,7 @@ function callerOf(token: string) {
 }
 
 test('real API results and events have the fields and types that the OpenAPI document declares', async () => {
-  const call = callerOf(String((await alice.command('/devices token')).token));
+  const call = callerOf(String((await alice.command('/devices token --full')).token));
   const room = 'ops';
   await call('join', { room });
   const { token } = await call('add-bot', { nick: 'deployer', room });

@@ -280,7 +280,7 @@ test('after two weeks offline people keep their accounts, and a stolen device is
   const desk = cluster.client('dave', String((await does(stolen, '/devices add')).link), ...device('desk'));
   await does(ann, '/people role dave admin');
   const { rows } = await does(desk, '/devices');
-  await does(desk, `/devices remove ${(rows as { name: string }[])[0]?.name}`);
+  await does(desk, `/devices unused ${(rows as { name: string }[])[0]?.name}`);
   await Promise.all([desk.end(), carol.end(), stolen.exited]);
 
   // After a clock jump, the server may wait a few seconds before it expires anything.

@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { freePorts } from '../harness/ports';
 import {
+  addDevice,
   cluster,
   enter,
   inspect,
@@ -66,6 +67,27 @@ async function enterCode(page: Page, code: string): Promise<void> {
   await press(page, 'Continue');
 }
 
+testSignIn('a stolen phone ends with the token that it made, but not with the one that is kept', async () => {
+  const laptop = await enter(await invite('stella', '--url', first));
+  const phone = await enter(await addDevice(laptop), PHONE);
+  await openSettings(phone, 'Devices');
+  for (const name of ['mine', 'backdoor']) {
+    await phone.getByLabel('Program').fill(name);
+    await press(phone, 'Create token');
+    await press(phone, 'Done');
+  }
+  await openSettings(laptop, 'Devices');
+  await laptop
+    .getByLabel(/^Lost or stolen: /)
+    .first()
+    .click();
+  await laptop.getByRole('checkbox', { name: /"mine"/, checked: true }).click();
+  await press(laptop, 'Lost or stolen');
+  await sees(phone, 'has removed this device', 'main');
+  await laptop.getByLabel('No longer used: backdoor').waitFor({ state: 'detached' });
+  await laptop.getByLabel('No longer used: mine').waitFor();
+});
+
 testSignIn(
   'a passkey signs in a cleared browser at another gateway, and one that signed out, until it is removed',
   async () => {
@@ -97,8 +119,8 @@ testSignIn(
     expect(await page.evaluate('Object.keys(localStorage).sort()')).toEqual(['gateways', 'greeting 2']);
     await press(page, 'Sign in with a passkey');
     await openSettings(page, 'Devices');
-    await press(page, /^Remove: passkey/);
-    await press(page, 'Remove');
+    await press(page, /^No longer used: passkey/);
+    await press(page, 'No longer used');
     await page.getByText(/^passkey from/).waitFor({ state: 'detached' });
 
     await page.goto(first);
