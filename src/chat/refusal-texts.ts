@@ -71,7 +71,7 @@ type Names = readonly string[];
 export const REFUSAL_TEXTS = {
   'account-requested': {
     'account-requested': (nick: string, id: number) =>
-      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and join again when they have confirmed it. If you are somebody else, choose another name`,
+      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and join again when they have confirmed it. If you are somebody else, change the name and the username`,
   },
   'account-unconfirmed': {
     'account-unconfirmed': () =>
@@ -380,8 +380,6 @@ export const REFUSAL_TEXTS = {
     'sign-in-with-revoked-key': () => 'this device was removed; sign in again',
     'single-sign-on-required': () =>
       "members get into this chat only by single sign-on; open the chat's address in a browser, and sign in there",
-    'suspending-many': (people: number) =>
-      `that would suspend ${people} people; say since when the device has been missing, or ask an admin to recover your account`,
     'unknown-provider': () =>
       'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
     'unknown-push-key': () => 'no gateway of this chat sends push notifications with this key',

@@ -50,8 +50,9 @@ describe('a token without the full scope', () => {
 
 test('a person is told of each new credential and link, but not of their first device', () => {
   const notices = prepared().history.filter(({ kind }) => kind === 'notice');
-  expect(notices.map(({ room }) => room)).toEqual(new Array(3).fill(conversationKey(keyFor(BOB), keyFor(BOB))));
+  expect(notices.map(({ room }) => room)).toEqual(new Array(4).fill(conversationKey(keyFor(BOB), keyFor(BOB))));
   expect(notices.map(({ text }) => text.split('.')[0])).toEqual([
+    'New device code, added with your device `laptop`',
     'New device `phone`, added with your device code',
     'New token `script`, added with your device `phone`',
     'New invitation for eve, added with your device `phone`',
@@ -164,6 +165,13 @@ describe('with an imported account that waits', () => {
     ]);
   });
 
+  test('a first name is enough only if no full name was imported', () => {
+    const world = imported();
+    expect(world.knock(OTHER, 'ken-lee', asKen)).toBe('in');
+    updateProfile(world.state, keyFor(id(99)), { name: 'kenny' });
+    expect(world.knock(KEN, 'ken-adams', asKen)).toBe('account-requested');
+  });
+
   test('a request ends with its join link', () => {
     const world = imported();
     world.open(KEN, 'ken', asKen);
@@ -188,4 +196,33 @@ describe('with an imported account that waits', () => {
       { role: 'member', privateRooms: [] },
     ]);
   });
+});
+
+test('a thief cannot put a decoy under the name of the stolen device', () => {
+  const world = prepared();
+  world.does(PHONE, { type: 'invite', code: code('next') }, remove('phone', { stolen: false }));
+  world.open(OTHER, '', { code: code('next'), device: 'phone' });
+  world.does(BOB, remove('phone', { stolen: true }));
+  expect([OTHER, TOKEN].map((one) => world.knock(one, ''))).toEqual(['device-removed', 'device-removed']);
+});
+
+test('the recovery of a removed member suspends their invitees', () => {
+  const world = prepared();
+  world.does(
+    ALICE,
+    { type: 'remove-person', who: 'bob', text: '' },
+    { type: 'recover', nick: 'bob', code: code('new') },
+  );
+  expect(world.knock(EVE, '')).toBe('account-unconfirmed');
+});
+
+test('a former admin can suspend only the five people who came last', () => {
+  const world = prepared();
+  const nicks = ['n2', 'n3', 'n4', 'n5', 'n6', 'n7'];
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+  world.does(PHONE, ...nicks.toReversed().map(invite));
+  for (const [at, nick] of nicks.entries()) world.open(id(20 + at), '', { code: code(nick) });
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'member' });
+  world.does(BOB, remove('phone', { stolen: true }), remove('phone', { stolen: true }));
+  expect(waiting(world).map(({ name }) => name)).toEqual(nicks.slice(1));
 });

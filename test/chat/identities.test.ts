@@ -185,11 +185,16 @@ test('an invited admin must use required single sign-on', () => {
   expect(chat.knock(OTHER, '', { code: code('link') })).toBe('not-allowed');
 });
 
-test('a member who removes their single sign-on is still checked', () => {
+test('a member who removes their single sign-on is still checked, and cannot link another identity', () => {
   const chat = new Chat();
   chat.signIn('maria', MARIA);
   chat.open(MARIA, '');
-  chat.ok(MARIA, { type: 'remove-device', device: 'single sign-on', stolen: false });
+  chat.ok(
+    MARIA,
+    { type: 'remove-device', device: 'single sign-on', stolen: false },
+    { type: 'invite', code: code('consent') },
+  );
+  expect(chat.signIn('mal', MARIA, { consent: code('consent') })).toMatch(/another account/);
   chat.suspend('maria');
   expect(chat.knock(MARIA, '')).toBe('suspended');
 });

@@ -105,8 +105,8 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
       else if (what === 'sign out')
         chat.sends(device, { type: 'remove-device', device: keyFor(device), stolen: false });
       else if (what === 'remove' || what === 'report')
-        chat.sends(device, { type: 'remove-device', device: target || '*', stolen: what === 'report' });
-      else if (what === 'resume') chat.sends(device, { type: 'resume-device', device: target });
+        chat.sends(device, { type: 'remove-device', device: String(target || '*'), stolen: what === 'report' });
+      else if (what === 'resume') chat.sends(device, { type: 'resume-device', device: String(target) });
       else if (what === 'restart') chat.restart();
       else if (what === 'outage') chat.jumpMs += 400 * DAY_MS;
       else if (what === 'month') chat.sweep(30 * DAY_MS);
@@ -120,7 +120,7 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
     const byAdmin = prefersAdmin || !working.includes(BOB);
     const isDone = byAdmin
       ? chat.sends(ALICE, { type: 'recover', nick: 'bob', code: code('link') })
-      : chat.sends(BOB, { type: 'remove-device', device: stolen, stolen: true });
+      : chat.sends(BOB, { type: 'remove-device', device: String(stolen), stolen: true });
     expect(isDone).toBe(true);
     const connected = [...chat.state.sessions.values()].map(({ device }) => device);
     expect(devices.map(keyFor).filter((key) => connected.includes(key) || personOnDevice(chat.state, key))).toEqual([]);

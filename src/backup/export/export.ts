@@ -1,6 +1,6 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
-import { byId, type Credential, type LASTING_KINDS } from '../../chat/access/credential-table';
+import type { Credential, LASTING_KINDS } from '../../chat/access/credential-table';
 import { EmailAddresses, Identities } from '../../chat/access/identity-state';
 import { Branding, pictureOf } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
@@ -133,7 +133,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(state === 'removed' && { removed: true }),
       ...signOnOf(chat, key),
       ...(muted && { muted: muted.reason ? `${muted.by}: ${muted.reason}` : muted.by }),
-      credentials: [...chat.revokedOf(key), ...chat.credentialsOf(key)].sort(byId).map(credentialOf),
+      credentials: chat.everHeldBy(key).map(credentialOf),
       ...(inviter !== '' && { inviter }),
       // Without this field, an import would derive an invitee's allowance from their inviter's present role.
       allowance: allowance ?? (inviter === '' || isBot({ role }) ? undefined : 'default'),

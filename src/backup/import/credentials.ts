@@ -1,5 +1,7 @@
 /** Imports the credentials of people. */
+
 import { Credentials, LastCredential, type NewCredential } from '../../chat/access/credential-table';
+import { isSuspended } from '../../chat/access/identity-state';
 import { renewDeviceAllowance } from '../../chat/access/sign-in';
 import { type EditablePerson, isBot, type Person } from '../../chat/people/people';
 import type { ChatState } from '../../chat/state/state';
@@ -27,6 +29,14 @@ export function addCredentials(state: ChatState, person: EditablePerson, record:
   // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
   if (isBot(person) || rows.some(({ kind }) => kind !== 'single sign-on'))
     state.setRights(person, person.role, 'active');
+}
+
+/** An export of 0.3.0 marks only the owner as suspended. */
+export function suspendBots(state: ChatState): void {
+  for (const { key, role, inviter } of state.people.values()) {
+    const [token] = role === 'bot' && isSuspended(state, inviter) ? state.credentialsOf(key) : [];
+    if (token) state.table(Credentials).merge({ id: token.id, isSuspended: true });
+  }
 }
 
 /** Converts the fields of 0.3.0, where a suffix marks a key that is really a hash. A token that was used looks like a device there. */

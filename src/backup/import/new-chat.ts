@@ -45,7 +45,7 @@ import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
-import { addCredentials, reserveCredentialIds } from './credentials';
+import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
 
 /** The round of all imported messages. */
@@ -106,6 +106,7 @@ export class NewChat {
       else this.nickOf(entry.id);
     }
     for (const [{ record }, key] of this.people) this.setAllowance(this.state.editPerson(key), record ?? {});
+    suspendBots(state);
     // An export leaves out the built-in admin, but has the bots and webhooks that it owns.
     if (people.some(({ record }) => record?.inviter === HOST_ADMIN)) addHostAdmin(state);
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);

@@ -15,9 +15,9 @@ export const MAX_ORIGIN_UNITS = 270;
 /** Enough for an RSA key of 4,096 bits. */
 export const MAX_PUBLIC_KEY_UNITS = 740;
 
-/** These kinds end only on request, and keep their row afterwards. The first three open sessions; all others add a device. */
+/** These kinds keep their row when they have ended. The first three open sessions; all others add a device. */
 export const LASTING_KINDS = ['device', 'token', 'password', 'passkey', 'recovery code', 'single sign-on'] as const;
-/** Links expire, and their rows are deleted. So a device that a link adds gets the parent of that link. */
+/** Links expire, and their rows do not stay. So a device that a link adds gets the parent of that link. */
 const LINK_KINDS = ['device code', 'invitation', 'join link'] as const;
 export const CredentialKind = oneOf([...LASTING_KINDS, ...LINK_KINDS]);
 /** `chat` excludes the commands in scopes.ts. */
@@ -91,6 +91,11 @@ export function isLink(row: Pick<Credential, 'kind'>): boolean {
 /** An account has at most one of these at a time. */
 export function isOneTimeCode({ kind }: Pick<Credential, 'kind'>): boolean {
   return kind === 'device code' || kind === 'invitation';
+}
+
+/** Whether the account began with this link to the provider, so that no thief can have made it. */
+export function isOriginalSignOn({ kind, creator, owner }: Credential): boolean {
+  return kind === 'single sign-on' && creator !== owner;
 }
 
 /** The fields of a new credential that say where it came from. */

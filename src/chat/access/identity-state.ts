@@ -64,7 +64,7 @@ export const Identities = table('identities', {
   deleteOn: { personForgotten: ['key'] },
 });
 
-/** The addresses that admins and imports gave to people. `id` is the address in lower case. */
+/** The addresses of people, from an admin, an import or their first sign-in. `id` is the address in lower case. */
 export const EmailAddresses = table('emailAddresses', {
   row: record({ person: PersonKey, id: EmailAddress }),
   key: ({ person }) => person,

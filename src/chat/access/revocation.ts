@@ -1,8 +1,11 @@
 /** Ends credentials, and finds what a thief could have made with one (ADR 67). */
+
 import type { Application } from '../application';
 import type { PersonKey } from '../ids';
+import { MAX_INVITATIONS } from '../limits';
 import { isBot, type Person } from '../people/people';
 import { cancelLink } from '../people/temporary-accounts';
+import { needsNoAllowance } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { byId, type Credential, Credentials, isLink, isOneTimeCode } from './credential-table';
@@ -28,17 +31,31 @@ export function holderOf(state: ChatState, row: Credential): PersonKey {
 
 /**
  * The roots and all that was made with them, oldest first. Revoked rows are included, or a thief could hide behind one.
- * @param isSpared leaves out a descendant together with its own descendants
+ * @param isKept leaves out a descendant together with its own descendants
  */
 export function withDescendants(
   state: ChatState,
+  victim: Person,
   roots: readonly Credential[],
-  isSpared: (row: Credential) => boolean,
+  isKept = (_: Credential) => false,
 ): readonly Credential[] {
-  const found = new Set(roots);
+  const [found, mayLock] = [new Set(roots), lockableBy(state, victim)];
   for (const { id } of found)
-    for (const child of state.table(Credentials).find('parent', id)) if (!isSpared(child)) found.add(child);
+    for (const child of state.table(Credentials).find('parent', id))
+      if (!isKept(child) && mayLock(child)) found.add(child);
   return [...found].sort(byId);
+}
+
+/** A former admin must not lock out the team or its admins. Whoever robs a member can be only among their latest invitees. */
+function lockableBy(state: ChatState, victim: Person): (row: Credential) => boolean {
+  if (needsNoAllowance(state, victim)) return () => true;
+  const firsts = [...state.inviteesOf(victim.key)].flatMap((key) => state.everHeldBy(key).slice(0, 1));
+  const latest = firsts.sort(byId).slice(-MAX_INVITATIONS);
+  return (row) => {
+    const holder = holderOf(state, row);
+    if (row.creator !== victim.key || holder === victim.key) return !state.isAdmin(holder);
+    return !state.isAdmin(holder) && latest.some(({ owner }) => owner === holder);
+  };
 }
 
 /** Locks those of `rows` that other people hold, because a thief of the victim's credential may be any of them. */

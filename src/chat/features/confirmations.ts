@@ -48,6 +48,17 @@ function openRequests(state: ChatState) {
   });
 }
 
+/** The unclaimed imported account that these names probably mean. */
+function importedAs(state: ChatState, nick: string, fullName: string): Person | undefined {
+  const [profiles, words] = [state.table(Profiles), nick.split(/[-._]/)];
+  const byNick = [nick, ...['', '-', '.', '_'].map((gap) => words.join(gap))].map((one) => state.personNamed(one));
+  const byName = [fullName, nick].flatMap((name) => [...profiles.keys('name', comparableName(name))].sort());
+  // If only a nickname was imported, `bob-okafor` may be `bob`.
+  const byFirstName = [state.personNamed(words[0] ?? '')].filter((one) => !profiles.of(one?.key).name.includes(' '));
+  const candidates = [...byNick, ...byName.map((key) => state.people.get(key)), ...byFirstName];
+  return candidates.find((one) => one?.state === 'invited' && one.until === 0);
+}
+
 /** If an imported account waits under the newcomer's name, asks the admins for it. @returns why the session is not opened then */
 export function requestAccount(
   application: Application,
@@ -56,11 +67,7 @@ export function requestAccount(
 ): Refusal | undefined {
   const { state, monotonicTime } = application;
   const { key, nick, fullName = '' } = open;
-  const namesakes = [fullName, nick].flatMap((name) =>
-    [...state.table(Profiles).keys('name', comparableName(name))].sort(),
-  );
-  const candidates = [state.personNamed(nick), ...namesakes.map((one) => state.people.get(one))];
-  const person = candidates.find((one) => one?.state === 'invited' && one.until === 0);
+  const person = importedAs(state, nick, fullName);
   if (!person) return undefined;
   const [requests, pending] = [state.table(AccountRequests), new Set(openRequests(state))];
   application.work.chargeScan(key, requests.size);

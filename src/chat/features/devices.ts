@@ -1,15 +1,15 @@
 /** How people list, add and remove their credentials. A new one registers with a code when it opens its first session (open-session.ts). */
-import { count, flag, listOf, nameOrId, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
-import { type Credential, CredentialKind, Credentials, madeWith, SCOPES } from '../access/credential-table';
+import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
+import { type Credential, CredentialKind, Credentials, SCOPES } from '../access/credential-table';
 import { refuseCode } from '../access/preconditions';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
 import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { Name, type PersonKey } from '../ids';
-import { MAX_CREDENTIAL_IDS, MAX_INVITATIONS } from '../limits';
+import { MAX_CREDENTIAL_IDS } from '../limits';
 import { announceStopped, ownedBy } from '../people/bot-owners';
 import { isBot, type Person } from '../people/people';
-import { explain, type Refusal, refuse } from '../refusals';
+import { explain, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { isLastWayIn } from './passkeys';
 
@@ -19,13 +19,16 @@ const MIN_KEY = 4;
 export const CODE_MS = 10 * 60 * 1000;
 
 /** Allows one more device to join for `CODE_MS`. `code`: the hash of the one-time code that the device must present; '' cancels it. */
-const invite = command('invite', { code: text }, ({ state, person, credential }, { code: hash }): Result => {
-  if (hash === '') return void state.endCode(person);
-  const refusal = refuseDevice(state, person, 0) ?? refuseCode(state, hash);
-  if (refusal) return refusal;
-  const expiry = state.expiryIn(CODE_MS);
-  state.addCredential({ kind: 'device code', owner: person.key, hash, expiry, ...madeWith(credential) });
-});
+const invite = command(
+  'invite',
+  { code: text },
+  ({ application, state, person, credential }, { code: hash }): Result => {
+    if (hash === '') return void state.endCode(person);
+    const refusal = refuseDevice(state, person, 0) ?? refuseCode(state, hash);
+    if (refusal) return refusal;
+    issue(application, credential, { kind: 'device code', owner: person.key, hash, expiry: state.expiryIn(CODE_MS) });
+  },
+);
 
 /** Declares a command that adds an IRC password or HTTP token to the sender's account. `code` is the hash of the secret. */
 function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultName: string) {
@@ -41,12 +44,12 @@ function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultN
 // ---- Removing -----------------------------------------------------------------------------------------------------
 
 /** `device`: `*` for all other devices. `since`, in milliseconds since the epoch, and `keep` spare some of what was made with it. */
-const SELECTION = { device: nameOrId, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
+const SELECTION = { device: text, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
 
-function findOne(rows: readonly Credential[], wanted: string | number): Credential | undefined {
-  const byKey = rows.filter(({ key }) => `${wanted}`.length >= MIN_KEY && key.startsWith(`${wanted}`));
+function findOne(rows: readonly Credential[], wanted: string): Credential | undefined {
+  const byKey = rows.filter(({ key }) => wanted.length >= MIN_KEY && key.startsWith(wanted));
   return (
-    rows.find(({ id }) => String(id) === String(wanted)) ??
+    rows.find(({ id, key }) => String(id) === wanted || (key !== '' && key === wanted)) ??
     rows.findLast(({ name }) => name === wanted) ??
     (byKey.length === 1 ? byKey[0] : undefined)
   );
@@ -55,14 +58,14 @@ function findOne(rows: readonly Credential[], wanted: string | number): Credenti
 /** The selected credentials, and in `tree` also what was made with them. Revoked ones count, because a thief may have signed out. */
 function select({ state, person, device }: QueryContext, selection: ValuesOf<typeof SELECTION>) {
   const { device: wanted, since = 0, keep = [] } = selection;
-  const all = [...state.revokedOf(person), ...state.credentialsOf(person)];
+  const all = state.everHeldBy(person);
   const kept = new Set([...keep, state.credentialWithKey(device)?.id]);
-  const one = findOne(state.credentialsOf(person), wanted) ?? findOne(all, wanted);
+  const one = findOne(all, wanted);
   const roots = wanted === '*' ? all.filter(({ kind, id }) => kind === 'device' && !kept.has(id)) : one ? [one] : [];
-  // Otherwise a member could suspend an admin whom they once invited.
-  const outranks = ({ owner }: Credential) => state.isAdmin(owner) && !state.isAdmin(person);
-  const tree = withDescendants(state, roots, (row) => kept.has(row.id) || row.since < since || outranks(row));
-  return { roots, tree, affected: tree.filter(({ isRevoked }) => !isRevoked), scanned: all.length + tree.length };
+  const owner = state.people.get(person);
+  const tree = owner ? withDescendants(state, owner, roots, (row) => kept.has(row.id) || row.since < since) : [];
+  const scanned = all.length + tree.length + state.inviteesOf(person).size;
+  return { roots, tree, affected: tree.filter(({ isRevoked }) => !isRevoked), scanned };
 }
 
 const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }, (request, given): Result => {
@@ -72,10 +75,8 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   const ended = given.stolen ? affected : roots.filter(({ isRevoked }) => !isRevoked);
   if ((given.stolen ? roots : ended).length === 0) return given.device === '*' ? undefined : refuse('no-such-device');
   if (ended.includes(credential) && isLastWayIn(state, person, credential)) return refuse('only-device');
-  if (given.stolen === undefined && affected.length > ended.length)
-    return refuse('removal-needs-reason', `${given.device}`);
-  const refusal = given.stolen && refuseTheft(state, credential, ended);
-  if (refusal) return refusal;
+  if (given.stolen === undefined && affected.length > ended.length) return refuse('removal-needs-reason', given.device);
+  if (given.stolen && ended.includes(credential)) return refuse('reporting-own-device');
   const own = ended.filter((row) => holderOf(state, row) === person.key);
   const bots = own.map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
   const why = ({ role, nick }: Person) => `${person.nick} has lost a device. /${role} renew ${nick} restores it`;
@@ -87,15 +88,6 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
 }).publish(
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
-
-function refuseTheft(state: ChatState, sender: Credential, ended: readonly Credential[]): Refusal | undefined {
-  if (ended.includes(sender)) return refuse('reporting-own-device');
-  const others = new Set(ended.map((row) => holderOf(state, row)).filter((key) => key !== sender.owner));
-  // A former admin may have invited the whole team.
-  return others.size > MAX_INVITATIONS && !state.isAdmin(sender.owner)
-    ? refuse('suspending-many', others.size)
-    : undefined;
-}
 
 /** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
 const madeWithDevice = query('made-with', {
@@ -122,7 +114,7 @@ const madeWithDevice = query('made-with', {
     }),
 });
 
-const resume = command('resume-device', { device: nameOrId }, ({ state, person }, { device }): Result => {
+const resume = command('resume-device', { device: text }, ({ state, person }, { device }): Result => {
   const found = findOne(listedOf(state, person.key), device);
   return found ? state.table(Credentials).merge({ id: found.id, isSuspended: false }) : refuse('no-such-device');
 }).publish('let a credential of yours work again after single sign-on had suspended you');
@@ -147,17 +139,8 @@ type DeviceRow = ValuesOf<typeof DEVICE_ROW>;
 export function deviceRows(state: ChatState, person: PersonKey, rows = listedOf(state, person)): readonly DeviceRow[] {
   const online = new Set(state.sessionsOf(person).flatMap((session) => (session.online ? [session.device] : [])));
   return rows.map(({ id, kind, scope, name, key, since, lastUse, isSuspended, isUnconfirmed }) => {
-    return {
-      id,
-      kind,
-      scope,
-      name,
-      key,
-      since,
-      lastUse,
-      online: online.has(key),
-      suspended: isSuspended || isUnconfirmed,
-    };
+    const suspended = isSuspended || isUnconfirmed;
+    return { id, kind, scope, name, key, since, lastUse, online: online.has(key), suspended };
   });
 }
 

@@ -3,7 +3,7 @@
 import { firstOf } from '../../lib/first-of';
 import { count, flag, nameOrId, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access/access';
-import { Credentials } from '../access/credential-table';
+import { Credentials, isOriginalSignOn } from '../access/credential-table';
 import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../access/identity-policy';
 import {
   EMAIL_ADDRESS,
@@ -23,7 +23,7 @@ import {
   stopChecks,
   undecidedIssuers,
 } from '../access/identity-state';
-import { tell } from '../access/notices';
+import { tell, tellAdmins } from '../access/notices';
 import { refuseNewPerson } from '../access/preconditions';
 import { cancelLinksOf } from '../access/revocation';
 import { addDevice, hasProvider, issue, refuseNewKey } from '../access/sign-in';
@@ -101,6 +101,8 @@ const vouch = gatewayCommand(
     if (EMAIL_ADDRESS.test(email) && !addresses.has(person.key) && !addresses.first('id', email))
       addresses.put({ person: person.key, id: email });
     if (before?.id !== id) {
+      if (before?.issuer === issuerOfLinks(state))
+        tellAdmins(application, `${person.nick} now signs in with another account at the identity provider.`);
       if (profiles.of(person.key).name === '') updateProfile(state, person.key, { name: vouched.name });
       application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
     } else if (before.standing.isSuspended) {
@@ -153,7 +155,13 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
   }
   if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');
   if (owner) {
-    if (hasProvider(state, owner)) return refuse('browser-has-other-identity', owner.nick);
+    // An identity that a device has linked may be a thief's, and can be replaced once it is revoked. The original one cannot.
+    const isOriginal = state.revokedOf(owner.key).some(isOriginalSignOn);
+    if (
+      hasProvider(state, owner) ||
+      (isOriginal && state.table(Identities).get(owner.key)?.issuer === issuerOfLinks(state))
+    )
+      return refuse('browser-has-other-identity', owner.nick);
     const code = state.codeOf(owner.key);
     const hasAgreed = code?.kind === 'device code' && code.hash === consent && state.isUsable(code);
     return hasAgreed ? owner : refuse('browser-not-linked', owner.nick);

@@ -17,6 +17,7 @@ import {
   withDefault,
 } from '../../lib/schema';
 import type { Credential } from '../access/credential-table';
+import { isOriginalSignOn } from '../access/credential-table';
 import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
 import { refuseCode } from '../access/preconditions';
 import { cancelLinksOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
@@ -101,14 +102,8 @@ const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;
   // An admin may have invited the whole team, and so chooses whom to suspend, by reporting the device afterwards.
-  if (found.role !== 'admin' && found.state === 'active') {
-    const all = [...state.revokedOf(found.key), ...state.credentialsOf(found.key)];
-    suspendInvitees(
-      application,
-      found,
-      withDescendants(state, all, ({ owner }) => state.isAdmin(owner)),
-    );
-  }
+  if (found.role !== 'admin')
+    suspendInvitees(application, found, withDescendants(state, found, state.everHeldBy(found.key)));
   const by = person.key === HOST_ADMIN ? undefined : request.credential;
   return recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
@@ -294,11 +289,8 @@ function recoverPerson(
 /** Ends the person's sessions, and revokes their devices, the links that they created, and the tokens of their bots. */
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
-  for (const row of state.credentialsOf(person.key)) {
-    // If the account began with single sign-on, no thief can have linked that identity.
-    const isOriginal = row.kind === 'single sign-on' && row.creator !== person.key && !row.isUnconfirmed;
-    if (!isOriginal) revoke(application, row, refusal);
-  }
+  for (const row of state.credentialsOf(person.key))
+    if (!isOriginalSignOn(row) || row.isUnconfirmed) revoke(application, row, refusal);
   state.endCode(person);
   cancelLinksOf(application, person.key);
   for (const { key } of workingBotsOf(state, person.key))

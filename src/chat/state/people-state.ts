@@ -212,6 +212,11 @@ export abstract class PeopleState extends LogState {
     return this.credentials.find('revoked', owner).sort(byId);
   }
 
+  /** `credentialsOf` and `revokedOf` together, oldest first. */
+  everHeldBy(owner: PersonKey): readonly Credential[] {
+    return [...this.credentials.find('revoked', owner), ...this.credentialsOf(owner)].sort(byId);
+  }
+
   /** The invitation or device code that adds a device to an account. It may have expired. */
   codeOf(owner: PersonKey): Credential | undefined {
     return this.credentials.first('code', owner);
@@ -241,7 +246,11 @@ export abstract class PeopleState extends LogState {
   /** The first of `laptop`, `laptop 2`, `laptop 3`, … that no credential of the account has. */
   freeDeviceName(owner: PersonKey, wanted: string): string {
     const plain = clipped(wanted.replace(/[\s\p{Cc}]+/gu, ' ').trim(), MAX_DEVICE_UNITS - 4) || 'device';
-    const taken = new Set(this.credentialsOf(owner).map(({ name }) => name));
+    // A revoked parent keeps its name, or a thief could sign out and have a decoy reported instead.
+    const parents = this.credentials
+      .find('revoked', owner)
+      .filter(({ id }) => this.credentials.count('parent', id) > 0);
+    const taken = new Set([...this.credentialsOf(owner), ...parents].map(({ name }) => name));
     let name = plain;
     // Digits or `*` alone would select other credentials for removal.
     for (let number = 2; taken.has(name) || /^(\d+|\*)$/.test(name); number += 1) name = `${plain} ${number}`;

@@ -16,7 +16,7 @@ export function Devices() {
   const devices = useRows('devices', {});
   const [methods] = useRows('sign-in-methods', {}).rows ?? [];
   const { rows: removed = [] } = useRows('devices', { removed: true });
-  const remove = (device: number | '*') => requests.post({ type: 'remove-device', device, stolen: false });
+  const remove = (device: string) => requests.post({ type: 'remove-device', device, stolen: false });
   useEffect(() => () => void chat.checkSignInMethods(), []);
   return (
     <>
@@ -64,14 +64,14 @@ export function Devices() {
                     label="Resume"
                     of={device.name}
                     confirmText="Do this only if you are sure that it is yours."
-                    action={() => requests.post({ type: 'resume-device', device: device.id })}
+                    action={() => requests.post({ type: 'resume-device', device: String(device.id) })}
                   />
                 )}
                 <Button
                   label="No longer used"
                   of={device.name}
                   confirmText="It will stop working immediately. Whatever was made with it keeps working."
-                  action={() => remove(device.id)}
+                  action={() => remove(String(device.id))}
                 />
                 <ReportStolen {...device} />
               </>
@@ -133,7 +133,7 @@ export function SignOut() {
       forgetUser();
       chat.ending = { type: 'error', code: 'signed-out', message: 'You have signed out.' };
     };
-    const outcome = await chat.requests.post({ type: 'remove-device', device: device?.id ?? 0, stolen: false });
+    const outcome = await chat.requests.post({ type: 'remove-device', device: String(device?.id), stolen: false });
     if (outcome.type !== 'error' || outcome.code !== 'last-device') return outcome;
     chat.onRevoked = undefined;
     const advice = methods ? 'create a passkey or a recovery code' : 'link your account or add a device';

@@ -9,14 +9,14 @@ import { Placeholder, Summary } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 interface Selection {
-  readonly device: number;
+  readonly device: string;
   readonly since: number;
   readonly keep: readonly number[];
 }
 
 export function ReportStolen({ id, name }: RowOf<'devices'>) {
   const { requests } = useDialogContext().chat;
-  const [selection, select] = useState<Selection>({ device: id, since: 0, keep: [] });
+  const [selection, select] = useState<Selection>({ device: String(id), since: 0, keep: [] });
   return (
     <Button
       label="Lost or stolen"
@@ -32,7 +32,7 @@ export function ReportStolen({ id, name }: RowOf<'devices'>) {
 function MadeWith({ selection, select }: { selection: Selection; select(selection: Selection): void }) {
   const { model } = useDialogContext().chat;
   const { device, keep } = selection;
-  const all = useRows('made-with', { device }).rows?.filter(({ id }) => id !== device);
+  const all = useRows('made-with', { device }).rows?.filter(({ id }) => String(id) !== device);
   const { rows: ending, refusal } = useRows('made-with', selection);
   if (all?.length === 0) return <p>Nothing that was made with it is left.</p>;
   return (

@@ -17,17 +17,15 @@ function suggestUsername(name: string): string {
 export function JoinTeam({ code }: { code: string }) {
   const [name, setName] = useState('');
   const [chosenNick, setNick] = useState<string>();
-  const [refusal, setRefusal] = useState('');
+  const [refusal, setRefusal] = useState({ code: '', message: '' });
   const [isBusy, setBusy] = useState(false);
   const nick = (chosenNick ?? suggestUsername(name)).trim();
   const onSubmit = async (event: Event) => {
     event.preventDefault();
     if (isBusy) return;
     setBusy(true);
-    const { message } = await signIn({ code: code.slice(0, MAX_CHARS), nick, fullName: name }).catch(
-      (error: Error) => error,
-    );
-    setRefusal(sentence(message));
+    const refused = await signIn({ code: code.slice(0, MAX_CHARS), nick, fullName: name }).catch((error) => error);
+    setRefusal(refused);
     setBusy(false);
   };
   const field = { required: true, maxLength: MAX_CHARS, dir: 'auto' } as const;
@@ -51,8 +49,8 @@ export function JoinTeam({ code }: { code: string }) {
             onInput={({ currentTarget }) => setNick(currentTarget.value)}
           />
         </label>
-        <p class="refusal" role="alert">
-          {!isBusy && refusal}
+        <p class={refusal.code === 'account-requested' ? undefined : 'refusal'} role="alert">
+          {!isBusy && refusal.message && sentence(refusal.message)}
         </p>
         <button type="submit" class="primary" aria-disabled={isBusy}>
           {isBusy ? 'Joining…' : 'Join'}
