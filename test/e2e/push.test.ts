@@ -70,11 +70,13 @@ testWith(
     await page.goto(link.trim());
     await page.getByRole('button', { name: 'Join', exact: true }).click();
     await ann.until((event) => event.type === 'room-event' && event.nick === 'bob' && event.event === 'join', 'Bob');
-    await enter('/set notify desktop');
-    await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
-    await enter('/devices password');
+    // The password comes first, or the notice about it would be pushed too.
+    await enter('/devices password --full');
     const password = /(?:[2-9A-Z]{4}-){6}[2-9A-Z]{4}/;
     const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
+    await page.keyboard.press('Escape');
+    await enter('/set notify desktop');
+    await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
     const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
     await worker.evaluate(LISTEN);
     const has = (what: string, wanted: readonly string[]) =>
@@ -151,7 +153,7 @@ testWith(
     // A browser that was signed out gets no further push that could close its notifications.
     await worker.evaluate(`registration.showNotification('', { body: 'unread', data: { room: 'dev', index: 1 } })`);
     await has(ON_SCREEN, ['unread']);
-    await enter('/devices remove Chrome on Linux');
+    await enter('/devices unused Chrome on Linux');
     await has(ON_SCREEN, []);
   },
 );

@@ -121,7 +121,7 @@ testSignIn(
     await openSettings(page, 'Devices');
     await press(page, /^No longer used: passkey/);
     await press(page, 'No longer used');
-    await page.getByText(/^passkey from/).waitFor({ state: 'detached' });
+    await page.getByLabel(/^No longer used: passkey/).waitFor({ state: 'detached' });
 
     await page.goto(first);
     await press(page, 'Sign in with a passkey');

@@ -168,7 +168,9 @@ testPage(
 testPage('an invitation link works once unless revoked, and a removed device is signed out', async () => {
   const refused = async (link: string, why: RegExp) => sees(await join(await visit(link)), why, 'main');
   await sees(await visit(`http://127.0.0.1:${ports.web}`), /You need an invitation/, 'main');
-  expect((await synod(['invite', 'bob', '--config', cluster.config])).stderr).toMatch(/^synod: whoever uses.*\n$/);
+  expect((await synod(['invite', 'bob', '--config', cluster.config])).stderr).toMatch(
+    /^synod: the link makes a member.*\nsynod: whoever uses.*\n$/,
+  );
   const [single, unused] = [await invite('bob'), await invite('tom')];
   // A mail scanner opens the link, but clicks nothing.
   const filter = await visit(single);
@@ -804,7 +806,7 @@ testPage(
     await lost.reload();
     await sees(lost, /was removed from the account of bob/, 'main');
     const page = await enter(`http://127.0.0.1:${ports.web}/${new URL(String(link)).hash}`);
-    expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@ann/);
+    expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@bob.*\n@ann/);
 
     const json = cluster.client('bob', await addDevice(page), '--identity', path.join(cluster.folder, 'bob.pem'));
     await openSettings(page, 'Devices');
@@ -893,6 +895,8 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   const { maya, ada } = await busyDay(cluster);
   const { hash } = new URL(String((await maya.command('/devices add')).link));
   const page = await enter(`http://127.0.0.1:${ports.web}/${hash}`);
+  await sees(page, /2 unread/, 'nav');
+  maya.write(JSON.stringify({ type: 'read', room: '@maya', index: 2 }));
   const card = (text: RegExp) => press(page.locator('.inbox'), text);
   const badges = async (expected: string) => {
     const now = async () =>

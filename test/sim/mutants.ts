@@ -397,8 +397,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('recovering-leaves-sessions-open', {
     path: 'src/chat/features/people.ts',
-    from: 'application.end(state.edit(id), refusal);',
-    to: 'void [id, refusal];',
+    from: 'revoke(application, row, refusal);',
+    to: 'state.revoke(row);',
   }),
   mutant('anybody-reads-a-private-room', {
     path: 'src/chat/access/visibility.ts',

@@ -16,8 +16,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
-import type { Credential } from '../access/credential-table';
-import { isOriginalSignOn } from '../access/credential-table';
+import { type Credential, isOriginalSignOn } from '../access/credential-table';
 import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
 import { refuseCode } from '../access/preconditions';
 import { cancelLinksOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';

@@ -1,6 +1,6 @@
 /** The button for a lost or stolen credential. It first lists what was made with that, and lets the user keep some of it. */
 
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import { toDate } from '../../lib/format';
 import { Button, Field } from './controls';
@@ -17,6 +17,9 @@ interface Selection {
 export function ReportStolen({ id, name }: RowOf<'devices'>) {
   const { requests } = useDialogContext().chat;
   const [selection, select] = useState<Selection>({ device: String(id), since: 0, keep: [] });
+  // The button takes its action before the prompt in which the selection changes.
+  const latest = useRef(selection);
+  latest.current = selection;
   return (
     <Button
       label="Lost or stolen"
@@ -24,7 +27,7 @@ export function ReportStolen({ id, name }: RowOf<'devices'>) {
       look="danger"
       confirmText="It will stop working, and so will all that was made with it. Clear whatever you made yourself, to keep it. Bots and webhooks can be renewed."
       details={<MadeWith {...{ selection, select }} />}
-      action={() => requests.post({ type: 'remove-device', stolen: true, ...selection })}
+      action={() => requests.post({ type: 'remove-device', stolen: true, ...latest.current })}
     />
   );
 }
