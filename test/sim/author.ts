@@ -24,7 +24,8 @@ const ROOM = 'study';
 const [AUTHOR, READER] = [9200, 9201];
 const ACT_MS = 200;
 /** Each version of a message has the message's mark. */
-const MARKS = /erasable-\d+!/g;
+/** A file repeats its mark, and only the first in a chunk counts. The last may be cut, and look like another with the next byte on disk. */
+const MARKS = /(?<!erasable-\d+!\xff\d+ )erasable-\d+!/g;
 const EDITS = /erasable-\d+! at [\d.]+;/g;
 const FORGED = 'forged';
 /** How many messages are searched for at the end, and how many files are read. */
