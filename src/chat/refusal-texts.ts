@@ -71,7 +71,7 @@ type Names = readonly string[];
 export const REFUSAL_TEXTS = {
   'account-requested': {
     'account-requested': (nick: string, id: number) =>
-      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and join again when they have confirmed it. If you are somebody else, change the name and the username`,
+      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and use this link again when they have confirmed it. If you are somebody else, change the name and the username`,
   },
   'account-unconfirmed': {
     'account-unconfirmed': () =>

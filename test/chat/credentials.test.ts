@@ -206,6 +206,16 @@ test('a thief cannot put a decoy under the name of the stolen device', () => {
   expect([OTHER, TOKEN].map((one) => world.knock(one, ''))).toEqual(['device-removed', 'device-removed']);
 });
 
+test.each([
+  ['laptop keep 1', 'laptop-keep 1'],
+  ['laptop\u200b', 'laptop 2'],
+  ['2', '2 2'],
+])('a token cannot be named %j, which would select another credential', (name, given) => {
+  const world = prepared();
+  world.does(PHONE, { type: 'add-token', name, code: code('next') });
+  expect(world.state.credentialWithHash(code('next'))?.name).toBe(given);
+});
+
 test('the recovery of a removed member suspends their invitees', () => {
   const world = prepared();
   world.does(

@@ -153,6 +153,7 @@ test('a suspension covers devices, tokens, codes and bots, but not webhooks, and
   expect(tryAll()).toEqual(['in', 'suspended', 'suspended', 'suspended']);
   chat.signIn('maria', MARIA);
   expect(tryAll()).toEqual(['in', 'in', 'suspended', 'suspended']);
+  expect(formattedQuery(chat.state, keyFor(MARIA), 'made-with', { device: 'robot' })).toHaveLength(1);
   chat.ok(PHONE, { type: 'resume-device', device: 'robot' });
   expect(tryAll()).toEqual(['in', 'in', 'in', 'suspended']);
 });

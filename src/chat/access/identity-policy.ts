@@ -73,6 +73,8 @@ export function judge(
     const peers = everybody().filter((one) => (one.groups & standing.groups) !== 0);
     if (peers.some((one) => one.confirmedAt > since)) return { ...standing, isSuspended: true };
     if (peers.length > 1 && !isProviderSuspect) return peers.every(isRefused) ? 'suspect-provider' : standing;
+    // Signing in again cannot help the members of a renamed group, so their grace period does not end.
+    if (peers.length > 1 && graceUntil > 0) return standing;
   }
   if (isProviderSuspect || (refusedAt === 0 && hasOtherCause(standing, result, now))) {
     if (graceUntil === 0) return { ...standing, refusedAt: 0, graceUntil: now + GRACE_DAYS * DAY_MS };

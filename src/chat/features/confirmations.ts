@@ -143,7 +143,8 @@ const waiting = query('waiting-accounts', {
     listed(
       'waiting accounts',
       rows,
-      ({ id, name, role, status, device }) => `${id}: ${name} (${role}), ${status} on ${device}`,
+      ({ id, name, role, status, device }) =>
+        `${id}: ${name} (${role}), ${status} on ${device}; ask them, then /people confirm ${id}`,
     ),
 });
 

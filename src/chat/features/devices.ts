@@ -1,6 +1,8 @@
 /** How people list, add and remove their credentials. A new one registers with a code when it opens its first session (open-session.ts). */
+import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
 import { type Credential, CredentialKind, Credentials, SCOPES } from '../access/credential-table';
+import { tell } from '../access/notices';
 import { refuseCode } from '../access/preconditions';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
@@ -60,7 +62,8 @@ function select({ state, person, device }: QueryContext, selection: ValuesOf<typ
   const { device: wanted, since = 0, keep = [] } = selection;
   const all = state.everHeldBy(person);
   const kept = new Set([...keep, state.credentialWithKey(device)?.id]);
-  const one = findOne(all, wanted);
+  const tokens = listedOf(state, person).filter(({ creator }) => creator === person);
+  const one = findOne(all, wanted) ?? findOne(tokens, wanted);
   const roots = wanted === '*' ? all.filter(({ kind, id }) => kind === 'device' && !kept.has(id)) : one ? [one] : [];
   const owner = state.people.get(person);
   const tree = owner ? withDescendants(state, owner, roots, (row) => kept.has(row.id) || row.since < since) : [];
@@ -81,8 +84,11 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   const bots = own.map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
   const why = ({ role, nick }: Person) => `${person.nick} has lost a device. /${role} renew ${nick} restores it`;
   announceStopped(application, author, bots, why);
-  if (given.stolen && ended.length > 0)
-    application.audit(author, `reported a device as lost or stolen; credentials ended: ${ended.length}`);
+  if (given.stolen && ended.length > 0) {
+    const report = `reported a device as lost or stolen, which ended ${counted(ended.length, 'credential')}`;
+    application.audit(author, report);
+    tell(application, person.key, `You have ${report}.`);
+  }
   suspendInvitees(application, person, ended);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
 }).publish(
@@ -163,7 +169,7 @@ const ownDevices = query('devices', {
   scans: ({ state, person }, { removed }) => (removed ? state.table(Credentials).count('revoked', person) : 0),
   format: (rows, { removed }, dateOf) =>
     listed(removed ? 'your removed devices' : 'your devices', rows, (row) => {
-      return `${row.name}${row.current ? ' (this one)' : removed ? ` (ID ${row.id})` : ''}: ${formatDeviceUse(row, dateOf)}`;
+      return `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}, ID ${row.id}`;
     }),
 });
 

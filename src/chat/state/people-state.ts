@@ -16,6 +16,7 @@ import { ALERT_SENDER, HOST_ADMIN, type PersonKey, type SessionId } from '../ids
 import type { ChatEvent } from '../messages/events';
 import { clipped } from '../messages/text';
 import { ALERT_SENDER_NICK, fold } from '../names';
+import { cleanProfileText } from '../people/display-names';
 import type { Nicks } from '../people/nick-index';
 import {
   ANONYMOUS_MS,
@@ -245,7 +246,9 @@ export abstract class PeopleState extends LogState {
 
   /** The first of `laptop`, `laptop 2`, `laptop 3`, … that no credential of the account has. */
   freeDeviceName(owner: PersonKey, wanted: string): string {
-    const plain = clipped(wanted.replace(/[\s\p{Cc}]+/gu, ' ').trim(), MAX_DEVICE_UNITS - 4) || 'device';
+    // `/devices stolen` would take these words for its options, and so select another credential.
+    const visible = cleanProfileText(wanted).replace(/ (?=keep|since)/g, '-');
+    const plain = clipped(visible, MAX_DEVICE_UNITS - 4) || 'device';
     // A revoked parent keeps its name, or a thief could sign out and have a decoy reported instead.
     const parents = this.credentials
       .find('revoked', owner)

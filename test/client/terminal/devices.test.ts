@@ -127,7 +127,7 @@ test('/devices lists devices, adds and removes them', () => {
   });
   expect(rows(story).slice(-2)).toEqual([
     '09:10 -- your devices',
-    '           laptop: last used 2026-11-24, added 2026-11-23',
+    '           laptop: last used 2026-11-24, added 2026-11-23, ID 1',
   ]);
   const waiting = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'status',

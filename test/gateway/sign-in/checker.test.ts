@@ -177,6 +177,7 @@ test.each([2, 4, 5])('a renamed group with %i of 5 people locks nobody out, and 
   const team = new Team(5, undefined, (member) => (member < size ? 1 : 2));
   team.left = team.members.slice(0, size);
   await team.run(120);
+  await team.run(5 * DAY, DAY);
   expect([team.lockedOut, team.asked, warningsOf(team).length]).toEqual([[], team.left, 1]);
   team.left = [0];
   await team.run(35);

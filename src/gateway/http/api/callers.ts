@@ -39,15 +39,11 @@ const MAX_CALLERS = 5000;
 const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
+/** The same for the refusals that a person can lift. */
+const SUSPENDED_MS = 5000;
+const SUSPENDED_CODES = ['suspended', 'account-unconfirmed'];
 /** The error codes that mean the token itself is invalid. */
-const INVALID_TOKEN_CODES = [
-  'bad-code',
-  'device-removed',
-  'removed',
-  'suspended',
-  'account-unconfirmed',
-  'other-person',
-];
+const INVALID_TOKEN_CODES = ['bad-code', 'device-removed', 'removed', ...SUSPENDED_CODES, 'other-person'];
 /** The size of each API token's cache of posted messages (`Caller.indexes`): enough for all its concurrent requests. */
 const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
@@ -70,7 +66,7 @@ export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | 
 export class Callers {
   private readonly budgets: Budgets;
   private readonly bySecret = new Map<string, Caller>();
-  private readonly refusedAtMs = new Map<string, number>();
+  private readonly refusedUntilMs = new Map<string, number>();
   private readonly throttle = new LoginThrottle();
 
   constructor(private readonly connection: ClusterConnection) {
@@ -113,9 +109,9 @@ export class Callers {
   }
 
   private open(secret: string, address: string): Caller {
-    const { connection, throttle, bySecret, refusedAtMs } = this;
+    const { connection, throttle, bySecret, refusedUntilMs } = this;
     const nowMs = () => connection.machine.clock.monotonicMs();
-    if (nowMs() - (refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) throw new HttpError(BAD_TOKEN);
+    if (nowMs() < (refusedUntilMs.get(secret) ?? 0)) throw new HttpError(BAD_TOKEN);
     if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway has reached its limit of API tokens in use');
     if (!throttle.mayTry(secret, address, nowMs()))
       throw tooMany('too many unknown tokens were tried from your IP address');
@@ -126,7 +122,7 @@ export class Callers {
     void caller.session.ended.then(({ code }) => {
       if (!INVALID_TOKEN_CODES.includes(code)) return;
       throttle.onOutcome(secret, address, false);
-      setBounded(refusedAtMs, secret, nowMs());
+      setBounded(refusedUntilMs, secret, nowMs() + (SUSPENDED_CODES.includes(code) ? SUSPENDED_MS : REFUSED_MS));
     });
     return caller;
   }
