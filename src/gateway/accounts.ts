@@ -25,7 +25,7 @@ const hashQueues: Promise<unknown>[] = Array.from(
 
 /** Derives the secret key for a name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
-  // A generated password has 140 random bits, and needs no slow hash. Without the name, it keeps working after a nick change.
+  // A generated password has 140 random bits, and needs no slow hash. Its key omits the name, so it survives a nick change.
   const isMade = isMadePassword(password);
   if (isMade && password.length > OLD_PASSWORD_CHARS)
     return keyOfSeed(createHmac('sha256', secret).update(`password ${password}`).digest());

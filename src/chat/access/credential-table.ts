@@ -20,7 +20,7 @@ export const LASTING_KINDS = ['device', 'token', 'password', 'passkey', 'recover
 /** Links expire, and their rows do not stay. So a device that a link adds gets the parent of that link. */
 const LINK_KINDS = ['device code', 'invitation', 'join link'] as const;
 export const CredentialKind = oneOf([...LASTING_KINDS, ...LINK_KINDS]);
-/** `chat` excludes the commands in scopes.ts. */
+/** A `full` credential may do all that its owner may. A `chat` one may not manage credentials or accounts (scopes.ts). */
 export const SCOPES = ['chat', 'full'] as const;
 
 /** `origin`: that of the web app where the passkey was created. `publicKey`: SPKI, in base64url. */
@@ -46,7 +46,7 @@ const Credential = record({
   /** When it was made, and when it last connected or disconnected (0 if never), in milliseconds since the epoch. */
   since: count,
   lastUse: count,
-  /** Either clock refuses it. The monotonic one stands still during an outage, and only it deletes, because the other may be wrong. */
+  /** When it expires, on both clocks, as the monotonic one stops during an outage. The wall clock may be wrong, so it deletes no row. */
   expiry: optional(record({ time: count, monotonicTime: count })),
   usesLeft: optional(count),
   isRevoked: flag,

@@ -46,7 +46,7 @@ export const IdentityProvider = singleRow(
     rules: SignInRules,
     acceptedIssuer: ISSUER,
     sameAs: ISSUER,
-    /** What the last refused sign-in lacked, and when it was. */
+    /** For `synod doctor`: what the last refused sign-in was missing, such as a claim, and when it happened. */
     lack: textTo(MAX_LACK_UNITS),
     lackedAt: count,
     ...PROVIDER_HEALTH,
@@ -54,7 +54,7 @@ export const IdentityProvider = singleRow(
   { rules: NO_SIGN_IN, acceptedIssuer: '', sameAs: '', lack: '', lackedAt: 0, workedAt: 0, suspectedAt: 0 },
 );
 
-/** A row outlives its credential, so that revoking that ends no checks, and a removed person cannot sign in as somebody new. */
+/** A row stays when its credential is revoked, so that the checks go on, and a removed person cannot sign in as somebody new. */
 export const Identities = table('identities', {
   row: LinkedIdentity,
   key: ({ person }) => person,

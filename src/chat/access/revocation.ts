@@ -46,15 +46,19 @@ export function withDescendants(
   return [...found].sort(byId);
 }
 
-/** A former admin must not lock out the team or its admins. Whoever robs a member can be only among their latest invitees. */
+/**
+ * Which credentials a report by `victim` may lock. A member cannot lock admins, nor more than their latest invitees, or a former
+ * admin could lock out the whole team. A thief cannot have invited more people than that.
+ */
 function lockableBy(state: ChatState, victim: Person): (row: Credential) => boolean {
   if (needsNoAllowance(state, victim)) return () => true;
   const firsts = [...state.inviteesOf(victim.key)].flatMap((key) => state.everHeldBy(key).slice(0, 1));
   const latest = firsts.sort(byId).slice(-MAX_INVITATIONS);
   return (row) => {
     const holder = holderOf(state, row);
-    if (row.creator !== victim.key || holder === victim.key) return !state.isAdmin(holder);
-    return !state.isAdmin(holder) && latest.some(({ owner }) => owner === holder);
+    if (state.isAdmin(holder)) return false;
+    const isOfInvitee = row.creator === victim.key && holder !== victim.key;
+    return !isOfInvitee || latest.some(({ owner }) => owner === holder);
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * The accounts that wait for an admin: those that came by a stolen device's links (access/revocation.ts), and imported ones that
- * somebody with a join link has asked for. A name proves nothing, so the admin compares the request's number with that person.
+ * somebody with a join link has asked for. A name proves nothing, so the admin asks that person for the request's number.
  */
 import { pushTo } from '../../lib/multimap';
 import { count, flag, listOf, oneOf, record, text, textTo, withDefault } from '../../lib/schema';

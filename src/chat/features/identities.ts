@@ -87,7 +87,7 @@ const vouch = gatewayCommand(
       : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
     const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
     const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
-    const [before, known] = [identities.get(person.key), holderOfId(state, Identities, id)];
+    const before = identities.get(person.key);
     identities.put({
       ...{ person: person.key, id, issuer: issuerOfLinks(state), token, batch: '' },
       standing: confirmedAt(now, token === '' ? 0 : groups),
@@ -113,13 +113,13 @@ const vouch = gatewayCommand(
         'Your other devices, tokens and bots are still suspended. Resume those that you know in /devices.',
       );
     }
-    signInDevice(application, person, vouched, known !== undefined);
+    signInDevice(application, person, vouched, before?.id === id);
     followAdminGroup(application, person, vouched.inAdminGroup);
   },
 );
 type Vouched = Omit<Of<typeof vouch>, 'type'>;
 
-/** Adds the device, or ends its own suspension. @param isSameIdentity whether the account was linked to this identity before */
+/** Adds the device that has signed in, or lifts the suspension of only that device. @param isSameIdentity whether the account was linked to this identity before */
 function signInDevice(
   application: Application,
   person: EditablePerson,

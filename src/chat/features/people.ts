@@ -100,7 +100,7 @@ const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request
   if (found.key === person.key) return refuse('recovering-self');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;
-  // An admin may have invited the whole team, and so chooses whom to suspend, by reporting the device afterwards.
+  // The invitees of an admin are not suspended here, because they may be the whole team. That admin can report the device later.
   if (found.role !== 'admin')
     suspendInvitees(application, found, withDescendants(state, found, state.everHeldBy(found.key)));
   const by = person.key === HOST_ADMIN ? undefined : request.credential;

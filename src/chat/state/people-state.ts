@@ -246,7 +246,7 @@ export abstract class PeopleState extends LogState {
 
   /** The first of `laptop`, `laptop 2`, `laptop 3`, … that no credential of the account has. */
   freeDeviceName(owner: PersonKey, wanted: string): string {
-    // `/devices stolen` would take these words for its options, and so select another credential.
+    // `/devices stolen laptop keep 1` ends `laptop`, so no credential may be named `laptop keep 1`.
     const visible = cleanProfileText(wanted).replace(/ (?=keep|since)/g, '-');
     const plain = clipped(visible, MAX_DEVICE_UNITS - 4) || 'device';
     // A revoked parent keeps its name, or a thief could sign out and have a decoy reported instead.

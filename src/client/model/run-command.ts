@@ -291,7 +291,7 @@ function confirmFirst(
   return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. One that ends more than it names only lists that at first, and runs when entered again. */
+/** Executes an action. If it would also end bots or other credentials, it first lists them, and runs when entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
