@@ -1,10 +1,12 @@
 /** The package in somebody else's project: its command, its examples, and what a program can rely on, against a real cluster. */
+
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { type Chat, type ChatEvent, connect } from '../../src/client/library';
+import { type Chat, type ChatEvent, connect, type Message } from '../../src/client/library';
 import { allProcesses } from '../../src/lib/processes';
 import { killBot } from '../kills/kill-bot';
 import { addBot, until } from './bots';
@@ -218,6 +220,37 @@ test("a consumer's reply to a direct message reaches the sender, even if their n
     event.send({ type: 'react', room: event.room, index, emoji: '👍' });
   }
   expect(await carol.history('@helper')).toMatchObject([{ reactions: [{}] }, { text: 'one' }, { text: 'two' }]);
+});
+
+test("a consumer's handler finds each event in the history, although it queries another server", async () => {
+  const alice = await person('alice');
+  const missing: number[] = [];
+  const handle = async (chat: Chat, name: string) => {
+    for await (const { type, index, text } of chat.consume(name) as AsyncIterable<Message>) {
+      if (text === 'enough') return;
+      const [last] = await chat.history('ops', { limit: 1 });
+      if (type === 'message' && (last?.index ?? 0) < index) missing.push(index);
+    }
+  };
+  // Several consumers, so that one of them queries a server that lags.
+  const handlers: Promise<void>[] = [];
+  for (const name of ['a', 'b', 'c', 'd']) {
+    const chat = await bot();
+    await chat.send({ type: 'add-consumer', name });
+    handlers.push(handle(chat, name));
+  }
+  const { servers, leader } = await cluster.untilServing();
+  const followers = servers.filter(({ id }) => id !== leader).map(({ pid }) => Number(pid));
+  for (const pid of Array(10).fill(followers).flat()) {
+    process.kill(pid, 'SIGSTOP');
+    const posted = alice.post('ops', 'next');
+    await sleep(60);
+    process.kill(pid, 'SIGCONT');
+    await Promise.all([posted, sleep(40)]);
+  }
+  await alice.post('ops', 'enough');
+  await Promise.all(handlers);
+  expect(missing).toEqual([]);
 });
 
 test('a consumer commits nothing when its loop breaks, and continues after refused replies', async () => {

@@ -30,6 +30,8 @@ export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
   post(command: Command): Promise<AckEvent | ErrorEvent>;
   /** Starts filling the queue with the events after a position. @returns a function that stops reading */
   read(after: number, queue: EventQueue): () => void;
+  /** Resolves when the server that gets the program's queries and commands has applied the log up to a position. */
+  untilApplied(position: number): Promise<void>;
 }
 
 export class Consumer {
@@ -86,6 +88,9 @@ export class Consumer {
     const event = this.queue.shift();
     if (!event || event.position <= this.position) return;
     this.uncommitted.push(event);
+    // Events may come from another server. A handler that looks up the event's message must not get an older answer.
+    await this.source.untilApplied(event.position);
+    if (this.isStopped) return;
     const buffer = new AnswerBuffer(event, this.source.textBytes);
     try {
       yield { ...event, ...buffer.methods };

@@ -1,7 +1,7 @@
 /** Implements the library's `Chat` on top of a `ChatSession`. */
 
 import { hostname } from 'node:os';
-import type { Command } from '../../chat/commands';
+import { type Command, PLACEHOLDER } from '../../chat/commands';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
 import { type Attachment, safeName } from '../../chat/messages/attachments';
 import { type ArgsParameter, problemIn, type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
@@ -48,6 +48,8 @@ export interface OpenOptions
 const CLOSE_MS = 10_000;
 /** How long `close` waits for the servers if no post is pending. */
 const IDLE_CLOSE_MS = 1000;
+/** How long a consumer waits for its event to reach the main session too, before it sends a command instead. */
+const DELIVERY_MS = 50;
 
 const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };
 
@@ -77,6 +79,7 @@ class OpenChat implements Chat {
   private pendingRequests = 0;
   /** How many loops iterate over the chat. */
   private loops = 0;
+  private nextEvent = deferred();
   private readonly cancelTimeout: Cancel;
 
   constructor(
@@ -118,6 +121,7 @@ class OpenChat implements Chat {
       send: (command) => this.send(command),
       query: (what, ...args) => this.query(what, ...args),
       read: (after, queue) => this.read(after, queue),
+      untilApplied: (position) => this.untilApplied(position),
     };
     const consumer = new Consumer(name, source, options);
     this.consumers.add(consumer);
@@ -268,6 +272,13 @@ class OpenChat implements Chat {
     return () => void closeSession(reader);
   }
 
+  private async untilApplied(position: number): Promise<void> {
+    const isBehind = () => this.state === 'open' && this.session.state.position < position;
+    if (isBehind()) await settledWithin(DELIVERY_MS, this.nextEvent.promise);
+    // A server reports a command's outcome only after it has applied all earlier rounds.
+    if (isBehind()) await this.outcomeOf(PLACEHOLDER);
+  }
+
   private outcomeOf(command: Command): ReturnType<ChatSession['post']> {
     return this.withoutBackpressure(() => this.session.post(command));
   }
@@ -305,6 +316,8 @@ class OpenChat implements Chat {
   }
 
   private enqueue(event: ChatEvent): void {
+    this.nextEvent.resolve();
+    this.nextEvent = deferred();
     this.unread.add(event);
     // The queue can overflow despite backpressure, which is off while a request is pending or no loop reads the chat.
     if (this.unread.fill <= 1) return;

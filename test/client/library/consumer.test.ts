@@ -16,6 +16,7 @@ class Log {
   advances = 0;
   /** The error with which the next `advance` fails. */
   trouble = '';
+  applied: Promise<unknown> = Promise.resolve();
   readonly answers: string[] = [];
   private readonly events: ChatEvent[] = [];
   private readonly queues: EventQueue[] = [];
@@ -35,6 +36,7 @@ class Log {
       machine: thisMachine,
       textBytes: 100,
       send: async () => {},
+      untilApplied: () => this.applied,
       query: async () => [{ position: this.position }],
       post: async (command: Command) => this.advance(command),
       read: (after: number, queue: EventQueue) => {
@@ -134,4 +136,15 @@ test('reply() throws once the consumer has moved on to the next event', async ()
   const kept = await new Promise<Answers>((resolve) => log.copy(resolve));
   await pass(1);
   expect(() => kept.reply('late')).toThrow('has moved on to the next event');
+});
+
+test('a consumer holds an event back until the server that answers its queries has applied it', async () => {
+  const log = new Log();
+  log.applied = sleep(1000);
+  log.say('a');
+  const { handled } = log.copy();
+  await pass(999);
+  expect(handled).toEqual([]);
+  await pass(2);
+  expect(handled).toEqual(['a']);
 });
