@@ -170,13 +170,14 @@ export class Application implements Applied {
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms = new Map(person.rooms).set(room.key, this.state.position + 1);
     // Send a presence update: the room's members may not have the newcomer's away text yet, and take them for online.
-    if (person.away !== '' || (by && !this.state.isOnline(person.key))) this.onChanged(person);
+    if (person.away !== '' || (!author && !this.state.isOnline(person.key))) this.onChanged(person);
     const happening = {
       kind: 'join',
       anonymous: person.role === 'anonymous' || undefined,
       bot: isBot(person) || undefined,
       asGuest: person.role === 'guest' || undefined,
       by,
+      byPerson: by ? this.state.personNamed(by)?.number : undefined,
     } as const;
     if (author) this.addEvent(room, author, happening);
     else this.addAbout(room, person, happening);

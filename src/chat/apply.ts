@@ -22,6 +22,7 @@ import {
 } from './commands';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
 import { applyAnnounce, recordBackup } from './features/alerts';
+import { withEndedStatus } from './features/away';
 import { removeEndedGuests } from './features/guests';
 import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
@@ -346,6 +347,8 @@ function applySweep(application: Application): void {
   }
   removeEndedGuests(application);
   forgetOverdue(application);
+  for (const { key } of withEndedStatus(state, monotonicTime))
+    application.onChanged(Object.assign(state.editPerson(key), { away: '', awayUntil: undefined }));
   for (const table of state.tables) table.deleteAll(table.expired(monotonicTime));
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, monotonicTime)) {

@@ -8,6 +8,7 @@ import { Application } from './application';
 import { applyBatch } from './apply';
 import type { Batch } from './commands';
 import { FEATURES } from './features';
+import { withEndedStatus } from './features/away';
 import { Epochs } from './log/epochs';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './messages/event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './messages/events';
@@ -138,7 +139,7 @@ export class ChatMachine extends ChatState {
       for (const row of table.expired(monotonicTime))
         if ((expiresAt?.(row) ?? 0) + (sweepDelayMs?.(row, this) ?? 0) < monotonicTime) return true;
     }
-    return endedGuests(this, monotonicTime).length > 0;
+    return endedGuests(this, monotonicTime).length + withEndedStatus(this, monotonicTime).length > 0;
   }
 
   /** A digest of the whole state, for comparing servers. Equal on all that applied the same rounds. */

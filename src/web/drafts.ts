@@ -8,7 +8,7 @@ import { REPLY_PREFIX, setDraft } from '../client/model/drafts';
 import { noEffects } from '../client/model/effects';
 import { messageAt } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
-import { channelConfirmation, enter, replyFieldsOf, tooLong } from '../client/model/run-command';
+import { enter, promptFirst, replyFieldsOf, tooLong } from '../client/model/run-command';
 import { setInRoom } from '../client/model/thread';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { withEmoji } from '../client/text/emoji';
@@ -38,8 +38,6 @@ export class Drafts {
   private edit: Edit | undefined;
   /** The last submitted edit and its command ID, kept so that the edit returns to the input if it is refused. */
   private sent: { readonly id: string; readonly edit: Edit } | undefined;
-  /** The edit or caption for which the user was last asked whether to notify the whole room. */
-  private warnedOf = '';
 
   constructor(private readonly chat: Chat) {}
 
@@ -126,7 +124,7 @@ export class Drafts {
     const { chat } = this;
     const [draft, key, { current }] = [this.read(pane), this.keyOf(pane), chat.modelOf(pane)];
     const text = withEmoji(draft.text.trim());
-    if (!this.maySend(say(current.name, text, 'message'), text)) return;
+    if (!this.maySend(say(current.name, text, 'message'), draft.text)) return;
     const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
     chat.attachments.send(key, { room: current.name, text, ...reply }, () => {
       if (this.keyOf(pane) === key && this.read(pane).text === '') this.write(pane, draft);
@@ -146,10 +144,10 @@ export class Drafts {
   private maySend(action: Action, text: string): boolean {
     const { model, toasts } = this.chat;
     const problem = tooLong(action, model.maxTextBytes);
-    const obstacle = problem || (text === this.warnedOf ? '' : channelConfirmation(model, action));
-    this.warnedOf = obstacle && text;
-    if (obstacle) toasts.add(sentence(obstacle), problem !== '');
-    return obstacle === '';
+    const prompted = problem ? undefined : promptFirst(model, action, text);
+    if (problem) toasts.add(sentence(problem), true);
+    else this.chat.act((now) => prompted ?? { ...now, confirmation: undefined, unnotified: undefined });
+    return !problem && !prompted;
   }
 }
 

@@ -2,9 +2,11 @@
  * Notifications (ADR 46): keeps this browser's push subscription in sync with the preferences, reports when the user is active,
  * and closes notifications for messages read here. worker/push.ts displays them.
  */
+
 import { fold } from '../chat/names';
 import { errorNotice, findRoom, roomsOf } from '../client/model/rooms';
 import type { MessageEvent, RoomEvent } from '../client/session/events';
+import { withMentionNames } from '../client/text/names';
 import { isSafariEndpoint, type Note, noteOf } from '../client/text/notifications';
 import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
@@ -111,7 +113,9 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
 export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (pushState === 'on' && isSafariEndpoint(endpoint)) return;
-  (await navigator.serviceWorker.ready).active?.postMessage(noteOf(message, chat.model.nick));
+  (await navigator.serviceWorker.ready).active?.postMessage(
+    noteOf(withMentionNames(chat.model.profiles, message), chat.model.nick),
+  );
 }
 
 /** Closes a deleted message's notification. After a bulk deletion, which names no single message, closes all notifications. */

@@ -139,13 +139,17 @@ describe('with an imported account that waits', () => {
   const asKen = { code: code('team') };
   function imported(): World {
     const world = prepared();
-    updateProfile(world.state, world.state.addPerson(newPerson(keyFor(id(99)), 'ken')).key, { name: 'Kén Adams' });
+    updateProfile(world.state, world.state.addPerson(newPerson(keyFor(id(99)), 'ken')).key, {
+      name: 'kaz',
+      realName: 'Kén Adams',
+    });
     world.does(ALICE, joinLink);
     return world;
   }
 
   test.each([
     ['Ken', ''],
+    ['kaz', ''],
     ['ken-adams', ''],
     ['kenny', 'ken adams'],
   ])('joining as %s (%s) asks for it, and an admin confirms', (nick, fullName) => {

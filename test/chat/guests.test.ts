@@ -163,7 +163,7 @@ describe('a guest', () => {
     expect(verdicts(world.does(BOB, add('gus', 'board'), promote))).toEqual(['missing-role', 'not-allowed']);
     expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual(['ok', 'ok']);
     expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual([
-      'join board gus: asGuest: carol',
+      'join board gus: asGuest: carol: 5',
     ]);
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
     expect(verdicts(world.does(GUS, { type: 'topic', room: 'project', text: 'mine' }))).toEqual(['missing-role']);
@@ -242,7 +242,7 @@ describe('adding a person to a room', () => {
       { type: 'set-room-option', room: 'project', option: 'invite-only', on: true },
       add('carol'),
     );
-    expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob', 'carol']);
+    expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob: 2', 'carol']);
   });
 
   test('only invites them if they have just left, ignore the sender, or the sender is no member', () => {

@@ -84,5 +84,9 @@ test('the `absent` query tells a writer which mentioned people are away or not i
       { what: 'absent', args, rows: runQuery(world.state, keyFor(ALICE), 'absent', args) ?? [] },
       String,
     ),
-  ).toEqual(['bob is away: lunch', 'carol is not in #lobby, and is not notified; /invite carol adds them']);
+  ).toEqual([
+    '@nobody notified nobody, because nobody has that name',
+    'bob is away: lunch',
+    'carol is not in #lobby, and is not notified; /invite carol adds them',
+  ]);
 });

@@ -4,13 +4,18 @@ import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { Profiles, profileRow } from '../../src/chat/features/profiles';
 import { eventsOf } from '../../src/chat/messages/events';
+import { ANYTHING, parseQuery } from '../../src/chat/messages/search-query';
+import { resolveMentions } from '../../src/chat/notifications/named-mentions';
 import { refuseNick } from '../../src/chat/people/nicks';
 import type { Person } from '../../src/chat/people/people';
 import { freeUsername } from '../../src/chat/people/usernames';
+import { formatQueryResult } from '../../src/chat/queries';
 import type { ChatState } from '../../src/chat/state/state';
 import { eventOf } from '../../src/client/session/log-events';
+import { keyFor } from '../people';
 import { ServerHarness, say } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
+import { runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
 const set = (fields: object): Command => ({ type: 'set-profile', who: '', ...fields });
@@ -132,4 +137,73 @@ test('an invitee who is in no room is not announced to those who watch profiles'
   server.pass(1000);
   const sent = JSON.stringify(server.toldTo(2, 'presence'));
   expect(['Ann Lee', 'Maria Lopez'].filter((name) => sent.includes(name))).toEqual(['Ann Lee']);
+});
+
+describe('when bob is shown as bobby, and his full name is Bob Okafor', () => {
+  /** Whom a text of Alice mentions, and what she is told. */
+  function mention(ownName: string, text: string) {
+    const world = World.withTwo();
+    world.does(BOB, set({ name: 'bobby', realName: 'Bob Okafor' }));
+    world.does(ALICE, set({ name: ownName }));
+    const [state, args] = [restored(world.state), { room: 'lobby', nicks: text.split('@').slice(1) }];
+    const { mentions } = resolveMentions(state, keyFor(ALICE), text);
+    const rows = runQuery(state, keyFor(ALICE), 'absent', args) ?? [];
+    return {
+      state,
+      found: mentions
+        .map(({ person, from, to }) => `${text.slice(from, to)}=${state.personNumbered(person)?.nick}`)
+        .join(),
+      told: formatQueryResult({ what: 'absent', args, rows }, String).join(),
+    };
+  }
+
+  test.each([
+    ['Maria Lopez', "@bobby, see **@maria lopez**'s plan", '@bobby=bob,@maria lopez=alice'],
+    ['', '@Bob Okafor and @bob okafor.', '@Bob Okafor=bob,@bob okafor=bob'],
+    ['Bob Smith', '@Bob Smith hi', '@Bob Smith=alice'],
+    ["Søren O'Neil Jr.", '@Soren O’Neil Jr. hi', '@Soren O’Neil Jr.=alice'],
+    ['山田 太郎', '明日は@山田太郎さん', '@山田太郎=alice'],
+    ['🌟 Al', '@🌟 Al!', '@🌟 Al=alice'],
+    ['bobby', '@alice (bobby) hi', '@alice (bobby)=alice'],
+    ['Joan', '@Jo an idea', ''],
+    ['김민수', '@김민수님', '@김민수=alice'],
+    ['bob', '@bob hi', '@bob=bob'],
+    ['', 'x@bobby `@bobby` @bobby/tool @bobby@host @5pm', ''],
+  ])('and alice as %j, %j mentions %j', (name, text, found) => {
+    expect(mention(name, text).found).toBe(found);
+  });
+
+  test.each([
+    ['Maria Lopez', '@Maria Lopezz', '', /^@Maria notified nobody/],
+    ['Bobby', '@bobby hi', '', /fits several.*write @bob.*write @alice/],
+    ['bob please', '@bob please sign', '@bob=bob', /fits several.*write @alice$/],
+  ])('and alice as %j, the sender of %j is told who was missed', (name, text, found, told) => {
+    expect(mention(name, text)).toMatchObject({ found, told: expect.stringMatching(told) });
+  });
+
+  test('a search finds him by his full name', () => {
+    const { state } = mention('', '');
+    expect(runQuery(state, keyFor(ALICE), 'find-profiles', { text: 'okafor' })).toMatchObject([{ name: 'bobby' }]);
+    expect(parseQuery('from:"Bob Okafor" plan', ANYTHING)).toMatchObject({ from: 'Bob Okafor', text: ' plan' });
+  });
+});
+
+test('a status stays while its person is offline, until its end', () => {
+  const world = World.withTwo();
+  const status = () => runQuery(restored(world.state), keyFor(ALICE), 'profile', { nick: 'bob' })?.[0]?.status;
+  expect(verdicts(world.does(BOB, { type: 'away', text: 'Off', until: 2 ** 52 }))).toEqual(['not-allowed']);
+  world.does(BOB, { type: 'away', text: 'Off', minutes: 2 }, { type: 'close' });
+  world.sweep(60_000);
+  expect(status()).toBe('Off');
+  expect([1000, 61_000].map((ms) => world.state.sweepDue(world.state.monotonicTime + ms))).toEqual([false, true]);
+  world.sweep(61_000);
+  expect(status()).toBeUndefined();
+});
+
+test('the rooms of a recovered person learn that they are not online yet', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+  const { changed } = world.does(ALICE, { type: 'recover', nick: 'bob', code: code('x') });
+  expect(new Map(changed).has(keyFor(BOB))).toBe(true);
+  expect(runQuery(world.state, keyFor(ALICE), 'names', { room: 'lobby' })?.[1]).toMatchObject({ online: false });
 });

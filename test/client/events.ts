@@ -72,7 +72,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
 export function sidebar(
   ...rows: Partial<SidebarRow & Pick<UnreadSet, 'ranges' | 'mentions' | 'replies'>>[]
 ): ClientEvent {
-  const facts = { topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
+  const facts = { topic: '', private: false, repliesOnly: false, archived: false, closed: false, latest: 0, floor: 0 };
   return {
     type: 'sidebar-rows',
     rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...given }) => {

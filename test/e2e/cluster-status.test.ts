@@ -1,4 +1,4 @@
-/** What `/status` reports with real processes, after the leader was killed. */
+/** What `/cluster` reports with real processes, after the leader was killed. */
 import { Cluster } from './cluster';
 import type { ClientEvent } from './json-client';
 
@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('/status tells which servers are there, and what one more failure would do', async () => {
+test('/cluster tells which servers are there, and what one more failure would do', async () => {
   const { leader: first } = await cluster.untilServing();
   await cluster.signal(`server ${first}`, 'SIGKILL');
   await cluster.until(({ leader }) => leader !== 0 && leader !== first, 'another leader');

@@ -30,7 +30,12 @@ export function shownOfChat(model: ChatModel) {
     sidebar: rooms.map(({ name }) => namedLabel(model.profiles, name)),
     unread: byRoom(countsOf),
     topics: byRoom(({ topic }) => topic),
-    'room options': byRoom(({ isPrivate, level, row }) => [isPrivate, level, row?.repliesOnly === true]),
+    'room options': byRoom(({ isPrivate, level, row }) => [
+      isPrivate,
+      level,
+      row?.repliesOnly === true,
+      row?.archived === true,
+    ]),
   };
 }
 

@@ -127,3 +127,12 @@ test.each<[string, Command]>([
   scene.does(ANN, command);
   expect([scene.toldTo(BOB, 'sidebar-changed').length, repliesOnly()]).toEqual([1, false]);
 });
+
+test("a member's client learns that the room was archived", () => {
+  const scene = new Scene();
+  scene.request(BOB, { type: 'sidebar', id: 1, room, from: 0, watch: true });
+  scene.does(ANN, { type: 'set-room-option', room, option: 'archived', on: true });
+  expect(scene.toldTo(BOB, 'sidebar-changed')).toHaveLength(1);
+  scene.request(BOB, { type: 'sidebar', id: 2, room, from: 0, watch: true });
+  expect(scene.toldTo(BOB, 'sidebar').map(({ rows }) => rows[0]?.archived)).toEqual([false, true]);
+});

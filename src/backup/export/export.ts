@@ -116,14 +116,28 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
 }
 
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
-  for (const { key, nick, role, state, muted, formerNicks, inviter, allowance } of chat.people.values()) {
+  for (const {
+    key,
+    nick,
+    role,
+    state,
+    muted,
+    formerNicks,
+    inviter,
+    allowance,
+    away,
+    awayUntil,
+  } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
-    const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
+    const [{ name, realName, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
     const until = chat.table(GuestEndDates).get(key)?.until ?? 0;
     yield {
       type: 'person',
       nick,
       ...(name && { name }),
+      ...(realName && { realName }),
+      ...(away && { status: away }),
+      ...(away && awayUntil && { statusUntil: iso(awayUntil) }),
       ...(title && { title }),
       ...(timeZone && isTimeZone(timeZone) && { timeZone }),
       otherNicks: [...formerNicks],

@@ -22,7 +22,7 @@ import { typeOf } from '../../chat/messages/attachments';
 import type { EventRun, Happening } from '../../chat/messages/events';
 import { isLongerThan, shorten } from '../../chat/messages/text';
 import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
-import { findMentions } from '../../chat/notifications/mentions';
+import { resolveMentions } from '../../chat/notifications/named-mentions';
 import { storedDetails } from '../../chat/notifications/notified';
 import { cleanProfileText } from '../../chat/people/display-names';
 import { GuestEndDates } from '../../chat/people/guest-end-dates';
@@ -169,7 +169,7 @@ export class NewChat {
 
   /** Records the mentions of a message or an edit. Imported messages count as read, so they enter no inbox. */
   private withMentions(run: EventRun): EventRun {
-    const found = findMentions(run.texts.at(0), (nick) => this.state.personNamed(nick)?.number);
+    const found = resolveMentions(this.state, undefined, run.texts.at(0));
     if (found.mentions.length === 0) return run;
     const notified = { mention: found.mentions.flatMap(({ person }) => person || []) };
     return { ...run, details: JSON.stringify({ ...storedDetails(run), ...found, notified }) };
@@ -288,10 +288,11 @@ export class NewChat {
     // The export format, which is stable, has both facts in one text.
     const [by = '', reason = ''] = this.fitText(record.muted ?? '', `why ${nick} is muted`).split(/: (.*)/s);
     const muted = record.muted ? { by, reason } : undefined;
-    const person = state.addPerson({ ...newPerson(key, nick), role, inviter, formerNicks, muted });
+    const status = { away: this.fitText(record.status ?? '', `the status of ${nick}`), awayUntil: record.statusUntil };
+    const person = state.addPerson({ ...newPerson(key, nick), role, inviter, formerNicks, muted, ...status });
     addCredentials(state, person, record);
-    const { name, title, timeZone } = record;
-    if (name || title) updateProfile(state, key, { name, title });
+    const { name, realName, title, timeZone } = record;
+    updateProfile(state, key, { name, realName, title });
     if (timeZone) state.table(Settings).merge({ key, timeZone });
     if (record.ownBudget && isBot(person)) state.table(OwnBudgets).put({ key });
     if (role === 'guest' && record.until) state.table(GuestEndDates).put({ key, until: record.until });

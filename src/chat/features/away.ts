@@ -11,15 +11,31 @@ import { refuseNote, withReason } from '../messages/text';
 import { fold, maskOf, matches } from '../names';
 import { type Person, PersonState } from '../people/people';
 import { explain, refuse } from '../refusals';
+import type { ChatState } from '../state/state';
+import { refuseEndDate } from './guests';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, namedLike, PROFILE_ROW, profileRow } from './profiles';
 
-const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
-  const refusal = refuseNote(text, state.limits) ?? (text === '' ? undefined : refuseMuted(state, person.key));
-  if (refusal) return refusal;
-  if (person.away !== text) application.onChanged(person);
-  person.away = text;
-}).publish('mark yourself away; an empty text marks you as back');
+const setAway = command(
+  'away',
+  { text, until: optional(count), minutes: optional(count) },
+  ({ application, state, person }, { text, until, minutes }): Result => {
+    const refusal = refuseNote(text, state.limits) ?? (text === '' ? undefined : refuseMuted(state, person.key));
+    if (refusal) return refusal;
+    const end = minutes ? application.time + 60_000 * minutes : until;
+    const badEnd = refuseEndDate(application, end ?? 0);
+    if (badEnd) return badEnd;
+    if (person.away !== text) application.onChanged(person);
+    person.away = text;
+    person.awayUntil = text && end ? end : undefined;
+  },
+).publish('set your status, optionally `until` a time or for some `minutes`; an empty text clears it');
+
+/** The people whose status has ended. @param monotonicTime now, on the log's monotonic clock */
+export function withEndedStatus(state: ChatState, monotonicTime: number): readonly Person[] {
+  const now = state.time + monotonicTime - state.monotonicTime;
+  return [...state.people.values()].filter(({ awayUntil = now }) => awayUntil < now);
+}
 
 const people = query('people', {
   summary: 'who is online, the oldest account first; `mask` is a pattern for usernames, with `*` and `?`',
@@ -74,7 +90,7 @@ const whois = query('whois', {
       `nick: ${row.name}`,
       `key: ${row.key}`,
       `admin: ${row.admin ? 'yes' : 'no'}`,
-      `state: ${row.online ? (row.away ? `away: ${row.away}` : 'here') : 'offline'}`,
+      `state: ${withReason(row.online ? (row.away ? 'away' : 'here') : 'offline', row.away)}`,
       withReason('rooms', row.rooms.join(' ')),
       ...(row.moderatorOf.length > 0 ? [`moderator of: ${row.moderatorOf.join(' ')}`] : []),
       ...(row.profile.name || row.profile.title ? [`profile: ${formatProfile(row.profile)}`] : []),
@@ -85,7 +101,7 @@ const whois = query('whois', {
 });
 
 const directory = query('directory', {
-  summary: 'the people whose username or display name contains a text, by username, an exact match first',
+  summary: 'the people whose username, display name or full name contains a text, by username, an exact match first',
   args: { text: optional(text) },
   row: { ...PERSON_ROW, state: PersonState },
   maxRows: DIRECTORY_ROWS,

@@ -52,9 +52,11 @@ function openRequests(state: ChatState) {
 function importedAs(state: ChatState, nick: string, fullName: string): Person | undefined {
   const [profiles, words] = [state.table(Profiles), nick.split(/[-._]/)];
   const byNick = [nick, ...['', '-', '.', '_'].map((gap) => words.join(gap))].map((one) => state.personNamed(one));
-  const byName = [fullName, nick].flatMap((name) => [...profiles.keys('name', comparableName(name))].sort());
+  const byName = [fullName, nick].flatMap((one) => [...profiles.keys('name', comparableName(one))].sort());
   // If only a nickname was imported, `bob-okafor` may be `bob`.
-  const byFirstName = [state.personNamed(words[0] ?? '')].filter((one) => !profiles.of(one?.key).name.includes(' '));
+  const first = state.personNamed(words[0] ?? '');
+  const { name, realName } = profiles.of(first?.key);
+  const byFirstName = (name + realName).includes(' ') ? [] : [first];
   const candidates = [...byNick, ...byName.map((key) => state.people.get(key)), ...byFirstName];
   return candidates.find((one) => one?.state === 'invited' && one.until === 0);
 }

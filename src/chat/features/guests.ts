@@ -79,7 +79,7 @@ const makeGuest = adminCommand('make-guest', { who: nameOrId, until }, (request,
   return `made ${nick} a guest${formatEndDate(until)}`;
 }).publish("turn a member into a guest of their present rooms, or change a guest's end date; for admins");
 
-function refuseEndDate({ time }: Application, until: number): Result {
+export function refuseEndDate({ time }: Application, until: number): Result {
   if (until === 0 || (until > time && until < YEAR_10000)) return undefined;
   return refuse('bad-end-date');
 }

@@ -108,7 +108,7 @@ const COMMON_FIELDS = {
   /** Whether this is a bot or a webhook. */
   bot: flag,
 };
-export const MEMBER_ROW = { ...COMMON_FIELDS, moderator: flag };
+export const MEMBER_ROW = { ...COMMON_FIELDS, moderator: flag, guest: optional(flag) };
 export type MemberRow = ValuesOf<typeof MEMBER_ROW>;
 /** The row for a person in lists that are not about one room. */
 export const PERSON_ROW = { ...COMMON_FIELDS, admin: flag };
@@ -119,7 +119,7 @@ export function personRow(state: ChatState, key: PersonKey): PersonRow {
 }
 
 export function memberRow(state: ChatState, key: PersonKey, moderator: boolean): MemberRow {
-  return Object.assign(commonFields(state, key), { moderator });
+  return Object.assign(commonFields(state, key), { moderator, guest: state.isGuest(key) || undefined });
 }
 
 /** Callers add fields with `Object.assign`, because a spread makes long member lists slow (findings/node-spread-classes.sh). */
@@ -138,7 +138,7 @@ function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_
 export function formatPerson(row: PersonRow | MemberRow): string {
   const { name, online, away, anonymous, bot } = row;
   const who = `${('admin' in row ? row.admin : row.moderator) ? '@' : ''}${name}${anonymous ? ' (anonymous)' : bot ? ' (bot)' : ''}`;
-  return online ? withReason(who, away) : `${who} (offline)`;
+  return withReason(online ? who : `${who} (offline)`, away);
 }
 
 const names = query('names', {
@@ -164,11 +164,12 @@ const names = query('names', {
   format: (rows, { room }) => listed(`in ${roomLabel(nameIn(room))}`, rows, formatPerson),
 });
 
-/** The moderators, then those who are online, then others. */
+/** The moderators and guests, then those who are online, then others. */
 function foremostMembers(state: ChatState, { members, moderators }: Room): readonly PersonKey[] {
   const chosen = new Set<PersonKey>();
   const moderatorKeys = new Set(moderators);
-  for (const key of members) if (chosen.size < MAX_LOADED_MEMBERS && moderatorKeys.has(key)) chosen.add(key);
+  for (const key of members)
+    if (chosen.size < MAX_LOADED_MEMBERS && (moderatorKeys.has(key) || state.isGuest(key))) chosen.add(key);
   for (const key of members) if (chosen.size < MAX_LOADED_MEMBERS && state.isOnline(key)) chosen.add(key);
   for (const key of members) if (chosen.size < MAX_LOADED_MEMBERS) chosen.add(key);
   return members.filter((key) => chosen.has(key));
@@ -264,6 +265,7 @@ export const membership = feature({
         ...FULL_NAME,
         asGuest: optional(flag),
         by: optional(text),
+        byPerson: optional(count),
       },
       format: ({ nick, anonymous, bot, asGuest, by }) =>
         `${nick} ${by ? `was added by ${by}` : 'has joined'}${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : asGuest ? ' as a guest' : ''}`,

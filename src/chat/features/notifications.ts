@@ -1,18 +1,20 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
 
-import { count, flag, listOf, oneOf, text } from '../../lib/schema';
+import { count, flag, listOf, oneOf, optional, text } from '../../lib/schema';
 import { noSuchRoom, readableRoom } from '../access/preconditions';
-import { visiblePerson } from '../access/visibility';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { Name } from '../ids';
 import { MAX_MENTIONS } from '../limits';
 import { withReason } from '../messages/text';
 import { isConversation, roomLabel } from '../names';
+import { resolveMentions } from '../notifications/named-mentions';
 import { Level, MAX_LEVELS, usualLevel } from '../notifications/notification-levels';
+import { displayNameOf, FULL_NAME } from '../people/display-names';
 import type { Person } from '../people/people';
 import { refuse } from '../refusals';
 import { listenersOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
+import { fullNameOf } from './profiles';
 
 const setLevel = roomCommand('level', { level: Level }, (request, { level }, room): Result => {
   const { application, state, person } = request;
@@ -47,29 +49,53 @@ const levels = query('levels', {
     ),
 });
 
+/** How many people are listed for an ambiguous name. */
+const MAX_SUGGESTED_PEOPLE = 5;
+
+/** Each of `nicks` is the text after an `@`. A row that is `unknown` or `ambiguous` has the name as it was `typed`. */
 const absent = query('absent', {
-  summary: 'which of these people are outside a room, away or offline',
+  summary: 'which of these names fit nobody or several, or somebody who is outside a room, removed, away or offline',
   args: { room: text, nicks: listOf(Name, MAX_MENTIONS) },
-  row: { name: text, person: count, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
+  row: {
+    ...{ name: text, person: count, ...FULL_NAME, typed: optional(text), room: text, private: flag },
+    why: oneOf(['outside', 'away', 'offline', 'removed', 'unknown', 'ambiguous']),
+    away: text,
+    until: optional(count),
+  },
   answer: (context, { room: name, nicks }) => {
     const { state } = context;
     const room = readableRoom(context, name);
     if (!room) return noSuchRoom(name);
-    return nicks.flatMap((nick) => {
-      const person = visiblePerson(state, context.person, nick);
-      if (person?.state !== 'active') return [];
-      const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
-      const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
-      const hidden = isConversation(room.key) || room.options.includes('invite-only');
-      const { number, away } = person;
-      return why ? [{ name: person.nick, person: number, room: name, why, away, private: hidden } as const] : [];
-    });
+    const common = { room: name, away: '', private: isConversation(room.key) || room.options.includes('invite-only') };
+    const rowOf = (one: Person) => ({ ...common, name: one.nick, person: one.number, ...fullNameOf(state, one) });
+    const missed = new Map<string, readonly Person[]>();
+    const { mentions } = resolveMentions(state, context.person, `@${nicks.join('\n@')}`, missed);
+    const named = new Set(mentions.flatMap(({ person }) => state.personNumbered(person) ?? []));
+    const rows = [];
+    for (const [typed, people] of missed) {
+      if (people.length === 0) rows.push({ ...common, name: '', person: 0, typed, why: 'unknown' } as const);
+      for (const one of people.slice(0, MAX_SUGGESTED_PEOPLE))
+        if (!named.has(one)) rows.push({ ...rowOf(one), typed, why: 'ambiguous' } as const);
+    }
+    for (const person of named) {
+      const { key, away, awayUntil: until } = person;
+      const isIn = isConversation(room.key) ? listenersOf(room).includes(key) : person.rooms.has(room.key);
+      const why = !isIn ? 'outside' : away ? 'away' : state.isOnline(key) ? undefined : 'offline';
+      if (person.state === 'removed') rows.push({ ...rowOf(person), why: 'removed' } as const);
+      else if (why && person.state === 'active') rows.push({ ...rowOf(person), why, away, until } as const);
+    }
+    return rows;
   },
-  format: (rows) =>
-    rows.map(({ name, room, why, away, private: hidden }) => {
-      if (why !== 'outside') return withReason(`${name} is ${why}`, away);
-      if (isConversation(room)) return `${name} is not in this direct message, and cannot read it`;
-      return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} adds them`;
+  format: (rows, _, dateOf) =>
+    rows.map((row) => {
+      const { name, room, why, typed, away, until, private: hidden } = row;
+      const who = displayNameOf(name, row) || name;
+      if (why === 'unknown') return `@${typed} notified nobody, because nobody has that name`;
+      if (why === 'ambiguous') return `@${typed} fits several people, so ${who} was not notified; write @${name}`;
+      if (why === 'removed') return `${who} is no longer in this chat, and was not notified`;
+      if (why !== 'outside') return withReason(`${who} is ${why}${until ? ` until ${dateOf(until, true)}` : ''}`, away);
+      if (isConversation(room)) return `${who} is not in this direct message, and cannot read it`;
+      return `${who} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} adds them`;
     }),
 });
 

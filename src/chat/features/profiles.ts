@@ -1,5 +1,5 @@
 /**
- * Profiles: a person's display name, title, photo and time zone (ADR 57). A change emits no event, so the history holds none of
+ * Profiles: a person's names, title, photo and time zone (ADR 57). A change emits no event, so the history holds none of
  * it, and erasing a person only has to drop a row.
  */
 
@@ -45,14 +45,16 @@ import { refuseTimeZone, Settings, TimeZone } from './settings';
 const StoredProfile = record({
   key: PersonKey,
   name: textTo(MAX_PROFILE_UNITS),
+  /** The full name, if it differs from `name`, which is the one that is shown. */
+  realName: textTo(MAX_PROFILE_UNITS),
   title: textTo(MAX_PROFILE_UNITS),
   photo: textTo(64),
 });
 type StoredProfile = Of<typeof StoredProfile>;
 
 interface NameForms {
-  /** For searching. */
-  readonly simple: string;
+  /** The display name and the full name, for searches and mentions. */
+  readonly simple: readonly string[];
   /** Two names look alike if they share one of these. */
   readonly skeletons: readonly string[];
   /** The skeletons of the nicks that the name looks like. */
@@ -62,9 +64,9 @@ interface NameForms {
 export const Profiles = table('profiles', {
   row: StoredProfile,
   key: ({ key }) => key,
-  indexes: { name: ({ name }) => comparableName(name) || undefined },
+  indexes: { name: ({ name, realName }) => [...new Set([name, realName].map(comparableName))].filter(Boolean) },
   customIndex: () => new NameIndex(),
-  defaults: { key: '', name: '', title: '', photo: '' },
+  defaults: { key: '', name: '', realName: '', title: '', photo: '' },
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personForgotten: ['key'], personErased: ['key'] },
 });
@@ -72,37 +74,44 @@ export const Profiles = table('profiles', {
 /** Applying a round must not use this index, as it depends on the Unicode version. */
 class NameIndex {
   readonly forms = new Map<PersonKey, NameForms>();
+  /** By each `simple` form without its spaces, which can be computed piece by piece. */
+  readonly byName = new Map<string, Set<PersonKey>>();
   readonly bySkeleton = new Map<string, Set<PersonKey>>();
 
   update(before: StoredProfile | undefined, after: StoredProfile | undefined): void {
-    if (before?.name === after?.name) return;
+    if (before?.name === after?.name && before?.realName === after?.realName) return;
     const { key } = (after ?? before) as StoredProfile;
     for (const one of this.forms.get(key)?.skeletons ?? []) removeFrom(this.bySkeleton, one, key);
+    for (const one of this.forms.get(key)?.simple ?? []) removeFrom(this.byName, one.replaceAll(' ', ''), key);
     this.forms.delete(key);
     if (!after?.name) return;
-    const forms = formsOf(after.name);
+    const forms = formsOf(after);
+    for (const one of forms.simple) addTo(this.byName, one.replaceAll(' ', ''), key);
     for (const one of forms.skeletons) addTo(this.bySkeleton, one, key);
     this.forms.set(key, forms);
   }
 }
 
-function formsOf(name: string): NameForms {
+function formsOf({ name, realName }: StoredProfile): NameForms {
   const spellings = skeletonsOfName(name);
   const joinedBy = (separator: string) => spellings.map((words) => words.join(separator));
-  return { simple: simplify(name), skeletons: joinedBy(''), asNicks: ['', '-', '_', '.'].flatMap(joinedBy) };
+  const simple = [name, realName].map(simplify).filter(Boolean);
+  return { simple, skeletons: joinedBy(''), asNicks: ['', '-', '_', '.'].flatMap(joinedBy) };
 }
 
 /** Changes the given fields. It accepts any text, such as an identity provider's: a name is cut off at its first `@`. */
 export function updateProfile(
   state: ChatState,
   key: PersonKey,
-  change: Partial<Record<'name' | 'title' | 'photo', string | undefined>>,
+  change: Partial<Record<'name' | 'realName' | 'title' | 'photo', string | undefined>>,
 ): void {
   const profiles = state.table(Profiles);
   const before = profiles.of(key);
-  const name = cleanProfileText((change.name ?? before.name).split(AT_SIGN, 1).join());
+  const clean = (given: string) => cleanProfileText(given.split(AT_SIGN, 1).join());
+  const realName = clean(change.realName ?? before.realName);
+  const name = clean(change.name ?? before.name) || realName;
   const [title, photo] = [cleanProfileText(change.title ?? before.title), change.photo ?? before.photo];
-  if (name || title || photo) profiles.put({ key, name, title, photo });
+  if (name || title || photo) profiles.put({ key, name, realName: realName === name ? '' : realName, title, photo });
   else profiles.delete(key);
 }
 
@@ -122,20 +131,26 @@ export function fullNameOf(state: ChatState, { key, role }: Person): FullName | 
   return { fullName: state.table(Profiles).of(key).name, ambiguous: !isDistinct || undefined };
 }
 
-/** The people whose name contains each word of a text, ignoring case and accents. */
+/** The people whose names contain each word of a text, ignoring case and accents. */
 export function namedLike(state: ChatState, text: string): ReadonlySet<PersonKey> {
   const words = [...new Set(simplify(text.slice(0, MAX_PROFILE_UNITS)).split(/[ -]/))];
   const found = new Set<PersonKey>();
   for (const [key, { simple }] of state.table(Profiles).customIndex.forms)
-    if (words.every((word) => simple.includes(word))) found.add(key);
+    if (words.every((word) => simple.some((name) => name.includes(word)))) found.add(key);
   return found;
 }
 
 /** '' clears a field. A member may also change the profile of an invitee whose unused link they created. */
 const setProfile = command(
   'set-profile',
-  { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(nameOrId, '') },
-  ({ application, state, person, author }, { name, title, timeZone, who }): Result => {
+  {
+    name: optional(text),
+    realName: optional(text),
+    title: optional(text),
+    timeZone: optional(TimeZone),
+    who: withDefault(nameOrId, ''),
+  },
+  ({ application, state, person, author }, { name, realName, title, timeZone, who }): Result => {
     const found = who === '' ? person : findPresent(state, who);
     const isOwn =
       'key' in found &&
@@ -146,20 +161,20 @@ const setProfile = command(
     if (denied) return denied;
     if (!('key' in found)) return found;
     if (found.role === 'anonymous') return refuse('anonymous-profile');
-    if ([name, title].some((one = '') => one.length > MAX_PROFILE_UNITS))
+    if ([name, realName, title].some((one = '') => one.length > MAX_PROFILE_UNITS))
       return refuse('profile-too-long', MAX_PROFILE_UNITS);
-    if (AT_SIGN.test(name ?? '')) return refuse('at-sign-in-name');
+    if (AT_SIGN.test([name, realName].join())) return refuse('at-sign-in-name');
     const settings = state.table(Settings);
     if (timeZone !== undefined && timeZone !== settings.of(found.key).timeZone) {
       const refusal = refuseTimeZone(timeZone, settings.of(found.key).quietHours !== undefined);
       if (refusal) return refusal;
       settings.merge({ key: found.key, timeZone });
     }
-    updateProfile(state, found.key, { name, title });
+    updateProfile(state, found.key, { name, realName, title });
     // The audit room is never erased, so it must not quote the profile.
     if (!isOwn) application.audit(author, `changed the profile of ${found.nick}`);
   },
-).publish('set your display name, title or time zone; with `who`, those of your bot or, as an admin, of anybody');
+).publish("set your display name, full name, title or time zone; with `who`, your bot's or, as an admin, anybody's");
 
 /** What clients know about a person. `name` is as the person entered it, and `displayName` as `displayNameOf` shows it. */
 export const PROFILE_ROW = {
@@ -167,22 +182,26 @@ export const PROFILE_ROW = {
   person: count,
   name: text,
   displayName: text,
+  realName: optional(text),
   title: text,
   timeZone: text,
   photo: text,
   guest: flag,
   mayInvite: flag,
 };
-export type Profile = ValuesOf<typeof PROFILE_ROW>;
+/** Lists leave these fields out, because a status may be long. */
+const WHOLE_ROW = { ...PROFILE_ROW, status: optional(text), statusUntil: optional(count), removed: optional(flag) };
+export type Profile = ValuesOf<typeof WHOLE_ROW>;
 
 export function profileRow(state: ChatState, person: Person): Profile {
   const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
-  const [{ name, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
+  const [{ name, realName, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
   return {
     nick,
     person: number,
     name,
     displayName: displayNameOf(nick, fullNameOf(state, person)),
+    realName: realName || undefined,
     title,
     timeZone,
     photo,
@@ -191,8 +210,10 @@ export function profileRow(state: ChatState, person: Person): Profile {
   };
 }
 
-export function formatProfile({ name, title, timeZone }: Profile): string {
-  return [name, title, timeZone].filter(Boolean).join(' · ') || 'no profile yet';
+export function formatProfile({ name, realName, title, timeZone, status }: Profile): string {
+  return (
+    [name, realName, title, timeZone, status && `status: ${status}`].filter(Boolean).join(' · ') || 'no profile yet'
+  );
 }
 
 export function formatProfiles(rows: readonly Profile[]): readonly string[] {
@@ -217,16 +238,20 @@ const list = query('profiles', {
 });
 
 const single = query('profile', {
-  summary: "somebody's profile, or no row if there is no such person",
+  summary: "somebody's profile and status, or no row if there is no such person",
   args: { nick: nameOrId },
-  row: PROFILE_ROW,
+  row: WHOLE_ROW,
   scope: ({ state, person }, { nick }) => {
     const found = visiblePerson(state, person, nick);
     // Nobody pays for a shared answer, so only two calls have one: by number, and by case-folded nick.
     return found && [found.number, fold(found.nick)].includes(nick) ? found.number : undefined;
   },
   answer: ({ state, person }, { nick }) =>
-    [visiblePerson(state, person, nick) ?? []].flat().map((one) => profileRow(state, one)),
+    [visiblePerson(state, person, nick) ?? []].flat().map((one) => ({
+      ...profileRow(state, one),
+      ...(one.away && { status: one.away, statusUntil: one.awayUntil }),
+      ...(one.state === 'removed' && { removed: true }),
+    })),
   format: formatProfiles,
 });
 

@@ -97,12 +97,12 @@ const setRoomOption = roomChange(
     const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
     if (refusal) return refusal;
     if (room.options.includes(option) === on) return undefined;
-    const affected = option === 'announcements' ? room.members : [];
+    const affected = option === 'announcements' || option === 'archived' ? room.members : [];
     const announceMuted = watchRoom(request, room, affected);
     state.setRoomOptions(room, options);
     if (option === 'invite-only') room.invited = [];
     request.emit(room, { kind: on ? 'option' : 'no-option', option });
-    announceMuted();
+    if (option === 'announcements') announceMuted();
     if (option === 'invite-only') removeStrayBots(application, [room.key]);
   },
 ).publish("turn an option of a room on or off; changing invite-only clears the room's open invitations");

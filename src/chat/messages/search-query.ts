@@ -28,7 +28,7 @@ export const ANYTHING: ParsedQuery = {
 };
 
 /** Matches a filter such as `from:bob`. It also matches quoted phrases, so that filters inside them are left alone. */
-const FILTER = /["“”„][^"“”„]*["“”„]?|(?<!\S)(from|in|before|after|has):(\S*)/gi;
+const FILTER = /["“”„][^"“”„]*["“”„]?|(?<!\S)(from|in|before|after|has):(@?["“„][^"“”„]*["“”]|\S*)/gi;
 
 /**
  * Parses words, "phrases" and filters. Days begin at midnight in the time zone of this process.
@@ -42,7 +42,7 @@ export function parseQuery(typed: string, given: ParsedQuery): ParsedQuery | str
   const problems: string[] = [];
   const text = typed.replace(FILTER, (all, name: string | undefined, value: string) => {
     if (name === undefined) return all;
-    const filter = filterOf(name.toLowerCase(), value);
+    const filter = filterOf(name.toLowerCase(), value.replace(/["“”„]/g, ''));
     if (typeof filter === 'string') problems.push(filter);
     else query = { ...query, ...filter };
     return '';

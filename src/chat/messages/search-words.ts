@@ -15,7 +15,7 @@ const NOT_ASCII = /[^\0-\x7f]/;
 const ACCENTS =
   /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u0640|[\ufe00-\ufe0f]|[^\p{L}\p{N}\p{M}\p{Extended_Pictographic}]/gu;
 /** Replacements for letters that Unicode normalization does not decompose. */
-const PLAINER: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' };
+export const PLAINER: Record<string, string> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' };
 /** Words are truncated to this many UTF-16 units. */
 const MAX_WORD_UNITS = 64;
 const LONG_WORD = new RegExp(` [^ ]{${MAX_WORD_UNITS + 1}}`);

@@ -22,7 +22,7 @@ const URL_TAIL =
   /\]\([a-z]+:[^\s()]*\)|(?::\/\/|\bwww\.|\bmailto:)[\p{L}\p{N}\p{M}!#-;=?-~]*|(?<=\w)\.[a-z]{2,8}\/[!#-;=?-~]*/giu;
 
 /** A letter of a script in which no space follows a name. */
-const UNSPACED =
+export const UNSPACED =
   /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
 /** Hebrew and Arabic write "and" and "to" directly before a name. */
 const AFTER_PREFIX = /(?<=[\p{sc=Hebr}\p{sc=Arab}]-?)@/u;
@@ -40,7 +40,9 @@ const IS_INSIDE = new RegExp(
 
 const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
 /** `@name` anywhere, or `name:` at the start, as on IRC. Chinese and Japanese keyboards type the wide forms. */
-const CANDIDATE = new RegExp(String.raw`[@＠](${NAME})|^(${NAME})[:：](?![:/\\\d\0])`, 'gu');
+const CANDIDATE = new RegExp(String.raw`[@＠](?:(${NAME})|(?=[\p{S}\p{P}]))|^(${NAME})[:：](?![:/\\\d\0])`, 'gu');
+/** The text after an `@` that may belong to a name. It is long enough for `nick (Display Name)`. */
+const PHRASE = /^[^@＠\n\0]{0,120}/u;
 const WHOLE_ROOM = /^(?:channel|all|everyone|room|here)$/i;
 
 /** Where no space ends a nick, each beginning of the word is looked up. These bound its length, and the lookups for one text. */
@@ -75,10 +77,14 @@ export function mayMention(bytes: Uint8Array): boolean {
   return bytes.includes(0x40) || bytes.includes(0x3a) || bytes.includes(0xef);
 }
 
-/** @param numberOf the number of the person with this nick. Where several nicks fit, the longest counts */
+/**
+ * @param numberOf the number of the person with this nick. Where several nicks fit, the longest counts
+ * @param decide chooses the mention for the `@` at `from`, given the text after it and the mention by nick, if there is one
+ */
 export function findMentions(
   text: string,
   numberOf: (nick: string) => number | undefined,
+  decide?: (phrase: string, from: number, byNick: Mention | undefined) => Mention | undefined,
 ): Pick<Resolution, 'mentions' | 'everyone'> {
   const mentions: Mention[] = [];
   let prefixesLeft = MAX_PREFIXES;
@@ -88,14 +94,12 @@ export function findMentions(
   for (const { index: from, 1: word = '', 2: leading = '' } of prose === '' ? [] : prose.matchAll(CANDIDATE)) {
     const addressed = leading && numberOf(leading);
     if (addressed) mentions.push({ person: addressed, from, to: leading.length });
+    if (leading || mentions.length >= MAX_MENTIONS) continue;
     // `@ann/@bob` is no path.
     if (!isWordStart(prose, from) && mentions.at(-1)?.to !== from - 1) continue;
     const end = from + 1 + word.length;
-    for (
-      let to = end;
-      to > from + 1 && mentions.length < MAX_MENTIONS;
-      to = Math.min(to - 1, from + 1 + MAX_PREFIX_UNITS)
-    ) {
+    let found: Mention | undefined;
+    for (let to = end; to > from + 1; to = Math.min(to - 1, from + 1 + MAX_PREFIX_UNITS)) {
       if (to < end && prefixesLeft === 0) break;
       if (!isWordEnd(prose, to)) continue;
       if (to < end) prefixesLeft -= 1;
@@ -103,9 +107,12 @@ export function findMentions(
       const person = WHOLE_ROOM.test(name) ? 0 : numberOf(name);
       if (person === undefined) continue;
       if (person === 0 && everyone !== 'channel') everyone = /here/i.test(name) ? 'here' : 'channel';
-      mentions.push({ person, from, to });
+      found = { person, from, to };
       break;
     }
+    if (decide && (found ? found.person > 0 : isWordEnd(prose, end)))
+      found = decide(PHRASE.exec(prose.slice(from + 1))?.[0] ?? '', from, found);
+    if (found) mentions.push(found);
   }
   return { mentions, everyone };
 }

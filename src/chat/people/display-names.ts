@@ -1,8 +1,10 @@
 /** Display names (ADR 57). Unlike nicks, they may use any characters and need not be unique. */
 
 import { flag, optional, text, type ValuesOf } from '../../lib/schema';
+import { PLAINER } from '../messages/search-words';
 import { clipped } from '../messages/text';
 import { NAME_CHARACTERS, STABLE, skeletonsOf } from '../names';
+import { UNSPACED } from '../notifications/mentions';
 
 /** The longest display name or title, in UTF-16 units. */
 export const MAX_PROFILE_UNITS = 80;
@@ -44,9 +46,14 @@ export function comparableName(name: string): string {
     .replace(/[\u0300-\u036f]|[ ,.'’_-]/g, '');
 }
 
+const SIMPLER: Record<string, string> = { ...PLAINER, ð: 'd', þ: 'th', ħ: 'h', '’': "'" };
+/** Accents, repeated spaces, and the optional space in a name such as 山田 太郎. */
+const IGNORED = new RegExp(String.raw`\p{M}| (?= )| (?<=${UNSPACED.source}\p{M}? )(?=${UNSPACED.source})`, 'gu');
+
 /** A text as a search for people compares it: without case and accents. Applying a round must not use it. */
 export function simplify(text: string): string {
-  return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().trim();
+  const bare = text.normalize('NFKD').replace(IGNORED, '').toLowerCase().trim();
+  return bare.replace(/[ß-ς’]/g, (letter) => SIMPLER[letter] ?? letter);
 }
 
 /**

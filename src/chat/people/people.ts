@@ -53,8 +53,9 @@ const PersonFields = record({
   state: PersonState,
   /** When this temporary account is deleted unless its user is online, on the monotonic clock; 0 for a permanent account. */
   until: count,
-  /** The away text; '' if the person is not away. */
+  /** The status, which IRC shows as an away message; '' for none. It ends at `awayUntil`, in the log's wall-clock time. */
   away: text,
+  awayUntil: optional(count),
   /** Who muted the person in the whole chat, and why. */
   muted: optional(record({ by: text, reason: text })),
   /** The key of whoever invited the person, or owns the bot; '' for nobody. */
@@ -149,6 +150,7 @@ export function copyPerson(person: Person): Person {
     state,
     until,
     away,
+    awayUntil: person.awayUntil,
     muted,
     inviter,
     allowance: person.allowance,

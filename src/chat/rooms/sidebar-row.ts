@@ -28,6 +28,7 @@ export const SIDEBAR_FIELDS = {
   private: flag,
   /** Whether this is an announcements room in which the person may only react and reply in threads. */
   repliesOnly: flag,
+  archived: flag,
   level: Level,
   /** Whether the person has closed this conversation since its last message. */
   closed: flag,

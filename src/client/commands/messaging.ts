@@ -195,12 +195,6 @@ export const MESSAGING: readonly CommandEntry[] = [
     action: (age, _, room) => setRetention(room, age),
     json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),
   },
-  {
-    name: 'away',
-    usage: '[TEXT]',
-    help: 'mark yourself as away; without TEXT, as back',
-    action: (text) => post({ type: 'away', text }),
-  },
 ];
 
 export const UNSENT_MESSAGES: readonly CommandEntry[] = [

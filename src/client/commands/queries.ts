@@ -57,7 +57,7 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     ),
   },
   {
-    name: 'status',
+    name: 'cluster',
     usage: '',
     help: 'show the state of the servers, and how many may fail',
     action: () => sendQuery({ type: 'cluster' }),

@@ -1,27 +1,39 @@
 /** Slash commands for the settings that follow a person to all their devices. */
 import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
-import { localTimeZone } from '../text/dates';
+import { endOfDay, localTimeZone } from '../text/dates';
 import { bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import type { CommandEntry } from './entry';
 
 const SHOW = queryRows('own-settings');
 const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
+const STATUS_WITH_END = /^(.+) (?:for ([1-9]\d{0,3}) ?([mhd])(?:in|inute|our|ay)?s?|until (\d{4}-\d\d-\d\d))$/s;
 
 export const SETTINGS: readonly CommandEntry[] = [
   {
     name: 'profile',
     usage: '[TEXT]',
-    help: 'show or find profiles; /profile name|title|zone VALUE sets yours, - clears',
+    help: 'show or find profiles; /profile name|fullname|title|zone VALUE sets yours, - clears',
     action: (typed) => {
-      const [, who = '', field, value] = /^(?:(\S+) +)??(name|title|zone) +(.+)$/s.exec(typed) ?? [];
-      if (/^(name|title|zone)$/.test(typed)) return needs(`profile ${typed}`, 'a value, or - to clear it');
+      const [, who = '', field, value] = /^(?:(\S+) +)??(name|fullname|title|zone) +(.+)$/s.exec(typed) ?? [];
+      if (/^(name|fullname|title|zone)$/.test(typed)) return needs(`profile ${typed}`, 'a value, or - to clear it');
       if (!field && /^(#|$)/.test(typed)) return queryRows('profiles', { room: typed });
       if (!field) return queryRows('find-profiles', { text: bareNick(typed) });
       return post({
         type: 'set-profile',
         who: bareNick(who),
-        [field === 'zone' ? 'timeZone' : field]: value === '-' ? '' : value,
+        [{ zone: 'timeZone', fullname: 'realName' }[field] ?? field]: value === '-' ? '' : value,
       });
+    },
+  },
+  {
+    name: 'status',
+    usage: '[TEXT]',
+    help: 'set your status, or clear it; TEXT may end in "for 2h" or "until 2027-01-31"',
+    action: (typed) => {
+      const [, text = typed, number, unit = '', day] = STATUS_WITH_END.exec(typed) ?? [];
+      if (number) return post({ type: 'away', text, minutes: Number(number) * (MINUTES_IN[unit] ?? 0) });
+      if (!day) return post({ type: 'away', text: text === 'clear' ? '' : text });
+      return endOfDay(day) ? post({ type: 'away', text, until: endOfDay(day) }) : needs('status', 'a day that exists');
     },
   },
   {

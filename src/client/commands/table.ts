@@ -69,6 +69,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   exit: 'quit',
   invited: 'invite',
   favorite: 'favourite',
+  away: 'status',
   dnd: 'pause',
   theme: 'set theme',
   since: 'goto unread',

@@ -6,6 +6,7 @@ import { countUnread } from '../../chat/rooms/sidebar-row';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, ClientEvent, InboxEvent, TypingEvent } from '../session/events';
+import { answerLines } from '../text/events';
 import { type Author, nameOf } from '../text/names';
 import { concerns, isIgnored } from '../text/relevance';
 import { noEffects, queryFor, sendCommand, type Updated } from './effects';
@@ -127,9 +128,15 @@ export function openItem(model: ChatModel, item: InboxItem): Updated {
 
 // ---- People whom a message does not reach ---------------------------------------------------------------------------
 
-export function onAbsent(model: ChatModel, { rows }: AnswerEvent<'absent'>): ChatModel {
-  const outside = rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
-  return { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
+export function onAbsent(model: ChatModel, event: AnswerEvent<'absent'>): ChatModel {
+  const outside = event.rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
+  const next = { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
+  if (!model.notices) return notice(next, answerLines(event).join('\n'));
+  // A UI with its own place for notices names the outsiders in a banner, and keeps unclear names at the input.
+  const unclear = event.rows.filter(({ typed, room }) => typed && findRoom(model, room) === model.current);
+  const rows = event.rows.filter((row) => !outside.includes(row) && !unclear.includes(row));
+  const unnotified = { room: model.current.key, lines: answerLines({ ...event, rows: unclear }) };
+  return notice({ ...next, unnotified }, ...answerLines({ ...event, rows }));
 }
 
 /** Adds the people whom the user's last message named to its room. */

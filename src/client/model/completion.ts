@@ -5,8 +5,9 @@
 
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
+import { isWordStart } from '../../chat/notifications/mentions';
 import { LEVELS } from '../../chat/notifications/notification-levels';
-import { simplify } from '../../chat/people/display-names';
+import { MAX_PROFILE_UNITS, simplify } from '../../chat/people/display-names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
 import { OPTIONS } from '../commands/room-options';
 import { COMMANDS, expandAlias } from '../commands/table';
@@ -34,7 +35,8 @@ export const searchRooms = (name: string): Effect =>
 
 /** Matches while somebody types the name of a room to join. */
 const JOINING = /^\/join +\S*$/i;
-const PERSON_ARGUMENT = /^\/(msg|whois|profile) +\S*$/i;
+const PERSON_ARGUMENT = /^\/(msg|whois|profile|kick|op|ignore) +\S*$/i;
+const MENTION = /[@＠]([^\s@＠]*)((?:[ \u3000][^\s@＠]+){0,4})$/;
 
 /** For commands with completable arguments: a pattern for the text before the cursor, and the candidates that it offers. */
 const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) => readonly string[]])[] = [
@@ -49,11 +51,11 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
   [/^\/goto +\S*$/i, () => ['unread', 'today', 'yesterday', 'synod://']],
   [/^\/level +\S*$/i, () => LEVELS],
   [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
-  [PERSON_ARGUMENT, rankedNicks],
   [
     /^\/ignore +\S*$/i,
     (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])],
   ],
+  [PERSON_ARGUMENT, rankedNicks],
   [/^\/keyword +\S*$/i, ({ settings }) => settings.keywords],
 ];
 
@@ -111,8 +113,18 @@ function openMenu(model: ChatModel): ChatModel {
 /** The completion menu for the word before the cursor; undefined if there are no candidates. */
 export function menuFor(model: ChatModel): Menu | undefined {
   const typed = typedIn(model);
-  const candidates = candidatesFor(typed.before, model);
-  return candidates.length === 0 ? undefined : { ...typed, candidates, at: 0 };
+  const word = typedMention(model) ?? lastWord(typed.before);
+  const candidates = candidatesFor(typed.before, word.replace('＠', '@'), model);
+  return candidates.length === 0 ? undefined : { ...typed, word, candidates, at: 0 };
+}
+
+/** The mention before the cursor, if somebody's name begins so. It may have spaces, but ends after a whole username. */
+export function typedMention(model: ChatModel): string | undefined {
+  const before = typedIn(model).before.slice(-MAX_PROFILE_UNITS);
+  const [typed, first = '', rest] = MENTION.exec(before) ?? [];
+  if (!typed || !isWordStart(before, before.length - typed.length)) return undefined;
+  if (rest && (first === '' || rankedNicks(model).includes(first))) return undefined;
+  return candidatesFor(before, `@${first}${rest}`, model).length > 0 ? typed : undefined;
 }
 
 function choose(model: ChatModel, menu: Menu): ChatModel {
@@ -120,9 +132,9 @@ function choose(model: ChatModel, menu: Menu): ChatModel {
 }
 
 /** Replaces the word before the cursor with the chosen candidate, and adds a colon or a space where one belongs. */
-export function accept(model: ChatModel, { before, after, candidates, at }: Menu): ChatModel {
+export function accept(model: ChatModel, { before, after, word, candidates, at }: Menu): ChatModel {
   const { text } = candidates[at] as Candidate;
-  const head = before.slice(0, before.length - lastWord(before).length);
+  const head = before.slice(0, before.length - word.length);
   // A nick at the start of a message addresses that person.
   const colon = head === '' && /^[\p{L}\p{N}_[\]{}^`|-]/u.test(text) ? ':' : '';
   const completed = `${head}${text}${colon}${after.startsWith(' ') ? '' : ' '}`;
@@ -132,8 +144,9 @@ export function accept(model: ChatModel, { before, after, candidates, at }: Menu
 /** The nicks of the other people in the current room. Those who posted most recently come first. */
 function rankedNicks({ current, person, profiles }: ChatModel): readonly string[] {
   const nicks = new Map(current.people.map((one) => [one.person, one.name]));
-  // Those on the screen, and those whom the servers find for the typed text, may be members too.
-  if (hasUnloadedMembers(current)) for (const one of profiles?.search().values() ?? []) nicks.set(one.person, one.nick);
+  // Those on the screen, and those whom the servers find for the typed text, may be members too. A conversation loads none.
+  if (hasUnloadedMembers(current) || isConversation(current.name))
+    for (const one of profiles?.search().values() ?? []) if (!one.removed) nicks.set(one.person, one.nick);
   nicks.delete(person);
   const authors = messagesIn(current.entries.last(RECENT_MESSAGES)).flatMap(
     ({ author = 0 }) => nicks.get(author) ?? [],
@@ -147,28 +160,27 @@ function roomNames(model: ChatModel): readonly string[] {
 }
 
 /** The completions for the word before the cursor, the likeliest first. */
-function candidatesFor(before: string, model: ChatModel): readonly Candidate[] {
-  const word = lastWord(before);
+function candidatesFor(before: string, word: string, model: ChatModel): readonly Candidate[] {
   const [, name] = /^:([a-z0-9_+-]*):?$/i.exec(word) ?? [];
   if (name !== undefined) return emojiCandidates(name.toLowerCase());
   const isCommandName = word.startsWith('/') && before === word;
   const isPerson = isConversation(word) || PERSON_ARGUMENT.test(before);
-  const nameFor = searchNames(isPerson ? model.profiles : undefined, word);
+  const nameFor = searchNames(isPerson ? model.profiles : undefined, word.replace(/\s.*/, ''));
   const all = isCommandName
     ? COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }))
     : wordsFor(withCanonicalName(before), word, model).map((text) => ({ text, note: nameFor(text.replace(/^@/, '')) }));
   const byText = all.filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase()));
   // Any word of a name matches. Names in scripts without spaces match anywhere.
-  const start = simplify(word.replace(/^@/, '')).replace(/^\w/, ' $&');
-  const byName = all.filter(({ note }) => isPerson && ` ${simplify(note)}`.replaceAll('-', ' ').includes(start));
+  const spaced = (text: string) => simplify(text).replace(/[-@._(" ]+/g, ' ');
+  const start = spaced(word.replace(/^@/, '')).replace(/^\w/, ' $&');
+  const byName = all.filter(({ text, note }) => isPerson && ` ${spaced(`${note} · ${text}`)}`.includes(start));
   return [...new Set([...byText, ...byName])].slice(0, MAX_CANDIDATES);
 }
 
 /** Fetches the names that Tab would complete, so that they are known by the time it is pressed. */
 export function prefetchNames(model: ChatModel): void {
   const { before } = typedIn(model);
-  const word = lastWord(before);
-  if (isConversation(word) || PERSON_ARGUMENT.test(before)) searchNames(model.profiles, word);
+  if (!typedMention(model) && PERSON_ARGUMENT.test(before)) searchNames(model.profiles, lastWord(before));
 }
 
 /** Replaces a command alias with the command's canonical name, if the text continues after it. */

@@ -133,6 +133,8 @@ export interface ChatModel {
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
   readonly outsiders?: { readonly room: string; readonly people: RowsOf<'absent'> } | undefined;
+  /** Why names in the user's last message notified nobody, for a UI with its own place for notices. `room` is a key. */
+  readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
   /** The latest query for the open inbox, and whether anything has changed since. */
@@ -158,6 +160,8 @@ interface PendingConfirmation {
   readonly id: string;
   /** Whether the user has been warned of what the command would delete. */
   readonly isWarned: boolean;
+  /** Whom the message would notify, such as "24 people"; '' for any other command. */
+  readonly audience?: string;
 }
 
 export interface RoomDraft {
@@ -172,6 +176,8 @@ export interface RoomDraft {
 export type Drafts = readonly RoomDraft[];
 
 export interface Menu extends Typed {
+  /** The end of `before`, which a candidate replaces. */
+  readonly word: string;
   readonly candidates: readonly Candidate[];
   /** The index of the selected candidate, which has been inserted into the draft. */
   readonly at: number;

@@ -2,7 +2,7 @@
 
 import { needsConfirmation } from '../../chat/commands';
 import { DEFAULT_SETTINGS } from '../../chat/features/settings';
-import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/names';
+import { AUDIT_ROOM, isConversation, nicksIn, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
   type AnswerEvent,
@@ -221,7 +221,9 @@ function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string)
     if (!echo) continue;
     const failed = failEcho(room, echo, reason, model.time);
     const hasEnded = ['not-in-room', 'conversation-ended'].includes(code) && room.id > 0 && isConversation(room.name);
-    const next = hasEnded ? releaseName(model, failed) : replaceRoom(model, room, failed);
+    // A removed person keeps their nick, so the conversation can keep its name.
+    const isNameKept = hasEnded && nicksIn(room.name).every((nick) => model.profiles?.of(nick)?.removed);
+    const next = hasEnded && !isNameKept ? releaseName(model, failed) : replaceRoom(model, room, failed);
     // If the post is in another room, also show an error in the current one, or the user would miss the failure.
     return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
   }
@@ -231,12 +233,7 @@ function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string)
 /** Handles the answer to a query. Most answers are printed. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.isNews) return onRows(model, event);
-  if (event.what === 'absent') {
-    const next = onAbsent(model, event);
-    // A UI with its own place for notices names the outsiders in a banner.
-    const rows = event.rows.filter((row) => !(model.notices && next.outsiders?.people.includes(row)));
-    return rows.length > 0 ? notice(next, answerLines({ ...event, rows }).join('\n')) : next;
-  }
+  if (event.what === 'absent') return onAbsent(model, event);
   const completed = onFoundRooms(model, event);
   if (completed) return completed;
   const text = answerLines(event, model.settings.ignored).join('\n');

@@ -7,7 +7,7 @@ import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater } from '../session/log-events';
-import { nameOf } from '../text/names';
+import { nameOf, withMentionNames } from '../text/names';
 import { ignoresAllIn, isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import { countsOf, onTyping } from './attention';
@@ -123,7 +123,7 @@ function notify(updated: Updated, event: MessageEvent, viewer: RoomViewer, level
   const short = (text: string) =>
     [...sanitizeLine(text.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
-  const text = short(`${nameOf(model.profiles, event)}: ${event.text}`);
+  const text = short(`${nameOf(model.profiles, event)}: ${withMentionNames(model.profiles, event).text}`);
   return { model: { ...model, notifiedAt: time }, effects: [...effects, { type: 'notify', how, title, text }] };
 }
 

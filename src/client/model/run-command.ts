@@ -72,7 +72,7 @@ export function enter(model: ChatModel): Updated {
   if (problem !== '') return noEffects(errorNotice(model, problem));
   const prompted = promptFirst(model, action);
   if (prompted) return noEffects(prompted);
-  const next = setDraft({ ...model, outsiders: undefined }, '', 0);
+  const next = setDraft({ ...model, outsiders: undefined, unnotified: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
   const last = (done.model.notices ?? done.model.current.entries).at(-1);
@@ -87,11 +87,15 @@ export function enter(model: ChatModel): Updated {
 }
 
 /** Shows the prompt that the draft's action needs. @returns undefined if there is none, or if it was shown for this draft */
-function promptFirst(model: ChatModel, action: Action): ChatModel | undefined {
-  const { name: room, draft: typed } = model.current;
-  const prompt = channelConfirmation(model, action) || privateRoomConfirmation(model, action);
+export function promptFirst(model: ChatModel, action: Action, typed = model.current.draft): ChatModel | undefined {
+  const [room, audience] = [model.current.name, audienceOf(model, action)];
+  const prompt = audience
+    ? `Notify ${audience}? Press Enter again to confirm.`
+    : privateRoomConfirmation(model, action);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
-  return notice({ ...model, confirmation: { typed, room, id: '', isWarned: true } }, prompt);
+  const next = { ...model, confirmation: { typed, room, id: '', isWarned: true, audience } };
+  // The web app has a button for this at its input.
+  return audience && model.notices ? next : notice(next, prompt);
 }
 
 /** The question to ask before a new guest, bot or webhook gets into a private room only because that is open; otherwise ''. */
@@ -103,11 +107,12 @@ function privateRoomConfirmation({ current, connecting }: ChatModel, action: Act
   return `Let ${action.invitation.nick} into ${room}? Enter the command again to confirm.`;
 }
 
-/** The question to ask before a message notifies everybody in a large room; '' for any other action. */
-export function channelConfirmation(model: ChatModel, action: Action): string {
+/** Whom a message to everybody in a large room would notify; '' for any other action. */
+function audienceOf(model: ChatModel, action: Action): string {
   if (action.type !== 'command' || (action.command.type !== 'say' && action.command.type !== 'edit')) return '';
   const { room, text } = action.command;
-  const people = findRoom(model, room)?.people.length ?? 0;
+  const members = findRoom(model, room)?.people ?? [];
+  const people = members.length;
   // A room whose members are not loaded yet may be large.
   if (
     isConversation(room) ||
@@ -116,8 +121,8 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
     findMentions(text, () => undefined).everyone !== 'channel'
   )
     return '';
-  const whom = people === 0 || people >= MAX_LOADED_MEMBERS ? 'everybody' : `all ${people} people`;
-  return `Notify ${whom} in ${roomLabel(room)}? Send the message again to confirm.`;
+  const others = members.filter(({ bot }) => !bot).length - 1;
+  return people === 0 || people >= MAX_LOADED_MEMBERS ? 'everybody' : `${others} ${others === 1 ? 'person' : 'people'}`;
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
@@ -152,12 +157,12 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   switch (action.type) {
     case 'command':
       return andThen(runCommand(model, action.command), (next) =>
-        // A change of a profile causes no event, so show the result.
-        action.command.type === 'set-profile'
+        // A change of a profile or status causes no event, so show the result.
+        action.command.type === 'set-profile' || action.command.type === 'away'
           ? queryServer(next, {
               type: 'query',
               what: 'profile',
-              args: { nick: action.command.who || next.person || next.nick },
+              args: { nick: ('who' in action.command && action.command.who) || next.person || next.nick },
             })
           : noEffects(next),
       );

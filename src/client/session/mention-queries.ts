@@ -1,11 +1,13 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
 import { MAX_MENTIONS } from '../../chat/limits';
+import { decodeDetails } from '../../chat/messages/event-kinds';
 import { fold } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
 import { type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
 import { withCounts } from '../../chat/rooms/sidebar-row';
 import { isSendableName } from '../../config/client-limits';
+import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
@@ -32,22 +34,30 @@ export class Mentions {
   ) {}
 
   /** After the user posts a message, warns them with an `absent` event if somebody they @mentioned will not see it now. */
-  onOwnMessage({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
-    // Only the servers know which words are nicks, so collect all that the parser tries.
-    const words: string[] = [];
-    findMentions(text, (word) => void words.push(word));
-    if (words.length === 0 || this.queries.size >= BUSY_QUERIES) return;
+  onOwnMessage({ kind, room, text, details }: WireEvent, nowMs: number): void {
+    const phrases = new Map<number, string>();
+    findMentions(
+      text,
+      () => undefined,
+      (phrase, from) => void phrases.set(from, phrase),
+    );
+    const { mentions = [] }: Pick<MessageEvent, 'mentions'> = decodeDetails(kind, details) ?? {};
+    if (phrases.size + mentions.length === 0 || this.queries.size >= BUSY_QUERIES) return;
     for (const [key, atMs] of this.requested) {
       if (nowMs - atMs <= WARNING_INTERVAL_MS) break;
       this.requested.delete(key);
     }
-    const nicks: string[] = [];
-    for (const nick of words.sort((a, b) => a.length - b.length).map(fold)) {
-      if (this.requested.size >= MAX_REMEMBERED || nicks.length === MAX_MENTIONS) break;
-      if (!isSendableName(nick) || this.requested.has(`${room} ${nick}`)) continue;
-      this.requested.set(`${room} ${nick}`, nowMs);
-      nicks.push(nick);
+    // A name that has mentioned nobody is reported every time.
+    for (const { from, to } of mentions.filter(({ person }) => person > 0)) {
+      const name = text.slice(from, to).replace(/^[@＠]/, '');
+      const key = `${room} ${fold(name)}`;
+      if (this.requested.size >= MAX_REMEMBERED || this.requested.has(key)) phrases.delete(from);
+      else {
+        this.requested.set(key, nowMs);
+        phrases.set(from, phrases.get(from) ?? name);
+      }
     }
+    const nicks = [...new Set(phrases.values())].filter(isSendableName).slice(0, MAX_MENTIONS);
     if (nicks.length === 0) return;
     const args = { room, nicks };
     this.queries.sendQuery({ type: 'query', what: 'absent', args }, { onError: () => {} }, ({ what, rows }) => {

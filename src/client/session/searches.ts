@@ -38,7 +38,7 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
 }
 
 /** Sorts ranges and merges those that overlap. */
-function mergeRanges(ranges: readonly Range[]): readonly Range[] {
+export function mergeRanges(ranges: readonly Range[]): readonly Range[] {
   const joined: Range[] = [];
   for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {
     const last = joined.at(-1);

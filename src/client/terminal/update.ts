@@ -18,6 +18,7 @@ import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
 import { answerLines } from '../text/events';
+import { nameOf, whoOf } from '../text/names';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
@@ -181,7 +182,7 @@ function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
 function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   if (event.type === 'answer' && event.what === 'absent' && chat.outsiders)
-    return `Alt-V adds ${chat.outsiders.people.map(({ name }) => name).join(', ')}`;
+    return `Alt-V adds ${chat.outsiders.people.map((one) => nameOf(chat.profiles, { ...one, ...whoOf(one) })).join(', ')}`;
   if (event.type === 'invited' && (event.link ?? event.token))
     return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
   return undefined;

@@ -2,7 +2,7 @@
 import type { SummaryState } from '../../protocol/wire/client';
 import type { ClusterEvent } from '../session/events';
 
-/** The answer to `/status`. @param width the screen width; if the table does not fit, each server gets a sentence instead */
+/** The answer to `/cluster`. @param width the screen width; if the table does not fit, each server gets a sentence instead */
 export function clusterLines(event: ClusterEvent, width = Number.POSITIVE_INFINITY): readonly string[] {
   const { server, leader, ballot, servers } = event;
   const led = leader === 0 ? 'no leader' : `leader ${leader}, ballot ${ballot}`;

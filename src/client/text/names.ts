@@ -3,9 +3,12 @@
 import type { Profile } from '../../chat/features/profiles';
 import { fold, isConversation, nicksIn, roomLabel } from '../../chat/names';
 import { simplify } from '../../chat/people/display-names';
-import type { MessageEvent } from '../session/events';
+import type { ListedMessage, MessageEvent, RoomEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
+import { mergeRanges } from '../session/searches';
+import { clockOf, dateOf, endOfDay, formatDay, isSameDay } from './dates';
 import type { Span } from './markdown';
+import { subjectOf } from './relevance';
 
 type Profiles = ProfileLookup | undefined;
 
@@ -60,16 +63,46 @@ export function namedLabel(profiles: Profiles, room: string): string {
 
 /** The text of a span: `@Bob Okafor` for a mention that was typed as `@bob`. */
 export function mentionText(profiles: Profiles, { text, mention: author }: Pick<Span, 'text' | 'mention'>): string {
-  return author && text.startsWith('@') ? `@${nameOf(profiles, { nick: text.slice(1), author })}` : text;
+  return author && /^[@＠]/.test(text) ? `@${nameOf(profiles, { nick: text.slice(1), author })}` : text;
+}
+
+/** A message whose text has the mentions as its room shows them, for an excerpt. A match inside a mention covers all of it. */
+export function withMentionNames(profiles: Profiles, message: ListedMessage): ListedMessage {
+  let { text, matches = [] } = message;
+  for (const { person, from, to } of message.mentions?.toReversed() ?? []) {
+    const name = mentionText(profiles, { text: text.slice(from, to), mention: person });
+    if (name === text.slice(from, to)) continue;
+    const moved = (at: number) => (at <= from ? at : from + name.length + Math.max(0, at - to));
+    matches = matches.map(([start, end]) => [start < to ? Math.min(start, from) : moved(start), moved(end)]);
+    text = text.slice(0, from) + name + text.slice(to);
+  }
+  return { ...message, text, matches: mergeRanges(matches), mentions: undefined };
+}
+
+/** An event with display names in place of nicks. A sentence such as "bob is now called rob" keeps the nick of its time. */
+export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: string | undefined }): RoomEvent {
+  const named = (who: Author) => (profileOf(profiles, who)?.nick === who.nick ? nameOf(profiles, who) : who.nick);
+  const by = event.by && named({ nick: event.by, author: event.event === 'join' ? event.byPerson : event.author });
+  return { ...event, nick: named({ nick: event.nick, author: subjectOf(event) }), ...(by && { by }) };
+}
+
+/** A person's status with its end; '' if they have none. */
+export function formatStatus({ status = '', statusUntil: end }: Profile, now: number): string {
+  if (!end) return status;
+  if (end === endOfDay(dateOf(end))) return `${status} (until ${formatDay(end)})`;
+  return `${status} (until ${isSameDay(end, now) ? '' : `${formatDay(end)}, `}${clockOf(end)})`;
 }
 
 /**
  * For filtering a long list of people: fetches only the profiles that match the typed text.
- * @returns a function from a nick to the person's name; '' if they have none, or it is not fetched
+ * @returns a function from a nick to the person's names; '' if they have none, or it is not fetched
  */
 export function searchNames(profiles: Profiles, typed: string): (nick: string) => string {
   const known = profiles?.search(typed.trim().replace(/^@/, ''));
-  return (nick) => known?.get(fold(nick))?.name ?? '';
+  return (nick) => {
+    const { name = '', realName } = known?.get(fold(nick)) ?? {};
+    return realName ? `${name} · ${realName}` : name;
+  };
 }
 
 /** Returns a predicate: whether each typed word is part of a nick, or of that person's name. */

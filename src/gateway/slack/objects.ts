@@ -5,9 +5,9 @@ import type { MessageEvent } from '../../client/session/events';
 import { channelId, channelType, fileId, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import { emojiName, mrkdwnOf } from './mrkdwn';
 
-export function userObject({ person, nick, name, title, timeZone, admin, bot, guest }: RowOf<'users'>) {
-  const real_name = name || nick;
-  const profile = { real_name, display_name: real_name, title, ...(bot && { bot_id: userId(person, 'B') }) };
+export function userObject({ person, nick, name, realName, title, timeZone, admin, bot, guest }: RowOf<'users'>) {
+  const real_name = realName || name || nick;
+  const profile = { real_name, display_name: name || nick, title, ...(bot && { bot_id: userId(person, 'B') }) };
   const flags = { deleted: false, is_admin: admin, is_bot: bot, is_restricted: guest };
   return { id: userId(person), team_id: TEAM_ID, name: nick, real_name, tz: timeZone || 'UTC', ...flags, profile };
 }

@@ -3,7 +3,6 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
-import { visiblePerson } from '../../chat/access/visibility';
 import {
   carriedBy,
   countOf,
@@ -16,7 +15,8 @@ import {
 import { Settings } from '../../chat/features/settings';
 import { Threads, threadKey } from '../../chat/features/threads';
 import type { PersonKey } from '../../chat/ids';
-import { findMentions, mayMention } from '../../chat/notifications/mentions';
+import { mayMention } from '../../chat/notifications/mentions';
+import { resolveMentions } from '../../chat/notifications/named-mentions';
 import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notifications/notified';
 import { isReachable } from '../../chat/notifications/notify';
 import type { WhichRoom } from '../../chat/rooms/address';
@@ -84,7 +84,7 @@ export function resolveText(
 ): Pick<Resolution, 'mentions' | 'everyone' | 'keyword'> {
   const keywords = chat.table(Settings).customIndex;
   const owners = keywords.owners.size === 0 ? [] : keywords.ownersIn(text).map((key) => chat.people.get(key));
-  const { mentions, everyone } = findMentions(text, (nick) => visiblePerson(chat, sender, nick)?.number);
+  const { mentions, everyone } = resolveMentions(chat, sender, text);
   return {
     mentions,
     everyone,

@@ -164,6 +164,7 @@ function factsOf(chat: ChatState, person: PersonKey, room: Room) {
     roomId: room.id,
     topic,
     private: options.includes('invite-only'),
+    archived: options.includes('archived'),
     repliesOnly: !mayStartMessages(chat, room, person),
     level: levelOf(chat.people.get(person) as Person, key),
     closed: isDirect && messages <= closedThrough(chat, person, key),

@@ -298,7 +298,7 @@ function* touchedScopes(chat: ChatState, present: Iterable<PersonKey>): Iterable
   for (const key of present) for (const room of chat.people.get(key)?.rooms.keys() ?? []) yield `#${room}`;
   for (const { key } of chat.table(Rooms).changesOf('members', 'moderators')) yield `#${key}`;
   for (const { after } of chat.table(Rooms).changesOf('name')) yield* after?.members ?? [];
-  for (const { key } of [...chat.table(People).changesOf('nick', 'role'), ...chat.table(Profiles).changes])
+  for (const { key } of [...chat.table(People).changesOf('nick', 'role', 'away'), ...chat.table(Profiles).changes])
     yield chat.people.get(key)?.number ?? '';
   for (const { key } of chat.table(Threads).changes)
     for (const { person } of chat.table(ThreadReaders).find('thread', key))

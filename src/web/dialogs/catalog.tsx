@@ -4,6 +4,7 @@ import type { Chat } from '../chat';
 import { Icon } from '../view/icon';
 
 export const DIALOGS = {
+  status: { title: 'Set a status', icon: 'smile' },
   profile: { title: 'Profile', icon: 'person' },
   notifications: { title: 'Notifications', icon: 'bell' },
   devices: { title: 'Devices', icon: 'device' },
@@ -47,7 +48,7 @@ export function DialogButton(props: { chat: Chat; to: DialogName; label?: string
   if (!isOffered(props.chat, props.to)) return null;
   return (
     <button type="button" class={props.class} onClick={() => props.chat.show(props.to)}>
-      <Icon name={icon} /> {props.label ?? title}
+      <Icon name={icon} /> {props.label ? <bdi class="truncated">{props.label}</bdi> : title}
     </button>
   );
 }

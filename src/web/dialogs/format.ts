@@ -38,8 +38,7 @@ export function facts(...all: readonly (string | false | undefined)[]): string {
 }
 
 export function formatPresence({ online, away, bot }: { online: boolean; away: string; bot: boolean }): string {
-  if (!online) return bot ? '' : 'Offline';
-  return away === '' ? 'Online' : away === 'away' ? 'Away' : `Away: ${away}`;
+  return facts(online ? 'Online' : !bot && 'Offline', away);
 }
 
 const ROLES = ['admin', 'moderator', 'anonymous', 'bot'] as const;

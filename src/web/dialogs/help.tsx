@@ -31,7 +31,7 @@ const FORMATTING: readonly HelpRow[] = [
 const HEADINGS = {
   'Message commands': 'msg me reply react thread pin unpin pins edit delete copy more retry cancel search goto open',
   'Room commands': 'join create leave rooms names topic invite level',
-  'Profile and people commands': 'profile nick away devices set whois ignore people',
+  'Profile and people commands': 'profile nick status devices set whois ignore people',
   'Moderator commands': 'options op mute kick retain rename delete-room',
   'Bot, webhook and lock commands': 'bot webhook lock unlock locks',
 };

@@ -15,7 +15,7 @@ import { AddPeople, Members } from './members';
 import { People } from './people';
 import { Person } from './person';
 import { Branding } from './pictures';
-import { Notifications, Profile } from './profile';
+import { Notifications, Profile, Status } from './profile';
 import { DialogContext, useSubscription } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
@@ -23,6 +23,7 @@ import { Secret } from './secret';
 import { Terminal } from './terminal';
 
 const VIEWS = {
+  status: Status,
   profile: Profile,
   notifications: Notifications,
   devices: Devices,

@@ -41,7 +41,7 @@ interface SummaryProps {
 export function Summary({ icon, picture, title, person, tags = [], detail: given }: SummaryProps) {
   const who = { nick: title, author: person };
   const profile = profileOf(useContext(Profiles), who);
-  const detail = [profile?.name && `@${title}`, profile?.title, given].filter(Boolean).join(' · ');
+  const detail = [profile?.realName, profile?.name && `@${title}`, profile?.title, given].filter(Boolean).join(' · ');
   return (
     <span class="what">
       {icon ? <Tile icon={icon} /> : (picture ?? (person && <Avatar of={who} />))}

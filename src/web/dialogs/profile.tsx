@@ -3,7 +3,8 @@
 import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
 import type { RowOf } from '../../chat/queries';
 import { formatPauseEnd } from '../../client/model/settings';
-import { localTimeZone } from '../../client/text/dates';
+import { dateOf, endOfDay, localTimeZone } from '../../client/text/dates';
+import { formatStatus } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
 import { canNotify } from '../view/bell';
@@ -32,17 +33,9 @@ export function Profile() {
             <Field label="Username" name="nick" required defaultValue={nick} />
           </SaveForm>
         )}
-        {me?.away ? (
-          <Entry title="You are away" detail={me.away}>
-            <Button label="I am back" action={() => requests.post({ type: 'away', text: '' })} />
-          </Entry>
-        ) : (
-          <Form label="Set away" action={(value) => requests.post({ type: 'away', text: value('text') || 'away' })}>
-            <Field label="Away message" name="text" placeholder="At lunch until two" autocapitalize="sentences" />
-          </Form>
-        )}
       </Group>
       <Group>
+        <DialogLink to="status" detail="Such as a holiday, with its last day" />
         <DialogLink to="notifications" detail="Quiet hours, keywords and ignored people" />
         <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
         <DialogLink to="invite" detail="With a link or a QR code" />
@@ -54,18 +47,51 @@ export function Profile() {
   );
 }
 
+export function Status() {
+  const { requests, model } = useDialogContext().chat;
+  const own = model.profiles?.of(model.person);
+  const set = (value: (name: string) => string) => {
+    const [day, time] = [value('day'), value('time')];
+    const until = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
+    return requests.post({ type: 'away', text: value('status'), until });
+  };
+  return (
+    <Group hint="Whoever writes to you sees it, also while you are offline.">
+      {own?.status ? (
+        <Entry title={formatStatus(own, model.time)}>
+          <Button label="Clear status" action={() => requests.post({ type: 'away', text: '' })} />
+        </Entry>
+      ) : (
+        <Form label="Set status" action={set}>
+          <Field label="Your status" name="status" placeholder="On holiday" required autocapitalize="sentences" />
+          <Field label="Last day (optional)" name="day" type="date" />
+          <Field label="Ends at (optional)" name="time" type="time" />
+        </Form>
+      )}
+    </Group>
+  );
+}
+
 /** Edits the user's own profile or, for an admin, somebody else's. */
 export function ProfileForm({ profile }: { profile: RowOf<'profile'> }) {
   const { requests, model } = useDialogContext().chat;
   const who = profile.person;
   const zone = profile.timeZone || (who === model.person ? localTimeZone() : '');
-  const save = (value: (name: string) => string) =>
-    requests.post({ type: 'set-profile', who, name: value('name'), title: value('title'), timeZone: value('zone') });
+  const save = (value: (name: string) => string) => {
+    const names = { name: value('name'), realName: value('realName') };
+    return requests.post({ type: 'set-profile', who, ...names, title: value('title'), timeZone: value('zone') });
+  };
   const input = { maxLength: MAX_PROFILE_UNITS, autocapitalize: 'words' } as const;
   return (
     <Group>
       <SaveForm of="Profile" action={save}>
-        <Field label="Full name" name="name" defaultValue={profile.name} {...input} />
+        <Field label="Full name" name="realName" defaultValue={profile.realName ?? profile.name} {...input} />
+        <Field
+          label="Display name (optional)"
+          name="name"
+          defaultValue={profile.realName ? profile.name : ''}
+          {...input}
+        />
         <Field label="Title" name="title" defaultValue={profile.title} placeholder="Designer" {...input} />
         <Field label="Time zone" name="zone" defaultValue={zone} list="zones" />
         <datalist id="zones">

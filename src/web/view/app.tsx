@@ -8,7 +8,7 @@ import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
-import { namedLabel } from '../../client/text/names';
+import { namedLabel, nameOf, whoOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
@@ -204,7 +204,7 @@ function Outsiders({ chat }: { chat: Chat }) {
     <div class="banner prompt" role="alert">
       <p>
         Not notified, because they are not in <bdi>{sanitize(roomLabel(room))}</bdi>:{' '}
-        <bdi>{sanitize(people.map(({ name }) => name).join(', '))}</bdi>
+        <bdi>{sanitize(people.map((one) => nameOf(chat.model.profiles, whoOf(one))).join(', '))}</bdi>
       </p>
       <button type="button" onClick={() => chat.act(addOutsiders)}>
         Add them

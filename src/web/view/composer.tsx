@@ -2,13 +2,14 @@
 
 import { Component, createRef } from 'preact';
 import { isConversation } from '../../chat/names';
-import { accept, menuFor } from '../../client/model/completion';
+import { accept, menuFor, typedMention } from '../../client/model/completion';
+import { inputNotes } from '../../client/model/input-notes';
 import { lastMessageOf } from '../../client/model/messages';
-import type { Menu } from '../../client/model/model';
+import type { ChatModel, Menu } from '../../client/model/model';
 import { setInRoom } from '../../client/model/thread';
 import { isInCodeBlock } from '../../client/text/code';
-import { quotation } from '../../client/text/events';
 import { namedLabel } from '../../client/text/names';
+import { plainQuotation } from '../../client/text/quotation';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
 import { type Draft, type Pane, REPLIES_ONLY, withDraft } from '../drafts';
@@ -25,8 +26,8 @@ const MAX_SHOWN = 6;
 const MAX_WORD_UNITS = 256;
 /** The input is sized by a hidden copy of its text. That copy is truncated to this length, enough to reach the maximum height. */
 const MAX_MEASURED_UNITS = 8192;
-/** Matches a command, mention, room or emoji being typed. These show completions without Tab, which phones do not have. */
-const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
+/** Matches a command, room or emoji being typed. Like mentions, they show completions without Tab, which phones do not have. */
+const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:#\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
@@ -48,10 +49,11 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
 
   private get menu(): Menu | undefined {
     const { draft, list } = this;
+    const model = withDraft(this.props.chat.model, draft);
     const isWanted = list.how
       ? list.how === 'requested'
-      : COMPLETABLE.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
-    const menu = isWanted ? menuFor(withDraft(this.props.chat.model, draft)) : undefined;
+      : typedMention(model) || COMPLETABLE.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
+    const menu = isWanted ? menuFor(model) : undefined;
     return menu && { ...menu, at: list.at % menu.candidates.length };
   }
 
@@ -189,12 +191,13 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
         <span class="sr-only" role="status">
           {menu && Object.values(menu.candidates[menu.at] ?? {}).join(' ')}
         </span>
+        <Notes model={chat.modelOf(pane)} text={text} />
         {about && (
           <div class="about">
             <Icon name={isEdit ? 'edit' : 'reply'} />
             <small class="truncated">
               <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
-              {!isEdit && <bdi>{sanitizeLine(quotation(about, messageAt(chat, about)))}</bdi>}
+              {!isEdit && <bdi>{sanitizeLine(plainQuotation(chat.model, about, messageAt(chat, about)))}</bdi>}
             </small>
             <IconButton icon="close" label="Cancel" onClick={() => chat.drafts.cancel(pane)} />
           </div>
@@ -252,6 +255,27 @@ export function RoomComposer({ chat }: { chat: Chat }) {
     <p class="composer replies-only" tabIndex={-1}>
       {REPLIES_ONLY}
     </p>
+  );
+}
+
+/** What the user should know before sending `text`, and the button that confirms a mention of the whole room. */
+function Notes({ model, text }: { model: ChatModel; text: string }) {
+  const { current, confirmation: prompt, unnotified } = model;
+  const notes = [...inputNotes(model), ...(unnotified?.room === current.key ? unnotified.lines : [])];
+  return (
+    <div class="notes" aria-live="polite">
+      {notes.map((note) => (
+        <p key={note}>{sanitizeLine(note)}</p>
+      ))}
+      {prompt?.audience && prompt.room === current.name && [text, current.draft].includes(prompt.typed) && (
+        <p>
+          This message mentions the whole room.{' '}
+          <button type="submit" class="primary" onMouseDown={keepFocus}>
+            Notify {prompt.audience}
+          </button>
+        </p>
+      )}
+    </div>
   );
 }
 

@@ -4,9 +4,9 @@ import { linkTo } from '../../client/commands/history-location';
 import { answeredBy } from '../../client/model/message-changes';
 import { openThread } from '../../client/model/thread';
 import type { MessageEvent } from '../../client/session/events';
-import { quotation } from '../../client/text/events';
 import { copiedOf } from '../../client/text/markdown';
 import { shownNick } from '../../client/text/names';
+import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
@@ -98,7 +98,7 @@ export function MessageMenu({ chat, message: opened, near }: Props & { near: DOM
   return (
     <Menu chat={chat} title="Message" near={near} choices={choicesFor(chat, message)}>
       <p class="about truncated">
-        <bdi>{sanitizeLine(quotation(message.index, message))}</bdi>
+        <bdi>{sanitizeLine(plainQuotation(chat.model, message.index, message))}</bdi>
       </p>
       {!message.deleted && (
         <div class="reactions">
@@ -145,7 +145,7 @@ export function DeleteMessage({ chat, message }: Props) {
   return (
     <Modal chat={chat} class="prompt" title="Delete this message?">
       <blockquote>
-        <bdi>{sanitizeLine(quotation(message.index, message))}</bdi>
+        <bdi>{sanitizeLine(plainQuotation(chat.model, message.index, message))}</bdi>
       </blockquote>
       <p>It will be deleted for everyone. This cannot be undone.</p>
       <div class="choices">

@@ -10,11 +10,12 @@ import type { DisplayedMessage, Echo, FailedEntry, PastEntry, RoomEntry } from '
 import { changeCurrent } from '../../client/model/rooms';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf, formatDay } from '../../client/text/dates';
-import { eventText, outageText, quotation } from '../../client/text/events';
+import { eventText, outageText } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
-import { blocksOf, plainOf } from '../../client/text/markdown';
-import { nameOf, profileOf, shownNick } from '../../client/text/names';
-import { type Ignored, isIgnored, subjectOf } from '../../client/text/relevance';
+import { blocksOf } from '../../client/text/markdown';
+import { nameOf, withEventNames } from '../../client/text/names';
+import { plainQuotation } from '../../client/text/quotation';
+import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
@@ -149,16 +150,15 @@ function Failed({ chat, pane, entry }: { chat: Chat; pane: Pane; entry: FailedEn
 }
 
 function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
+  const profiles = useContext(Profiles);
+  const event = entry.type === 'room-event' ? withEventNames(profiles, entry) : entry;
   const text =
-    entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
-  const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
-  const author = entry.type === 'room-event' ? subjectOf(entry) : undefined;
-  // A sentence such as "bob is now called rob" keeps the nick of its time.
-  const isCurrent = profileOf(useContext(Profiles), { nick, author })?.nick === nick;
+    event.type === 'room-event' ? eventText(event) : event.type === 'notice' ? event.text : outageText(event.outage);
+  const nick = event.type === 'room-event' && text.startsWith(event.nick) ? event.nick : '';
   return (
     <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
-      <Nick of={{ nick, author: isCurrent ? author : undefined }} />
+      <Nick of={{ nick }} />
       {withLinks(text.slice(nick.length))}
     </p>
   );
@@ -179,14 +179,12 @@ function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessag
 function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onClick?: () => void }) {
   const { chat, target, answered, onClick } = props;
   const isKnown = answered && !isIgnored(chat.model.settings.ignored, answered);
-  const nick = isKnown ? shownNick(answered) : '';
+  const profiles = useContext(Profiles);
+  const text = isKnown && plainQuotation({ profiles }, target, answered).slice(nameOf(profiles, answered).length + 2);
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
       <span class="truncated">
-        <Nick of={isKnown ? answered : ''} />{' '}
-        <bdi>
-          {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
-        </bdi>
+        <Nick of={isKnown ? answered : ''} /> <bdi>{text ? sanitizeLine(text) : 'An earlier message'}</bdi>
       </span>
     </button>
   );
@@ -201,7 +199,7 @@ function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?:
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
   return (
     <div class={`text${style}`}>
-      {action && <bdi>{sanitize(nameOf(undefined, message))} </bdi>}
+      {action && [<Nick of={message} />, ' ']}
       <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text, message.mentions)} />
       {edited && <small> (edited)</small>}
     </div>

@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { namesOf, personFilter, whoOf } from '../../client/text/names';
+import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
 import { Filter } from './filter';
@@ -39,7 +40,7 @@ export function NewConversation({ chat }: { chat: Chat }) {
               <Avatar of={whoOf(person)} bot={person.bot} presence={presenceOf(person)} />
               <span>
                 <Nick of={whoOf(person)} bot={person.bot} />{' '}
-                <small>{!person.online ? !person.bot && 'offline' : person.away && 'away'}</small>
+                <small class="truncated">{sanitize(person.away) || (!person.online && !person.bot && 'offline')}</small>
               </span>
               <input
                 type="checkbox"

@@ -1,6 +1,7 @@
 /** The frame of a side panel, and the components that the panels' lists share. */
 
 import type { ComponentChildren } from 'preact';
+import { useContext } from 'preact/hooks';
 import { formatUnreadReplies } from '../../chat/messages/replies';
 import { openItem } from '../../client/model/attention';
 import { findRoom } from '../../client/model/rooms';
@@ -8,10 +9,11 @@ import type { ListedMessage } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
+import { withMentionNames } from '../../client/text/names';
 import type { Chat } from '../chat';
 import type { Panel as PanelLayer } from '../navigation';
 import { screenSize } from '../screen';
-import { Avatar, Nick } from './avatar';
+import { Avatar, Nick, Profiles } from './avatar';
 import { dayOf } from './day';
 import { focusRoom, focusSoon } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
@@ -80,7 +82,8 @@ export function MessageCard(props: { chat: Chat; message: ListedMessage; newRepl
   const { chat, message, newReplies } = props;
   const { model, navigation } = chat;
   const room = findRoom(model, message.room);
-  const parts = plainOf(foundParts(message).join(MATCH).replace(FENCE, '')).split(MATCH);
+  const named = withMentionNames(useContext(Profiles), message);
+  const parts = plainOf(foundParts(named).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
     if (room && (newReplies || message.threadOnly)) return showThread(chat, message, room.name);
     if (navigation.coversRoom) focusRoom();

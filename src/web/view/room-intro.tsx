@@ -1,4 +1,4 @@
-import { isConversation, nicksIn } from '../../chat/names';
+import { fold, isConversation, nicksIn } from '../../chat/names';
 import { NO_ROOM } from '../../client/model/rooms';
 import { namesOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
@@ -9,6 +9,8 @@ import { Icon } from './icon';
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function RoomIntro({ chat }: { chat: Chat }) {
   const { name, isPrivate } = chat.model.current;
+  const { profiles, nick } = chat.model;
+  const isOwn = fold(name) === fold(`@${nick}`);
   if (name === NO_ROOM)
     return (
       <div class="beginning empty">
@@ -25,9 +27,11 @@ export function RoomIntro({ chat }: { chat: Chat }) {
       <div class="beginning empty">
         <Icon name="thread" />
         <h2>
-          You and <bdi>{sanitize(namesOf(chat.model.profiles, nicksIn(name)).join(', '))}</bdi>
+          {isOwn
+            ? 'Notes to yourself'
+            : ['You and ', <bdi>{sanitize(namesOf(profiles, nicksIn(name)).join(', '))}</bdi>]}
         </h2>
-        <p>This is the beginning of your direct messages.</p>
+        <p>{isOwn ? 'Keep drafts, links and files here.' : 'This is the beginning of your direct messages.'}</p>
       </div>
     );
   return (

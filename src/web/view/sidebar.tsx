@@ -27,6 +27,7 @@ const MAX_START_MS = 2000;
 
 const SETTINGS = [
   'profile',
+  'status',
   'notifications',
   'devices',
   'invite',
@@ -62,6 +63,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
   const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
   const showSettings = (event: Event) =>
     navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: () => settingsOf(chat) });
+  const status = model.profiles?.of(model.person)?.status;
   const pauseEnd = formatPauseEnd(model);
   const begin = () => navigation.open({ type: 'new-conversation' });
   return (
@@ -115,6 +117,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
         )}
       </div>
       <div class="foot">
+        {status && <DialogButton chat={chat} to="status" label={status} class="item muted" />}
         {pauseEnd && (
           <DialogButton chat={chat} to="notifications" label={`Paused until ${pauseEnd}`} class="item muted" />
         )}

@@ -163,7 +163,7 @@ test('reactions are imported with their message, and those of unlisted users are
 
 test('people imported from Slack keep their profiles, and gain no rights', async () => {
   const user = (name: string, more: object) => ({ id: name, name, team_id: 'T1', ...more });
-  const profile = { display_name: '', real_name: 'Ann Lee', title: 'Cook', email: 'Ann@example.org' };
+  const profile = { display_name: 'annie', real_name: 'Ann Lee', title: 'Cook', email: 'Ann@example.org' };
   const twin = { email: 'twin@example.org' };
   const { folder, chat } = await imported({
     'users.json': [
@@ -197,7 +197,14 @@ test('people imported from Slack keep their profiles, and gain no rights', async
   expect(chat.roomNamed('past')).toMatchObject({ options: ['archived'], moderators: [] });
   expect(chat.roomNamed('secret')?.invited).toEqual([]);
   expect((await exported(folder)).filter((one) => one.type === 'person' && one.email)).toMatchObject([
-    { nick: 'ann', name: 'Ann Lee', title: 'Cook', timeZone: 'Europe/Paris', email: 'ann@example.org' },
+    {
+      nick: 'ann',
+      name: 'annie',
+      realName: 'Ann Lee',
+      title: 'Cook',
+      timeZone: 'Europe/Paris',
+      email: 'ann@example.org',
+    },
   ]);
 });
 

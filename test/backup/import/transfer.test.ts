@@ -146,7 +146,7 @@ describe('in JSON Lines exports and imports,', () => {
 
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
-    const profile = { name: 'Alice 李', title: 'CTO', timeZone: 'Asia/Tokyo' };
+    const profile = { name: 'Alice 李', realName: 'Alice Li', title: 'CTO', timeZone: 'Asia/Tokyo' };
     world.open(id(3), 'mallory');
     world.join(ALICE, 'Secret');
     world.does(
@@ -155,6 +155,7 @@ describe('in JSON Lines exports and imports,', () => {
       { type: 'invite-to-room', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
       { type: 'set-profile', who: '', ...profile },
+      { type: 'away', text: 'Off', minutes: 60 },
       { type: 'retain', room: 'secret', ageMs: 10, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
       { type: 'invite-person', nick: 'carol', code: code('x') },
@@ -173,6 +174,7 @@ describe('in JSON Lines exports and imports,', () => {
       { type: 'mute', who: 'robert', on: true, text: 'loud' },
     );
     const records = await exported(await backupOf(world));
+    expect(records).toContainEqual(expect.objectContaining({ status: 'Off', statusUntil: expect.any(String) }));
     const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
     expect(await exported(folder)).toEqual(exportedAgain(records));
     expect(records.find(({ type }) => type === 'person')).toMatchObject(profile);

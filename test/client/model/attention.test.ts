@@ -1,7 +1,7 @@
 /** Mentions and invitations. */
 
 import { countsOf } from '../../../src/client/model/attention';
-import { message, OWN, roomEvent, sidebar } from '../events';
+import { members, message, OWN, roomEvent, sidebar } from '../events';
 import { TestClient } from './driver';
 
 const said = (text: string, index = 2) => message({ text, index });
@@ -17,6 +17,16 @@ describe('mentions:', () => {
       .hear(...joins)
       .enter('@channel lunch');
     expect([ofType(client, 'post').length, ofType(client.enter(), 'post').length]).toEqual([0, 1]);
+  });
+
+  test('the web app keeps the question about @channel and an unknown name for its input, without a toast', () => {
+    const crowd = members(Array.from({ length: 25 }, (_, at) => `n${at}`));
+    const client = TestClient.online().hear(crowd).change({ notices: [] }).enter('@channel and @zed');
+    const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;
+    expect(client.chat.confirmation?.audience).toBe('24 people');
+    client.enter().hear({ type: 'answer', what: 'absent', args: { room: 'lobby', nicks: ['zed'] }, rows: [row] });
+    expect(client.chat).toMatchObject({ notices: [], unnotified: { lines: [expect.stringContaining('@zed')] } });
+    expect(client.enter('sorry').chat.unnotified).toBeUndefined();
   });
 
   test('an edit that adds a mention of the user notifies once, and stays unread until they view the room', () => {

@@ -7,10 +7,10 @@ import { eventOf } from '../../../src/client/session/log-events';
 import { DrawnPeople, MAX_PEOPLE } from '../../../src/client/session/profiles';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { logLine } from '../../../src/client/text/events';
-import { nameOf } from '../../../src/client/text/names';
+import { foundParts, logLine } from '../../../src/client/text/events';
+import { nameOf, withMentionNames } from '../../../src/client/text/names';
 import { sanitize } from '../../../src/client/text/sanitize';
-import { members, message } from '../events';
+import { members, message, roomEvent, sidebar } from '../events';
 import { personRow, whoisRow } from '../rows';
 import { message as wireMessage } from '../session/script';
 import { Story } from './window-model';
@@ -131,4 +131,72 @@ test('an old message has the present nick of its author', () => {
     stripVTControlCharacters(view(Story.online().hear(chatMessage).state, UNICODE_GLYPHS).conversation.join()),
   ).toContain(' rob: hello');
   expect(logLine(chatMessage)).toContain('<rob> hello');
+});
+
+test.each([
+  ['Zoë Martin', '(@zo', '(@bob '],
+  ['Zoë Martin', 'hi @Zoe M', 'hi @bob '],
+  ['Søren Yıldız', '@yil', '@bob '],
+  ['山田 太郎', '明日は＠山田太', '明日は@bob '],
+  ['bobby', '@Bob Ok', '@bob '],
+  ['bobby', '@bob ok', '@bob ok'],
+  ['bobby', 'me@oka', 'me@oka'],
+])('when Bob Okafor is shown as %s, Tab turns %j into %j', (name, typed, completed) => {
+  const { story, server, screen } = inLargeRoom();
+  server.bob = { ...BOB, name, realName: 'Bob Okafor' };
+  story.hear(message({ nick: 'bob', author: 2, index: 1 })).type(typed);
+  screen();
+  expect(story.press('tab').chat.current.draft).toBe(completed);
+});
+
+test('quotations, events and search results name people as messages do', () => {
+  const { story, screen } = inLargeRoom();
+  const first = message({ index: 1, text: 'ask @bob today', mentions: [{ person: 2, from: 4, to: 8 }] });
+  story.hear(first, roomEvent({ event: 'topic', nick: 'bob', author: 2, text: 'plans', index: 1, position: 90 }));
+  story.hear(message({ index: 2, position: 91, target: 1 }));
+  expect(screen()).toMatch(/Bob Okafor set the topic.*Bob Okafor: ask @Bob Okafor today/s);
+  const found = withMentionNames(story.chat.profiles, {
+    ...first,
+    matches: [
+      [5, 8],
+      [9, 14],
+    ],
+  });
+  expect(foundParts(found)).toEqual(['ask ', '@Bob Okafor', ' ', 'today', '']);
+});
+
+test.each([
+  [{ status: 'Ill' }, " Bob Okafor's status: Ill"],
+  [
+    { status: 'Off', statusUntil: +new Date(2027, 0, 12) - 1 },
+    " Bob Okafor's status: Off (until Monday, 11 January 2027)",
+  ],
+  [{ guest: true }, ' Bob Okafor is a guest.'],
+  [{ removed: true }, ' Bob Okafor is no longer in this chat.'],
+])('the input of a direct message to somebody with %j has a note', (fields, note) => {
+  const { story, server, screen } = inLargeRoom();
+  server.bob = { ...BOB, ...fields };
+  story.enter('/msg bob');
+  screen();
+  expect(view(story.state, UNICODE_GLYPHS).input).toEqual([note, '> ']);
+});
+
+test('a direct message keeps its name when a post to a removed person is refused', () => {
+  const { story, server, screen } = inLargeRoom();
+  server.bob = { ...BOB, removed: true };
+  story
+    .hear(message({ room: '@bob' }))
+    .enter('/msg bob')
+    .enter('hello');
+  screen();
+  story.hear({ type: 'error', code: 'conversation-ended', message: 'gone', id: String(story.chat.posts) });
+  expect(story.chat.current).toMatchObject({ name: '@bob', failed: [{ text: 'hello', author: 1 }] });
+});
+
+test('the input of a room names its guests, or says that it is archived', () => {
+  const story = Story.online().hear(members([personRow('bob'), personRow('gus', { guest: true })]));
+  const note = () => view(story.state, UNICODE_GLYPHS).input[0];
+  expect(note()).toBe(' A guest can read this room: gus');
+  story.hear(sidebar({ room: 'lobby', archived: true }));
+  expect(note()).toContain('archived');
 });

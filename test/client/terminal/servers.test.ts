@@ -121,13 +121,13 @@ describe('missing messages', () => {
   });
 });
 
-test('/status prints a table, or sentences where that is too wide', () => {
+test('/cluster prints a table, or sentences where that is too wide', () => {
   for (const [columns, expected] of [
     [120, /^ +server {2}state/m],
     [50, /^ +1 leader: round 40, lag 0, clients 3$/m],
   ] as const) {
     const story = Story.online({ columns, rows: 24 })
-      .enter('/status')
+      .enter('/cluster')
       .hear({ ...CLUSTER, id: '' });
     const rows = bare(shown(story).conversation);
     expect(rows.join('\n')).toMatch(expected);

@@ -55,7 +55,7 @@ test('while offline, a command that needs a server says that it waits; posts and
   expect(lastNotice(story.enter('/whois bob'))).toBe('/whois will run when you are reconnected');
   story.hear({ type: 'status', state: 'no-majority', server: 2, reason: '' });
   expect(lastNotice(story.enter('/topic new'))).toBe('/topic will run when you are reconnected');
-  expect(lastNotice(story.enter('/status').enter('/whois bob'))).toMatch(/^\/topic will run/);
+  expect(lastNotice(story.enter('/cluster').enter('/whois bob'))).toMatch(/^\/topic will run/);
   story.hear({ type: 'status', state: 'slowed', server: 2, reason: '' });
   const notices = () => [...story.chat.current.entries].filter(({ type }) => type === 'notice').length;
   const before = notices();

@@ -21,10 +21,10 @@ const CLUSTER: ClusterEvent = {
   servers: servers('follower', 'leader', 'follower'),
 };
 
-describe('/status', () => {
+describe('/cluster', () => {
   test('needs no room, and has a JSON form', () => {
     const action = { type: 'query', query: { type: 'cluster' } };
-    expect(parseInput('/status', '', 'window')).toEqual(action);
+    expect(parseInput('/cluster', '', 'window')).toEqual(action);
     expect(parseJsonInput('{"type":"cluster","id":"c"}', 'lobby').action).toEqual(action);
   });
 

@@ -491,7 +491,7 @@ describe('in the HTTP API,', () => {
       for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
         expect((await call(query)).rows).toMatchObject([{ nick }]);
       const withNicks = (count: number) => `absent?room=${room}${'&nicks=x'.repeat(count)}`;
-      expect((await call(withNicks(100))).rows).toEqual([]);
+      expect((await call(withNicks(100))).rows).toMatchObject([{ why: 'unknown', typed: 'x' }]);
       for (const query of [withNicks(101), 'names', 'names?room=a&name=b', 'own-rooms?people=x', 'devices?name=a'])
         expect([query, (await call(query)).status]).toEqual([query, 400]);
     }));

@@ -165,6 +165,8 @@ test('a group direct message is a channel; typing, mentions, LEVEL and IGNORE wo
     await bob.gets('+typing=active');
     await ann.does(`PRIVMSG ${room} :@here and @cy${runs}`);
     await ann.gets(`cy${runs} is away: lunch`);
+    await ann.does(`PRIVMSG ${room} :@Zed Zimmer, hello`);
+    await ann.gets('@Zed notified nobody');
     await bob.gets(`bob${runs}: ann${runs} mentioned @here`);
     expect(withText(await cy.does('INBOX'), '@here and')).toContain(room);
     await ann.does(`JOIN #cy${runs}+bob${runs}`, `PRIVMSG #bob${runs}+cy${runs} :just us`);

@@ -20,7 +20,8 @@ export function peopleOf(users: readonly User[], report: ImportReport): Map<stri
       role,
       // A bot's token stays behind at Slack. `synod bot add` with the name of a removed bot continues its account.
       removed: deleted || role === 'bot',
-      name: profile?.display_name ?? profile?.real_name ?? user.real_name,
+      name: profile?.display_name,
+      realName: profile?.real_name ?? user.real_name,
       title: profile?.title,
       timeZone: tz && isTimeZone(tz) ? tz : undefined,
       email: addresses.get(id),

@@ -1,10 +1,11 @@
-/** Renders the input area at the bottom of the window: the draft, and above it any open prompt. Pure. */
+/** Renders the input area at the bottom of the window: the draft, and above it any notes and open prompt. Pure. */
 
+import { inputNotes } from '../../model/input-notes';
 import type { ThreadModel } from '../../model/room-model';
 import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/draft';
 import { editorWith } from '../input/editor';
 import { editorOf, type Size, type WindowState } from '../state';
-import { cellsOf, truncate } from './cells';
+import { cellsOf, printableLine, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';
 
 export interface InputView {
@@ -14,6 +15,8 @@ export interface InputView {
 
 /** The most visible rows of the draft. They never take more than a third of the window. */
 const MAX_ROWS = 8;
+/** The window needs this many rows for each note that it shows. */
+const ROWS_PER_NOTE = 6;
 /** The width of the prefix of each draft row, in cells. One more cell at the end of the row is reserved for the cursor. */
 const MARGIN = 2;
 
@@ -33,7 +36,8 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(size.rows / 3)));
   const first = Math.max(0, cursor.row - height + 1);
   const visible = rows.slice(first, first + height);
-  const prompt = promptRows(state);
+  const notes = overlay ? [] : inputNotes(state.chat).slice(0, Math.floor(size.rows / ROWS_PER_NOTE));
+  const prompt = [...notes.map((note) => truncate(` ${printableLine(note)}`, size.columns)), ...promptRows(state)];
   // Each row starts with `>` if it is the first of the draft, or with an arrow if more rows are hidden above or below.
   const markOf = (at: number) => moreMark(at, first, height, rows.length, glyphs) || (first + at === 0 ? '>' : ' ');
   const shown = visible.map((row, at) => `${markOf(at)} ${printedRow(text, row)}`);

@@ -1,7 +1,6 @@
 /** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, pins, search results and switcher. Pure. */
 
 import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../../chat/messages/replies';
-import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, openItem } from '../../model/attention';
@@ -13,7 +12,8 @@ import type { ClientEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOrDateOf } from '../../text/dates';
 import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
-import { nameOf } from '../../text/names';
+import { namedLabel, nameOf, withMentionNames } from '../../text/names';
+import { plainQuotation } from '../../text/quotation';
 import { chordOf, type Key } from '../input/keys';
 import { onSwitcherKey, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
@@ -21,7 +21,6 @@ import { focusOf, type Overlay, type Switcher, type WindowState, type WindowUpda
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
 import { helpRows } from './help';
 import { type Layout, layoutOf, pageOf } from './layout';
-import { plainQuotation } from './quotation';
 import { SGR } from './style';
 
 /** The indent for the continuation rows of a wrapped line. */
@@ -206,7 +205,7 @@ function switcherRows({ chat }: WindowState, switcher: Switcher, width: number):
 function inboxRows(state: WindowState, chosen: number, width: number): readonly string[] {
   const rows = inboxItems(state.chat).map((item, at) => {
     const [style, mark] = isNew(state, item) ? [SGR.bold, 'new'] : ['', '   '];
-    const room = padTo(printableLine(roomLabel(item.room)), NAME_CELLS);
+    const room = padTo(printableLine(namedLabel(state.chat.profiles, item.room)), NAME_CELLS);
     const row = `${at === chosen ? '>' : ' '} ${mark} ${room} ${printableLine(formatItem(item, state))}`;
     return `${style}${truncate(row, width)}${SGR.reset}`;
   });
@@ -214,9 +213,9 @@ function inboxRows(state: WindowState, chosen: number, width: number): readonly 
 }
 
 function formatItem(item: InboxItem, { chat }: WindowState): string {
-  if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(item.index, item)}`;
+  if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(chat, item.index, item)}`;
   if ('root' in item)
-    return `${formatReplyCount(item.unread, MAX_UNREAD_REPLIES)} to ${plainQuotation(item.root.index, item.root, chat.settings.ignored)}`;
+    return `${formatReplyCount(item.unread, MAX_UNREAD_REPLIES)} to ${plainQuotation({ profiles: chat.profiles, ...chat.settings }, item.root.index, item.root)}`;
   return formatUnreadMessages(item);
 }
 
@@ -227,10 +226,11 @@ function messageRows({ chat }: WindowState, list: 'search' | 'pins', chosen: num
   const rows = items.map((message, at) => {
     const when = clockOrDateOf(message.time, time);
     const head = printableLine(
-      `${at === chosen ? '>' : ' '} ${when} ${roomLabel(message.room)} ${nameOf(chat.profiles, message)}${botMark(message)}: `,
+      `${at === chosen ? '>' : ' '} ${when} ${namedLabel(chat.profiles, message.room)} ${nameOf(chat.profiles, message)}${botMark(message)}: `,
     );
     let left = width;
-    const excerpt = foundParts(message, Math.max(0, Math.floor((width - cellsOf(head)) / 3)));
+    const named = withMentionNames(chat.profiles, message);
+    const excerpt = foundParts(named, Math.max(0, Math.floor((width - cellsOf(head)) / 3)));
     const parts = [head, ...excerpt].map((part, place) => {
       const shown = left > 0 ? truncate(printableLine(part), left) : '';
       left -= cellsOf(printableLine(part));

@@ -26,14 +26,14 @@ import type { ProfileLookup } from '../../session/profiles';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
-import { guestMark, nameOf, shownNick } from '../../text/names';
+import { guestMark, nameOf, shownNick, withEventNames } from '../../text/names';
+import { plainQuotation } from '../../text/quotation';
 import { badgesFor, isMention, type Viewer, withoutIgnored } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
-import { plainQuotation } from './quotation';
 import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
 
 /** The size of the message pane, with all settings that affect how messages are rendered in it. */
@@ -280,7 +280,7 @@ function rowsOf(room: RoomModel, index: number, pane: Pane): readonly string[] {
 /** Renders the row above a reply, which quotes the start of the message that it replies to. */
 function quoteRows(room: RoomModel, entry: MessageEvent, pane: Pane): readonly string[] {
   if (entry.target === undefined) return [];
-  const quoted = printableLine(plainQuotation(entry.target, answeredBy(room, entry), pane.ignored));
+  const quoted = printableLine(plainQuotation(pane, entry.target, answeredBy(room, entry)));
   const row = marginOf(pane, pane.glyphs.quoted) + quoted;
   return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }
@@ -327,7 +327,7 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
     case 'room-event':
       return textRows(
         before + NOTICE_MARK.padStart(nickColumnWidth(pane) + 1),
-        normalizeWidth(eventText(entry)),
+        normalizeWidth(eventText(withEventNames(pane.profiles, entry))),
         pane,
         SGR.dim,
       );

@@ -1,7 +1,7 @@
 /** Renders the window's state as rows of text for each pane. Pure. Untrusted text is sanitized, so all styles come from this code. */
 
 import type { MemberRow } from '../../../chat/features/membership';
-import { isConversation, roomLabel } from '../../../chat/names';
+import { isConversation } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
 import { countsOf } from '../../model/attention';
 import { messageAt } from '../../model/messages';
@@ -13,6 +13,7 @@ import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/setting
 import { threadAsCurrent, unreadThreadsIn } from '../../model/thread';
 import { botMark } from '../../text/events';
 import { guestMark, namedLabel, nameOf, whoOf } from '../../text/names';
+import { plainQuotation } from '../../text/quotation';
 import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
@@ -20,7 +21,6 @@ import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
 import { overlayRows } from './overlay';
-import { plainQuotation } from './quotation';
 import { copyViewLines, visibleRows } from './room-view';
 import { bannerRow, formatCounts, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';
@@ -83,13 +83,13 @@ export function view(state: WindowState, glyphs: Glyphs): View {
 
 /** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
 function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): string {
-  const { thread, settings } = chat;
+  const { thread, settings, profiles } = chat;
   if (!thread) return titleOf(chat, glyphs);
   const room =
     layout.thread > 0
       ? padTo(titleOf(chat, glyphs), size.columns - layout.thread - 1)
-      : ` ${printableLine(roomLabel(thread.name))} ·`;
-  return `${room} Thread · ${printableLine(plainQuotation(thread.root, messageAt(thread, thread.root), settings.ignored))}`;
+      : ` ${printableLine(namedLabel(profiles, thread.name))} ·`;
+  return `${room} Thread · ${printableLine(plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root)))}`;
 }
 
 /** The room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
@@ -125,7 +125,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
 /** The room's name, and how many rooms have mentions. */
 function windowTitleOf(chat: ChatModel): string {
   const withMentions = roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length;
-  const where = truncate(printableLine(roomLabel(chat.current.name)), MAX_TITLE_CELLS);
+  const where = truncate(printableLine(namedLabel(chat.profiles, chat.current.name)), MAX_TITLE_CELLS);
   return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}${printableLine(chat.branding?.name || 'synod')}`;
 }
 
@@ -206,7 +206,7 @@ function locationText(chat: ChatModel, layout: Layout): string {
   const isAway = roomsOf(chat).some(({ people }) => people.some(({ person, away }) => person === chat.person && away));
   const pauseEnd = formatPauseEnd(chat);
   const who = printableLine(`${nick}${isAway ? ' (away)' : ''}${pauseEnd && ` (paused until ${pauseEnd})`}`);
-  return `${who} | ${printableLine(roomLabel(current.name))}${unlistedUnread(chat, layout)}`;
+  return `${who} | ${printableLine(namedLabel(chat.profiles, current.name))}${unlistedUnread(chat, layout)}`;
 }
 
 /** The numbers of the rooms that have unread messages and are not visible in the room list. Those with mentions come first. */

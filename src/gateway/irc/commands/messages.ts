@@ -120,7 +120,7 @@ function post(
         kind !== 'notice' &&
         (await connection.session.query('whois', { nick: target }))) ||
       [];
-    if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
+    if (other?.away) reply.numeric(RPL.AWAY, target, other.away);
   });
   connection.commands.onPosted(reply, outcomes);
 }

@@ -115,7 +115,7 @@ function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): v
   if (row.admin) reply.numeric(RPL.WHOISOPERATOR, nick, 'is an admin');
   if (row.profile.guest) reply.numeric(RPL.WHOISSPECIAL, nick, 'is a guest');
   if (row.bot || isBot) reply.numeric(RPL.WHOISBOT, nick, 'is a bot');
-  if (!row.online) reply.numeric(RPL.AWAY, nick, 'offline: reads what you write later');
+  if (!row.online) reply.numeric(RPL.AWAY, nick, `offline: ${row.away || 'reads what you write later'}`);
   else if (row.away !== '') reply.numeric(RPL.AWAY, nick, row.away);
   if (!row.anonymous && account !== '') reply.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as');
 }
