@@ -10,7 +10,7 @@ export const EXIT = {
   usage: 2,
   /**
    * A data folder or backup is damaged or missing, or belongs to another cluster, server or log. Also used when `verify` finds
-   * that the servers disagree, and when a file cannot be imported.
+   * that the servers disagree, when a file cannot be imported, and when text to post is not UTF-8.
    */
   data: 65,
   /** No server could be reached. */

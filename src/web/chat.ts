@@ -5,7 +5,7 @@ import { rootOf } from '../chat/messages/replies';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
 import type { ByName } from '../chat/rooms/address';
 import { type Action, post } from '../client/commands/actions';
-import { draftsOf } from '../client/model/drafts';
+import { parseLink } from '../client/commands/history-location';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
 import { type Change, changesOf, isRemovedBy } from '../client/model/message-changes';
@@ -39,6 +39,7 @@ import { isOfOthers, notifies } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
+import { keyText } from '../lib/signer';
 import { Attachments } from './attachments';
 import type { Dialog } from './dialogs/catalog';
 import { Drafts, type Pane, REPLIES_ONLY } from './drafts';
@@ -48,7 +49,7 @@ import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
-import { DRAFTS, load, save } from './storage';
+import { load, save } from './storage';
 import { Toasts } from './toasts';
 import { focusInput } from './view/focus';
 
@@ -113,7 +114,7 @@ export class Chat {
   private readonly orphanedOutboxes: readonly Outbox[];
   private readonly offlineCopy = new OfflineCopyStore(this);
   private lastError = CLOSED;
-  private savedDrafts = '';
+  private savedRoom: string | undefined;
 
   constructor(private readonly options: ChatOptions) {
     const link = linkParts(location.hash.slice(1));
@@ -122,12 +123,12 @@ export class Chat {
     const room = code === '' ? null : link.get('room');
     const initial = {
       nick: '',
-      room: (code === '' ? load<string>('room') : room) ?? DEFAULT_ROOM,
+      room: (code === '' ? (load<string>(this.roomOfTab) ?? load<string>('room')) : room) ?? DEFAULT_ROOM,
       isDefaultRoom: room === null,
       greeting: [],
       preferences: savedPreferences(),
       preferenceNames: ['joins', 'notify'] as const,
-      drafts: load<[]>(DRAFTS) ?? [],
+      drafts: this.drafts.stored,
       textBytes: options.greeting.limits.textBytes,
     };
     const { model, effects } = opening(initial, systemClock.wallMs());
@@ -274,11 +275,14 @@ export class Chat {
     let result: Preferences | { problem: string } = {
       problem: 'the web app has only these settings: joins (on, off) and notify (desktop, off)',
     };
+    const isDenied =
+      key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted';
+    // Read them only now, because another tab may have changed one while the browser asked.
     const { preferences } = this.model;
     if (/^(joins (on|off)|notify (desktop|off))$/.test(`${key} ${text}`)) result = { ...preferences, [key]: text };
     if (text === '-' && Object.hasOwn(DEFAULTS, key))
       result = { ...preferences, [key]: DEFAULTS[key as keyof Preferences] };
-    if (key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted') {
+    if (isDenied) {
       result = {
         problem: 'allow notifications in your browser’s settings; on a phone, add this app to the home screen first',
       };
@@ -348,21 +352,27 @@ export class Chat {
     const link = location.hash.slice(1);
     if (link === '' || link.startsWith('join=')) return;
     this.navigation.forgetLink();
-    if (link === 'terminal') this.show(link);
+    if (link === 'terminal' || link === 'sign-out') this.show(link);
     if (!link.startsWith('synod://')) return;
+    const room = parseLink(`${link}/1`)?.room;
+    if (room) return this.open(room);
     this.navigation.beforeJump(this.model.current.name);
     this.act((model) => goToPlace(model, link));
   }
 
-  /** Saves the drafts and the current room if they changed in this tab. An idle tab must not overwrite what another tab saved. */
+  /** The storage key of the room that this tab shows after a reload. It differs for the next person who signs in. */
+  private get roomOfTab(): string {
+    return `tab room ${keyText(this.options.signer.key)}`;
+  }
+
+  /** Saves the drafts and the current room, if they changed in this tab. */
   private saveDrafts(): void {
     const { name } = this.model.current;
-    const drafts = draftsOf(this.model);
-    const text = JSON.stringify([drafts, name]);
-    if (text === this.savedDrafts || this.ending) return;
-    this.savedDrafts = text;
-    save(DRAFTS, drafts);
-    if (!isConversation(name)) save('room', name || undefined);
+    if (this.ending) return;
+    this.drafts.save();
+    if (name === this.savedRoom || isConversation(name)) return;
+    this.savedRoom = name;
+    for (const key of ['room', this.roomOfTab]) save(key, name || undefined);
   }
 
   private onEvent(event: ClientEvent): void {

@@ -1,19 +1,20 @@
 /**
  * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The first two live in the model. A reply
- * is stored there with a `/reply #N` prefix, which the input hides.
+ * is stored there with a `/reply #N` prefix, which the input hides. All tabs share the drafts through the browser's storage.
  */
 
 import { type Action, post, say } from '../client/commands/actions';
-import { REPLY_PREFIX, setDraft } from '../client/model/drafts';
+import { REPLY_PREFIX, reconcileDrafts, setDraft } from '../client/model/drafts';
 import { noEffects } from '../client/model/effects';
 import { messageAt } from '../client/model/messages';
-import type { ChatModel } from '../client/model/model';
+import type { ChatModel, RoomDraft } from '../client/model/model';
 import { enter, promptFirst, replyFieldsOf, tooLong } from '../client/model/run-command';
 import { setInRoom } from '../client/model/thread';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { withEmoji } from '../client/text/emoji';
 import type { Chat } from './chat';
 import { sentence } from './notice-text';
+import { DRAFTS, EDITS, load, save } from './storage';
 
 export const REPLIES_ONLY = 'Only moderators start messages here. You can react to a message, or reply in its thread.';
 
@@ -31,15 +32,48 @@ export interface Draft {
 /** An edit in progress. `key` identifies its room or thread. */
 type Edit = Draft & { readonly about: number; readonly key: string };
 
+/** Max unfinished edits. The oldest is dropped. */
+const MAX_EDITS = 16;
+
 export class Drafts {
   /** One callback per mounted input, which copies the current draft into it. */
   readonly inputs = new Set<() => void>();
   hasTypedCommand = false;
-  private edit: Edit | undefined;
+  /** The drafts in the browser's storage, as this tab last saw them. */
+  stored = load<readonly RoomDraft[]>(DRAFTS) ?? [];
+  private edits = load<readonly Edit[]>(EDITS) ?? [];
   /** The last submitted edit and its command ID, kept so that the edit returns to the input if it is refused. */
   private sent: { readonly id: string; readonly edit: Edit } | undefined;
 
-  constructor(private readonly chat: Chat) {}
+  constructor(private readonly chat: Chat) {
+    addEventListener('storage', ({ key }) => {
+      if (key === DRAFTS && !chat.ending) this.reconcile();
+      if (key === EDITS) this.edits = load(EDITS) ?? [];
+      this.syncInputs();
+    });
+  }
+
+  save(): void {
+    const drafts = this.reconcile();
+    if (JSON.stringify(drafts) !== JSON.stringify(this.stored) && save(DRAFTS, drafts) === '') this.stored = drafts;
+  }
+
+  /** Takes over what other tabs have stored. It bypasses `act`, which would report that the user is typing here. */
+  private reconcile(): readonly RoomDraft[] {
+    const base = this.stored;
+    this.stored = load(DRAFTS) ?? base;
+    const { model, drafts } = reconcileDrafts(this.chat.model, base, this.stored);
+    this.chat.model = model;
+    this.syncInputs();
+    return drafts;
+  }
+
+  private setEdit(key: string, edit?: Draft): void {
+    const others = this.edits.filter((one) => one.key !== key);
+    this.edits = edit ? [...others, { ...edit, key } as Edit].slice(-MAX_EDITS) : others;
+    save(EDITS, this.edits);
+    this.syncInputs();
+  }
 
   /** Updates the inputs synchronously, because the next keystroke may arrive before the next render. */
   syncInputs(): void {
@@ -53,16 +87,16 @@ export class Drafts {
     return thread && messageAt(thread, index) ? 'thread' : 'room';
   }
 
-  /** Identifies the room or thread that an input writes to, even after it was renamed or closed. */
-  keyOf(pane: Pane): string {
+  /** Identifies the room or thread that an input writes to, even after it was renamed or closed. By `id`, it is valid in all tabs. */
+  keyOf(pane: Pane, by: 'draftId' | 'id' = 'draftId'): string {
     const { current, thread } = this.chat.model;
-    return `${current.draftId} ${pane === 'thread' ? thread?.root : ''}`;
+    return `${current[by]} ${pane === 'thread' ? thread?.root : ''}`;
   }
 
   read(pane: Pane): Draft {
-    const { edit } = this;
+    const edit = this.edits.find(({ key }) => key === this.keyOf(pane, 'id'));
     const { draft, cursor } = this.chat.modelOf(pane).current;
-    if (edit?.key === this.keyOf(pane)) return edit;
+    if (edit) return edit;
     const [command = '', index] = REPLY_PREFIX.exec(draft) ?? [];
     return { text: draft.slice(command.length), cursor: cursor - command.length, about: Number(index) || undefined };
   }
@@ -70,16 +104,14 @@ export class Drafts {
   write(pane: Pane, change: Partial<Draft>): void {
     const before = this.read(pane);
     const draft = { ...before, ...change };
-    if (before.isEdit) this.edit = draft as Edit;
-    else {
-      const command = draft.about ? `/reply #${draft.about} ` : '';
-      this.chat.actIn(pane, (model) => noEffects(setDraft(model, command + draft.text, command.length + draft.cursor)));
-    }
+    if (before.isEdit) return this.setEdit(this.keyOf(pane, 'id'), draft);
+    const command = draft.about ? `/reply #${draft.about} ` : '';
+    this.chat.actIn(pane, (model) => noEffects(setDraft(model, command + draft.text, command.length + draft.cursor)));
     this.syncInputs();
   }
 
   beginReply({ index }: MessageEvent): void {
-    this.edit = undefined;
+    this.setEdit(this.keyOf('thread', 'id'));
     this.write('thread', { about: index === this.chat.model.thread?.root ? undefined : index });
   }
 
@@ -90,15 +122,13 @@ export class Drafts {
 
   /** Starts editing a message. The input's draft is kept, and reappears after the edit. */
   beginEdit({ index, text }: MessageEvent): void {
-    this.edit = { text, cursor: text.length, about: index, isEdit: true, key: this.keyOf(this.paneOf(index)) };
-    this.syncInputs();
+    this.setEdit(this.keyOf(this.paneOf(index), 'id'), { text, cursor: text.length, about: index, isEdit: true });
   }
 
   /** Discards the edit in progress, or turns a reply into an ordinary draft. */
   cancel(pane: Pane): void {
     if (!this.read(pane).isEdit) return this.write(pane, { about: undefined });
-    this.edit = undefined;
-    this.syncInputs();
+    this.setEdit(this.keyOf(pane, 'id'));
   }
 
   submit(pane: Pane): void {
@@ -110,13 +140,14 @@ export class Drafts {
     if (text.trim() === '') return;
     this.hasTypedCommand ||= isCommand;
     if (isEdit) {
-      const edit = this.edit as Edit;
+      const edit = this.read(pane) as Edit;
       const action = post({ type: 'edit', room, index: edit.about, text });
       if (!this.maySend(action, text)) return;
       this.chat.run(action, pane);
       this.sent = { id: String(this.chat.model.posts), edit };
       this.cancel(pane);
     } else this.chat.actIn(pane, enter);
+    this.save();
   }
 
   /** Sends the files that wait in an input, with its text as their caption. */
@@ -135,9 +166,9 @@ export class Drafts {
 
   onEvent(event: ClientEvent): void {
     if ((event.type !== 'error' && event.type !== 'ack') || !this.sent || event.id !== this.sent.id) return;
-    if (event.type === 'error') this.edit ??= this.sent.edit;
+    const { edit } = this.sent;
+    if (event.type === 'error' && !this.edits.some(({ key }) => key === edit.key)) this.setEdit(edit.key, edit);
     this.sent = undefined;
-    this.syncInputs();
   }
 
   /** Checks an edit or a caption as the model checks a message. @returns false after showing an error or a question */

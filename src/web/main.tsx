@@ -12,6 +12,7 @@ import { GatewaySockets } from './socket';
 import { convertOldState, deviceKey, GREETING, isKeyNew, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { lazy } from './view/lazy';
+import { CurrentChat } from './view/room-link';
 import { Ending, Joining, Waiting } from './view/welcome';
 
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */
@@ -38,7 +39,12 @@ async function start(getKey = deviceKey): Promise<void> {
     await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);
-    redraw = throttled(() => render(<App chat={chat} gateway={gateway} />, document.body));
+    const app = () => (
+      <CurrentChat.Provider value={chat}>
+        <App chat={chat} gateway={gateway} />
+      </CurrentChat.Provider>
+    );
+    redraw = throttled(() => render(app(), document.body));
     const chat = new Chat({ greeting, socket, signer, outboxes, onChange: redraw });
   } catch (error) {
     redraw = () => {};

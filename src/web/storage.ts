@@ -10,6 +10,10 @@ import { fromRow, toRow } from '../lib/schema';
 /** Increment the number in a storage key when the format of its value changes. */
 const OUTBOX = 'outbox 2 ';
 export const DRAFTS = 'drafts 2';
+export const EDITS = 'edits';
+export const PENDING_SIGN_INS = 'pending sign-ins';
+/** The invitation that the user wants to accept after signing out. */
+export const NEXT_LINK = 'tab link';
 export const GREETING = 'greeting 2';
 export const GATEWAYS = 'gateways';
 const NOT_SAVED =
@@ -66,20 +70,25 @@ function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   });
 }
 
-/** Reads a JSON value from `localStorage`. @returns undefined if it is missing or invalid */
+/** A value whose name starts with `tab` belongs to this tab alone. */
+function storageOf(name: string): Storage {
+  return name.startsWith('tab ') ? sessionStorage : localStorage;
+}
+
+/** Reads a stored JSON value. @returns undefined if it is missing or invalid */
 export function load<Value>(name: string, read = (value: unknown) => value as Value): Value | undefined {
   try {
-    return read(JSON.parse(localStorage[name]));
+    return read(JSON.parse(storageOf(name)[name]));
   } catch {
     return undefined;
   }
 }
 
-/** Writes a JSON value to `localStorage`, or deletes it if `value` is undefined. @returns an error message; '' on success */
+/** Stores a JSON value, or deletes it if `value` is undefined. @returns an error message; '' on success */
 export function save(name: string, value: unknown): string {
   try {
-    if (value === undefined) localStorage.removeItem(name);
-    else localStorage.setItem(name, JSON.stringify(value));
+    if (value === undefined) storageOf(name).removeItem(name);
+    else storageOf(name).setItem(name, JSON.stringify(value));
     return '';
   } catch {
     return NOT_SAVED;

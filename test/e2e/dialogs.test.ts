@@ -239,7 +239,7 @@ testPage(
       '',
       '',
     ]);
-    await press(phone, /^Notification level/);
+    await press(phone, 'Options');
     await sees(phone, 'Remove from favourites', '.menu');
     await press(phone, 'Pause notifications…');
     await sees(phone, 'deploy', 'dialog');

@@ -339,3 +339,13 @@ testSignIn("a photo needs a login, and the chat's name and icon reach the tab an
   await sees(stranger, 'Example Team', 'main');
   expect(await sizeOf(stranger, 'icon.svg')).toEqual([512, 512]);
 });
+
+testSignIn('an invitation in a browser of another account offers to sign out, and then works', async () => {
+  const page = await enter(await invite('otto', '--url', first));
+  await press(page, 'Get a recovery code');
+  await press(page, 'I have written it down');
+  await page.goto(await invite('petra', '--url', first));
+  await press(await join(page), 'Sign out');
+  await press(page.locator('.manage'), 'Sign out');
+  await signedInAs(await join(page), 'petra');
+});

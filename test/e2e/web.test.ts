@@ -88,7 +88,7 @@ testPage(
       await sees(host, `hello from ${nick} (edited)`);
 
       await openMenu(message(host, `hello from ${nick}`));
-      await press(host, 'Open the thread');
+      await press(host.locator('.menu'), 'Reply');
       await say(host, `welcome, ${nick}`, '.thread');
       await press(message(page, `hello from ${nick}`), /^1 reply/);
       await sees(page, `welcome, ${nick}`, '.thread');
@@ -184,6 +184,7 @@ testPage('an invitation link works once unless revoked, and a removed device is 
   const bob = await enter(single);
   expect(bob.url()).not.toContain('join');
   await sees(await join(filter), /already been used/, 'main');
+  await sees(filter, /Add a device/, 'main p');
   await bob.goto(unused);
   await sees(await join(bob), /to a different account/, 'main');
   await bob.click('a');
@@ -276,7 +277,6 @@ testPage(
     await sees(page, 'a proxy blocks WebSockets', 'main');
     await inspect(page, 'no-websockets');
     net.set('up');
-    // Rooms are listed in the order of joining, so the lobby must be joined first.
     await page.locator('header .members').waitFor();
     await say(page, '/create plans');
     await sees(page, '#plans', 'h1');
@@ -550,7 +550,7 @@ testPage(
     await sees(page, '1 unread · Jump to latest', 'main');
     expect(await topOf('number 77.')).toBe(top);
     const date = await page.locator('.day h2').first().boundingBox();
-    expect(date?.y).toBeGreaterThan((await page.locator('.messages').boundingBox())?.y ?? Number.NaN);
+    expect(date?.y).toBe((await page.locator('.messages').boundingBox())?.y ?? Number.NaN);
     await inspect(page, 'search');
     await page.click('.to-end');
     await page.click('.message .text a');
@@ -721,7 +721,7 @@ testPage(
 
     await openMenu(message(page, 'psst'));
     await inspect(page, 'phone-menu');
-    await press(page, 'Open the thread');
+    await press(page.locator('.menu'), 'Reply');
     await openMenu(message(page, 'psst', '.thread'));
     for (const top of ['.thread', '.room:has-text("psst")', '.room:has-text("unseen")']) {
       await page.goBack();
@@ -965,4 +965,71 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await badges('#launch3, #random1');
   await press(page, 'Mark all read');
   await badges('');
+});
+
+testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits and collapsed sections', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const page = await enter(await invite('bob'), { viewport: { width: 1100, height: 540 } });
+  const { keyboard } = page;
+  await press(page, 'Ask again in a week');
+  const rooms = Array.from({ length: 10 }, (_, at) => `team-${at + 1}`);
+  for (const room of rooms.toReversed()) {
+    await ann.command(`/create ${room}`);
+    await say(page, `/join ${room}`);
+    await sees(page, new RegExp(`^${room}$`), 'header:has(.members) h1');
+  }
+  await ann.command('/create unjoined');
+  expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
+  ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
+  ann.post('2', 'for @bob', 'team-10');
+  await sees(page, 'More for you', 'nav');
+  expect(await page.title()).toMatch(/^\(1\) #team-1 /);
+  await inspect(page, 'sidebar');
+  await press(page, /More for you/);
+  await page.getByText('More for you').waitFor({ state: 'detached' });
+  await press(page, 'Section Rooms');
+  await sees(page, '1 unread', 'nav h2');
+  expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
+  // Without the focus, showing a room does not read it.
+  await page.evaluate(`document.hasFocus = () => false; dispatchEvent(new Event('blur'))`);
+  await keyboard.press('Alt+Shift+ArrowDown');
+  await sees(page, '#unjoined', '.text a');
+  expect(await shown(page, '.text a')).toBe('#lobby\n#unjoined\nMessage in #lobby');
+  await page.locator('nav [aria-current=true] .count').waitFor();
+  await page.press('textarea', 'Escape');
+  await page.locator('nav [aria-current=true] .count').waitFor({ state: 'detached' });
+  await page.getByRole('link', { name: '#lobby', exact: true }).click();
+  await sees(page, '#lobby', 'h1');
+
+  for (const key of ['Control+b', 'a', 'Control+b', ' ', 'Control+i', 'b', 'Control+i', ' '])
+    await page.press('textarea', key);
+  await page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', 'plan');
+    clipboardData.setData('text/html', '<a href="https://example.org/1">plan</a>');
+    document.activeElement.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
+  }`);
+  await keyboard.press('Enter');
+  await ann.sees(['**a** *b* [plan](https://example.org/1)']);
+  await message(page, 'plan').waitFor();
+
+  const holds = (tab: Page, text: string) => until(text, async () => (await tab.inputValue('textarea')) === text);
+  const saved = (room: string) => until(room, () => page.evaluate(`localStorage.room === '"${room}"'`));
+  await saved('lobby');
+  const other = await page.context().newPage();
+  await other.goto(page.url());
+  await other.fill('textarea', 'a draft');
+  await holds(page, 'a draft');
+  await press(other, /team-10/);
+  await saved('team-10');
+  await openMenu(message(page, 'plan'));
+  await press(page, 'Edit');
+  await page.fill('body:not(:has(dialog)) textarea', 'half an edit');
+  await page.reload();
+  await holds(page, 'half an edit');
+  await press(page, 'Cancel');
+  await holds(page, 'a draft');
+  await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
+  expect(await shown(page, '.offer')).not.toContain('recovery code');
 });

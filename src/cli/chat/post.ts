@@ -30,9 +30,12 @@ const KEPT_UNITS = 1024 * 1024;
 const STALLED_S = 60;
 /** The marker that replaces the start of an input that is too long for one message. */
 const CUT = '[the start was left out]';
+const NOT_UTF8 = 'the text is not UTF-8, so nothing was posted; convert it with iconv, or send it with --file';
 
 /** @param words the text; without any, it is read from standard input */
 export async function post(words: readonly string[], flags: PostFlags): Promise<void> {
+  // Node has already replaced the invalid bytes of arguments.
+  if (words.some((word) => word.includes('\ufffd'))) throw new ExitError(EXIT.data, NOT_UTF8);
   const target = chatTargetOf(flags);
   const file =
     flags.file !== undefined &&
@@ -41,7 +44,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
     }));
   if (words.length === 0 && !file && process.stdin.isTTY)
     throw usageError('there is no text to post; give it as an argument, or pipe it in');
-  const input = words.length > 0 || file ? words.join(' ') : await readInput();
+  const input = words.length > 0 || file ? words.join(' ') : await readInput(process.stdin);
   const text = input.trim() === '' ? '' : messageOf(input, flags.code === true, target.limits.client.textBytes);
   if (text === '' && !file) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
@@ -83,12 +86,20 @@ async function send({ session }: UserSession, file: FileToSend): Promise<{ posit
 }
 
 /** Reads standard input to its end, however long, so that the program writing to the pipe is not blocked or killed. */
-async function readInput(): Promise<string> {
+export async function readInput(input: AsyncIterable<Buffer>): Promise<string> {
+  const decoder = new TextDecoder('utf-8', { fatal: true });
   let text = '';
-  for await (const part of process.stdin.setEncoding('utf8')) {
-    text += part;
-    if (text.length > 2 * KEPT_UNITS) text = text.slice(-KEPT_UNITS);
-  }
+  let isValid = true;
+  const append = (part?: Buffer) => {
+    try {
+      text = (text + decoder.decode(part, { stream: part !== undefined })).slice(-KEPT_UNITS);
+    } catch {
+      isValid = false;
+    }
+  };
+  for await (const part of input) append(part);
+  append();
+  if (!isValid) throw new ExitError(EXIT.data, NOT_UTF8);
   return text;
 }
 

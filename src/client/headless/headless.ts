@@ -278,7 +278,7 @@ class Headless {
   private finishWith(sessionStatus: number): void {
     const status = sessionStatus === EXIT.ok ? this.errors.status : sessionStatus;
     if (this.forcedStatus !== undefined) return this.exitStatus.resolve(this.forcedStatus);
-    const isReported = status === EXIT.failure && !this.options.format.errorsAreEvents;
+    const isReported = (status === EXIT.failure || status === EXIT.data) && !this.options.format.errorsAreEvents;
     if (status !== EXIT.ok && !isReported) this.complain(this.errors.reason(status));
     this.exitStatus.resolve(status);
   }
@@ -445,8 +445,10 @@ class ErrorCounts {
   private refused = 0;
   private unconfirmed = 0;
   private lastRefusal = '';
+  private hasBadEncoding = false;
 
   onError(error: ErrorEvent): void {
+    this.hasBadEncoding ||= error.code === 'not-utf8';
     if (error.code === UNCONFIRMED) this.unconfirmed += 1;
     // An error that only says that the session has ended does not count as a refused command.
     else if (!SESSION_GONE.includes(error.code)) {
@@ -458,6 +460,7 @@ class ErrorCounts {
   /** The exit status if the session closes normally. */
   get status(): number {
     if (this.unconfirmed > 0) return EXIT.unconfirmed;
+    if (this.hasBadEncoding) return EXIT.data;
     return this.refused > 0 ? EXIT.failure : EXIT.ok;
   }
 

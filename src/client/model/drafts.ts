@@ -5,7 +5,17 @@ import { MAX_NAME_UNITS } from '../../config/client-limits';
 import { sanitizeWithTabs } from '../text/sanitize';
 import type { ChatModel, Drafts, RoomDraft } from './model';
 import type { RoomModel } from './room-model';
-import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, requestedRoom, roomsOf } from './rooms';
+import {
+  changeRoom,
+  closeRoom,
+  findRoom,
+  NO_ROOM,
+  notice,
+  putRooms,
+  replaceRoom,
+  requestedRoom,
+  roomsOf,
+} from './rooms';
 
 /** Max drafts that are saved for the next run. */
 export const MAX_DRAFTS = 256;
@@ -43,11 +53,56 @@ export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.
 export function mergeDrafts(drafts: Drafts): Drafts {
   const merged = new Map<string, RoomDraft>();
   for (const draft of drafts) {
-    const key = JSON.stringify([fold(draft.name), draft.thread]);
+    const key = keyOf(draft);
     const before = merged.get(key);
     merged.set(key, before ? { ...draft, text: `${before.text}\n${draft.text}` } : draft);
   }
   return [...merged.values()];
+}
+
+function keyOf({ name, thread }: RoomDraft): string {
+  return JSON.stringify([fold(name), thread]);
+}
+
+/**
+ * A three-way merge of the model's drafts with those that another tab may have changed.
+ * @param base the stored drafts as this tab last saw them
+ * @returns the model with the other tab's changes, and the drafts to store
+ */
+export function reconcileDrafts(before: ChatModel, base: Drafts, stored: Drafts) {
+  const byKey = (drafts: Drafts) => new Map(mergeDrafts(drafts).map((draft) => [keyOf(draft), draft]));
+  const [old, ours, theirs] = [byKey(base), byKey(draftsOf(before)), byKey(stored)];
+  const drafts: RoomDraft[] = [];
+  let model = before;
+  for (const key of new Set([...theirs.keys(), ...ours.keys()])) {
+    const [our, their] = [ours.get(key), theirs.get(key)];
+    const text = mergeTexts(old.get(key)?.text, our?.text, their?.text);
+    const draft = { ...their, ...our, text } as RoomDraft;
+    if (text !== '') drafts.push(draft);
+    // A draft can arrive under a room's new name before this tab learns of that name.
+    const isUnplaced = !draft.thread && findRoom(model, draft.name) && before.drafts.some((one) => keyOf(one) === key);
+    if (text !== (our?.text ?? '') || isUnplaced) model = placeDraft(model, draft);
+  }
+  return { model, drafts };
+}
+
+/** If both tabs have changed a text, both versions are kept. */
+function mergeTexts(base = '', ours = '', theirs = ''): string {
+  if (theirs === base) return ours;
+  if (ours === base || theirs.startsWith(ours)) return theirs;
+  return ours.startsWith(theirs) ? ours : `${theirs}\n${ours}`;
+}
+
+function placeDraft(before: ChatModel, saved: RoomDraft): ChatModel {
+  const { text, recipients } = saved;
+  const isTarget = (room: RoomModel) => keyOf(draftOf(room, '')) === keyOf(saved);
+  const fields = { draft: text, cursor: text.length, ...(recipients && { recipients }) };
+  const model = { ...before, drafts: before.drafts.filter((one) => keyOf(one) !== keyOf(saved)) };
+  if (model.thread && isTarget(model.thread)) return { ...model, thread: { ...model.thread, ...fields } };
+  const [room, ...namesakes] = roomsOf(model).filter(isTarget);
+  if (room)
+    return putRooms(model, [{ ...room, ...fields }, ...namesakes.map((one) => ({ ...one, draft: '', cursor: 0 }))]);
+  return text === '' ? model : { ...model, drafts: [saved, ...model.drafts] };
 }
 
 /** The saved form of a room's or thread's draft. */

@@ -47,6 +47,11 @@ export function splitAtLinks(text: string): readonly string[] {
   return markLinks(sanitize(text)).split(MARKED);
 }
 
+/** Splits a text at each `#name`. The parts at odd indexes are the names, which may be those of rooms. */
+export function splitAtRooms(text: string): readonly string[] {
+  return text.split(/(?<![\w#&/])#([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,63})(?<![.-])/u);
+}
+
 /** The URLs in a text, in order. */
 export function linksIn(text: string): readonly string[] {
   return splitAtLinks(text)

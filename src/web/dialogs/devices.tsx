@@ -3,6 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
+import { load, NEXT_LINK } from '../storage';
 import { Button, Field, Form } from './controls';
 import { formatDevice } from './format';
 import { DialogLink, Entry, Group, List } from './layout';
@@ -130,7 +131,9 @@ export function SignOut() {
   const signOut = async () => {
     // On success the session ends, perhaps before the command is acknowledged.
     chat.onRevoked = () => {
+      const link = load<string>(NEXT_LINK);
       forgetUser();
+      if (link) location.assign(link);
       chat.ending = { type: 'error', code: 'signed-out', message: 'You have signed out.' };
     };
     const outcome = await chat.requests.post({ type: 'remove-device', device: String(device?.id), stolen: false });

@@ -10,13 +10,15 @@ import { Group } from './layout';
 const KEYS: readonly HelpRow[] = [
   [`${CONTROL} K`, 'Go to a room, a person or a setting'],
   ['Alt ↑, Alt ↓', 'Previous or next room'],
+  ['Alt Shift ↑, Alt Shift ↓', 'Previous or next unread room'],
+  [`${CONTROL} B, ${CONTROL} I`, 'Bold, italic'],
   ['Enter, Shift Enter', 'Send, or start a new line'],
   ['↑', 'Edit your last message (if the input is empty)'],
   ['Tab', 'Complete a username'],
   ['Shift Tab', 'Move the focus to the messages'],
   ['↑, ↓, Enter', 'In the messages: select one, and open its menu'],
   ['PgUp, PgDn', 'Scroll'],
-  ['Esc', 'Close, cancel, or go back to the input'],
+  ['Esc', 'Close, cancel, or go back to the input. Otherwise, mark the room as read'],
 ];
 const FORMATTING: readonly HelpRow[] = [
   ['**bold** *italic* ~~struck~~ `code`', 'Emphasis'],

@@ -8,7 +8,7 @@ import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
 import { isAccessRevoked } from '../offline-copy-store';
 import { clientOptions, GatewaySockets } from '../socket';
-import { deviceKey, GATEWAYS, GREETING, load } from '../storage';
+import { deviceKey, GATEWAYS, GREETING, load, PENDING_SIGN_INS } from '../storage';
 
 type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'fullName' | 'passkey' | 'signer'>>;
 
@@ -29,8 +29,9 @@ export async function keyForSignIn(): Promise<DeviceKey> {
 
 /** Deletes the drafts, unsent messages, offline copy and preferences. */
 export function forgetUser(): void {
+  sessionStorage.clear();
   for (const name of Object.keys(localStorage))
-    if (name !== GREETING && name !== GATEWAYS) localStorage.removeItem(name);
+    if (![GREETING, GATEWAYS, PENDING_SIGN_INS].includes(name)) localStorage.removeItem(name);
 }
 
 /** Signs in, and loads the chat. @returns only if the servers refuse */

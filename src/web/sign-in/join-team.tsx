@@ -5,6 +5,7 @@ import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
 import { signIn } from './attempt';
+import { OtherAccount } from './signed-out';
 
 const MAX_CHARS = 64;
 
@@ -28,6 +29,7 @@ export function JoinTeam({ code }: { code: string }) {
     setRefusal(refused);
     setBusy(false);
   };
+  if (refusal.code === 'other-person') return <OtherAccount />;
   const field = { required: true, maxLength: MAX_CHARS, dir: 'auto' } as const;
   return (
     <Card title="You are invited">

@@ -4,8 +4,13 @@ import { useState } from 'preact/hooks';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
 import { sentence } from '../notice-text';
+import { load, save } from '../storage';
 import { focusRoom } from '../view/focus';
+import { IconButton } from '../view/icon';
 import { createPasskey, hasPasskeys } from './passkey';
+
+const SKIPPED = 'passkey skipped';
+const OFFER_AGAIN_MS = 7 * 24 * 60 * 60_000;
 
 export function PasskeyOffer({ chat }: { chat: Chat }) {
   const [code, setCode] = useState('');
@@ -25,6 +30,11 @@ export function PasskeyOffer({ chat }: { chat: Chat }) {
     chat.toasts.add('Passkey created.');
     close();
   };
+  const skip = () => {
+    save(SKIPPED, chat.model.time);
+    close();
+  };
+  if (!code && chat.model.time < (load<number>(SKIPPED) ?? 0) + OFFER_AGAIN_MS) return null;
   return code ? (
     <div class="banner offer">
       <p aria-live="polite">
@@ -49,6 +59,7 @@ export function PasskeyOffer({ chat }: { chat: Chat }) {
       <button type="button" onClick={choose(() => chat.requests.invite({ type: 'add-recovery-code' }))}>
         Get a recovery code
       </button>
+      <IconButton icon="close" label="Ask again in a week" onClick={skip} />
     </div>
   );
 }

@@ -6,9 +6,10 @@ import type { DeviceKey } from '../../client/session/identity';
 import { keyText } from '../../lib/signer';
 import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
 import { deviceName } from '../socket';
-import { deviceKey, load, save } from '../storage';
+import { deviceKey, load, PENDING_SIGN_INS, save } from '../storage';
 
-const PENDING = 'pending sign-in';
+/** Several tabs may be signing in at once. */
+const MAX_PENDING = 8;
 
 interface Pending {
   readonly state: string;
@@ -35,18 +36,19 @@ export async function startSignIn(signer: DeviceKey, consent = ''): Promise<Erro
   // The provider returns to the chat's public address, and a browser has another key for each address.
   if (started.origin !== location.origin) return failure(`you can use single sign-on only at ${started.origin}`);
   const hash = location.hash.startsWith('#join=') ? '' : location.hash;
-  save(PENDING, { state: started.state, consent, hash } satisfies Pending);
+  const others = load<Pending[]>(PENDING_SIGN_INS) ?? [];
+  save(PENDING_SIGN_INS, [...others, { state: started.state, consent, hash }].slice(-MAX_PENDING));
   location.assign(started.url);
 }
 
 /** Completes the sign-in whose answer is in the address. @returns why it failed */
 export async function finishSignIn(): Promise<ErrorEvent | undefined> {
-  const [answer, pending] = [location.hash.replace('#sign-in=', ''), load<Pending>(PENDING)];
+  const [answer, all] = [location.hash.replace('#sign-in=', ''), load<Pending[]>(PENDING_SIGN_INS) ?? []];
+  const pending = all.find(({ state }) => state === new URLSearchParams(answer).get('state'));
   history.replaceState(null, '', location.pathname + (pending?.hash ?? ''));
   // Anybody who knows this browser's public key can start a sign-in for it, and send the answer here as a link.
-  if (!pending || pending.state !== new URLSearchParams(answer).get('state'))
-    return failure('this sign-in was already used, or was not started in this browser');
-  save(PENDING, undefined);
+  if (!pending) return failure('this sign-in was already used, or was not started in this browser');
+  save(PENDING_SIGN_INS, all.length > 1 ? all.filter((one) => one !== pending) : undefined);
   const signature = keyText(await (await deviceKey()).sign(signedAnswer(answer)));
   const finished = await post('finish', { answer, signature, consent: pending.consent, device: deviceName() });
   if ('message' in finished) return finished;

@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ErrorEvent } from '../../client/session/events';
 import { chatName } from '../branding';
 import { sentence } from '../notice-text';
+import { NEXT_LINK, save } from '../storage';
 import { Card } from '../view/welcome';
 import { keyForSignIn, signIn } from './attempt';
 import { hasPasskeys, signInWithPasskey } from './passkey';
@@ -41,11 +42,20 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
   };
   if (!provider) return null;
   const text = formatRefusal(refusal ?? reason);
+  const { code } = refusal ?? reason;
+  if (code === 'other-person') return <OtherAccount />;
+  const addDevice = (
+    <>
+      <b>Signed in on another device?</b> Click your name there, then Devices, then Add a device. Scan the QR code, or
+      enter the code here.
+    </>
+  );
   return (
     <Card title={chatName()}>
       <p role="alert" class={refusal && !isBusy ? 'refusal' : undefined}>
         {isBusy ? 'Signing in…' : text}
       </p>
+      {code === 'bad-code' && <p>{addDevice}</p>}
       {unsent && (
         <label>
           <small>This text may not have been sent. Copy it before you sign in:</small>
@@ -85,9 +95,7 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
           Continue
         </button>
       </form>
-      <small>
-        <b>Signed in on another device?</b> For a code, open Devices there and choose Add a device.
-      </small>
+      {code !== 'bad-code' && <small>{addDevice}</small>}
       <small>
         <b>Locked out?</b> Ask an admin of this chat to recover your account. You keep your rooms and messages.
       </small>
@@ -97,9 +105,25 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
           ? 'Your first sign-in creates your account.'
           : 'You need an invitation. Ask a member of this chat for a link.'}
       </small>
-      {(formatRefusal(reason) !== SIGNED_OUT || refusal?.code === 'other-person') && (
-        <a href=".">Open the chat again</a>
-      )}
+      {formatRefusal(reason) !== SIGNED_OUT && <a href=".">Open the chat again</a>}
+    </Card>
+  );
+}
+
+/** Signing out needs the present account's session, so the button loads the chat with that dialog open. */
+export function OtherAccount() {
+  const signOut = () => {
+    save(NEXT_LINK, location.hash);
+    history.replaceState(null, '', '#sign-out');
+    location.reload();
+  };
+  return (
+    <Card title={chatName()}>
+      <p role="alert">{REFUSALS['other-person']}</p>
+      <button type="button" class="primary" onClick={signOut}>
+        Sign out
+      </button>
+      <a href=".">Open the chat again</a>
     </Card>
   );
 }

@@ -3,11 +3,13 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
-import { addOutsiders, countsOf, formatTyping } from '../../client/model/attention';
+import { addOutsiders, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
+import { jumpToLatest } from '../../client/model/read-markers';
 import { nicksOf } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
+import { hasUnread } from '../../client/model/unread';
 import { namedLabel, nameOf, whoOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import { chatIcon, chatName } from '../branding';
@@ -28,7 +30,7 @@ import { Overlays } from './overlays';
 import { closePanel } from './panel';
 import { PinsView } from './pins';
 import { Search } from './search';
-import { goTo, listedRooms, Sidebar } from './sidebar';
+import { goToNext, inboxCount, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
 
 const SignedOut = lazy(async () => (await import('../sign-in/signed-out')).SignedOut);
@@ -68,9 +70,9 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
     return <SignedOut reason={ending} unsent={unsent.filter(Boolean).join('\n')} />;
   }
   const { name } = model.current;
-  const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
-  const plus = rooms.some((room) => countsOf(room).capped) ? '+' : '';
-  const title = `${namedLabel(model.profiles, name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – ${chatName(model)}`;
+  const waiting = inboxCount(model);
+  // The count comes first, because a tab shows only the start of its title.
+  const title = `${waiting > 0 ? `(${waiting}) ` : ''}${namedLabel(model.profiles, name) || 'No room'} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
   const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';
@@ -91,8 +93,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
             <div class="room">
               <Header chat={chat} />
               {movedTo && <Moved chat={chat} url={movedTo} fallback="" />}
-              {!movedTo && chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
               {!movedTo && <NotificationOffer chat={chat} />}
+              {!movedTo && chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
               <Conversation key={name} chat={chat} pane="room" />
               <p class="typing truncated" aria-hidden="true">
                 {sanitize(formatTyping(model))}
@@ -128,13 +130,12 @@ function onShortcut(chat: Chat, event: KeyboardEvent): void {
   if (navigation.overlay) return;
   const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
   if (by) {
-    const rooms = listedRooms(model);
-    const next = rooms.at((rooms.findIndex((room) => room.key === model.current.key) + by) % rooms.length);
     event.preventDefault();
-    if (next) goTo(chat, next.name);
+    goToNext(chat, by, event.shiftKey);
   } else if (key === 'Escape') {
     if (target.matches('.room .messages, .room .messages *')) focusRoom();
-    else closePanel(chat);
+    else if (navigation.panel) closePanel(chat);
+    else if (hasUnread(model.current) && !event.repeat) chat.act(jumpToLatest);
   } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
     // Focus the input during `keydown`, so that the typed character goes into it.
     document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();

@@ -42,19 +42,19 @@ export function Bell({ chat }: { chat: Chat }) {
           type: 'menu',
           title: 'Notification level',
           near: boundsOf(event),
-          choices: () => choicesOf(chat),
+          choices: () => bellChoices(chat),
         })
       }
     />
   );
 }
 
-function choicesOf(chat: Chat): readonly Choice[] {
+export function bellChoices(chat: Chat): readonly Choice[] {
   const { model } = chat;
   const { name: room, level: present } = model.current;
   const [isPaused, until] = [model.time < model.settings.pausedUntil, formatPauseEnd(model)];
   const isStarred = isFavourite(model, model.current);
-  const offer: Choice = { icon: 'alert', label: 'Off in this browser. Turn on', act: () => turnOn(chat) };
+  const offer: Choice = { icon: 'alert', label: 'Turn on notifications in this browser', act: () => turnOn(chat) };
   return [
     ...(canNotify(model) ? [] : [offer]),
     ...LEVELS.map(([level, icon, label]) => ({

@@ -14,7 +14,8 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
 import { type Draft, type Pane, REPLIES_ONLY, withDraft } from '../drafts';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
-import { isTouch } from '../screen';
+import type { Part, Replacement } from '../formatting';
+import { CONTROL, isTouch } from '../screen';
 import { Avatar } from './avatar';
 import { WaitingFile } from './files';
 import { focusInput } from './focus';
@@ -30,6 +31,9 @@ const MAX_MEASURED_UNITS = 8192;
 const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:#\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
+
+/** Loaded after the first render, to keep it out of the initial bundle. */
+let formatting: typeof import('../formatting') | undefined;
 
 export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
@@ -59,6 +63,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
 
   override componentDidMount(): void {
     this.props.chat.drafts.inputs.add(this.fill);
+    import('../formatting').then((loaded) => (formatting = loaded)).catch(() => {});
     this.fill();
   }
 
@@ -116,6 +121,26 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
     input.value = '';
   };
 
+  /** `execCommand` is deprecated, but nothing else keeps the browser's undo history. */
+  private replace({ from, to, text, cursor }: Replacement): void {
+    this.input.setSelectionRange(from, to);
+    document.execCommand('insertText', false, text);
+    this.input.setSelectionRange(from + (cursor ?? 0), from + (cursor ?? text.length));
+  }
+
+  private readonly onPaste = (event: ClipboardEvent) => {
+    const { value, selectionStart: from, selectionEnd: to } = this.input;
+    const [plain = '', html = ''] = ['plain', 'html'].map((type) =>
+      event.clipboardData?.getData(`text/${type}`).replaceAll('\r', ''),
+    );
+    if (!/<a\s/i.test(html) || plain.length > this.props.chat.model.maxTextBytes || isInCodeBlock(value.slice(0, from)))
+      return;
+    const text = formatting?.withAddresses(plain, partsOf(new DOMParser().parseFromString(html, 'text/html').body));
+    if (!text || text === plain) return;
+    event.preventDefault();
+    this.replace({ from, to, text, cursor: text.length });
+  };
+
   private readonly onKeyDown = (event: KeyboardEvent) => {
     if (event.altKey) return;
     // Moving the cursor fires no `input` event, so update the draft's cursor first.
@@ -145,16 +170,19 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   }
 
   /** Handles the input's other shortcuts. @returns whether the key was consumed */
-  private onKey({ key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
+  private onKey({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean {
     const { chat, pane } = this.props;
     const { current, person, orphanedDraft } = chat.modelOf(pane);
     const { text, about } = this.draft;
     const last =
       key === 'ArrowUp' && text === '' && !about && current.echoes.length === 0 && lastMessageOf(current, person);
+    const mark = (CONTROL === 'Ctrl' ? ctrlKey : metaKey) && !shiftKey && { b: '**', i: '*' }[key.toLowerCase()];
     if (key === 'Enter' && !shiftKey && !isInCodeBlock(text) && !isTouch()) void this.submit();
     else if (key === 'Escape' && about) chat.drafts.cancel(pane);
     else if (key === 'y' && ctrlKey && text === '' && orphanedDraft)
       this.write(orphanedDraft.text, orphanedDraft.text.length);
+    else if (mark && formatting)
+      this.replace(formatting.toggleEmphasis(text, this.input.selectionStart, this.input.selectionEnd, mark));
     else if (last) beginEdit(chat, last);
     else if (key === 'PageUp' || key === 'PageDown') turnPage(pane, key === 'PageUp' ? -1 : 1);
     else return false;
@@ -220,6 +248,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
               aria-label={label}
               placeholder={files.length > 0 ? 'Add a caption' : label}
               onInput={this.onInput}
+              onPaste={this.onPaste}
               onKeyDown={this.onKeyDown}
             />
           </div>
@@ -305,6 +334,11 @@ function Completions({ menu, onChoose }: { menu: Menu; onChoose: (at: number) =>
 /** Keeps a button press from taking the focus from the input, which would close and reopen a phone's keyboard. */
 function keepFocus(event: Event): void {
   event.preventDefault();
+}
+
+function partsOf(node: Node): readonly Part[] {
+  if (node instanceof HTMLAnchorElement) return [[node.text, node.href]];
+  return node instanceof Text ? [[node.data]] : [...node.childNodes].flatMap(partsOf);
 }
 
 function turnPage(pane: Pane, by: number): void {

@@ -23,13 +23,13 @@ function shortestNames(): ReadonlyMap<string, string> {
 export function EmojiPicker({ onChoose }: { onChoose: (emoji: string) => void }) {
   const [{ typed, group }, setState] = useState({ typed: '', group: 0 });
   const names = useMemo(shortestNames, []);
-  const recent = useMemo(() => load<string[]>('emoji') ?? [], []);
+  const recent = useMemo(loadRecent, []);
   const part = typed.trim().toLowerCase().replaceAll(':', '').replaceAll(' ', '_');
   const found = part && emojiNamed(part, MAX_FOUND).map(({ emoji }) => emoji);
   const shown = [...new Set(found || [...(group === 0 ? recent : []), ...(GROUPS[group]?.all ?? [])])];
 
   const choose = (emoji: string) => {
-    save('emoji', [...new Set([emoji, ...recent])].slice(0, MAX_RECENT));
+    save('emoji', [...new Set([emoji, ...loadRecent()])].slice(0, MAX_RECENT));
     onChoose(emoji);
   };
   const onInput = (typed: string) => setState({ typed, group });
@@ -74,4 +74,8 @@ export function EmojiPicker({ onChoose }: { onChoose: (emoji: string) => void })
       </div>
     </>
   );
+}
+
+function loadRecent(): readonly string[] {
+  return load('emoji') ?? [];
 }

@@ -6,10 +6,12 @@ import { formatMemberCount } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { chatName } from '../branding';
 import type { Chat } from '../chat';
+import { dialogChoices } from '../dialogs/catalog';
 import { screenSize } from '../screen';
-import { Bell } from './bell';
+import { Bell, bellChoices } from './bell';
 import { Icon, IconButton } from './icon';
-import { withLinks } from './markdown';
+import { withLinks, withRooms } from './markdown';
+import { boundsOf, type Choice } from './menu';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { RoomName } from './room-name';
@@ -25,9 +27,22 @@ export function Header({ chat }: { chat: Chat }) {
   const title =
     name === NO_ROOM ? chatName(chat.model) : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
   const leave = () => chat.post({ type: 'leave', room: name, text: '' });
+  const isNarrow = screenSize() === 'narrow';
+  const actions: Choice[] = isRoom ? dialogChoices(chat, 'room') : [];
+  if (name !== NO_ROOM) actions.unshift({ icon: 'pin', label: 'Pinned messages', act: () => showPanel(chat, 'pins') });
+  if (isConversation(name)) actions.push({ icon: 'leave', label: 'Close direct message', act: leave });
+  const choices = () => [...(isRoom ? dialogChoices(chat, 'members') : []), ...actions, ...bellChoices(chat)];
+  const showMenu = (event: Event) =>
+    navigation.open({ type: 'menu', title: 'Options', near: boundsOf(event), choices });
+  const members = isRoom && people.length > 0 && (
+    <button type="button" class="icon-button members" title="Members" onClick={() => chat.show('members')}>
+      <Icon name="people" label="Members" />
+      <small>{formatMemberCount(model.current)}</small>
+    </button>
+  );
   return (
     <header class="bar">
-      {screenSize() === 'narrow' && <SidebarButton chat={chat} />}
+      {isNarrow && <SidebarButton chat={chat} />}
       <div class="title">
         <h1>
           {isRoom || person ? (
@@ -39,30 +54,24 @@ export function Header({ chat }: { chat: Chat }) {
             title
           )}
         </h1>
+        {isNarrow && members}
         {topic && (
           <p class="truncated" title={topic}>
-            <bdi>{withLinks(topic)}</bdi>
+            <bdi>{withLinks(topic, withRooms)}</bdi>
           </p>
         )}
       </div>
-      {isRoom && people.length > 0 && (
-        <button type="button" class="icon-button members" title="Members" onClick={() => chat.show('members')}>
-          <Icon name="people" label="Members" />
-          <small>{formatMemberCount(model.current)}</small>
-        </button>
-      )}
-      {name !== NO_ROOM && <IconButton icon="pin" label="Pinned messages" onClick={() => showPanel(chat, 'pins')} />}
-      {name !== NO_ROOM && <Bell chat={chat} />}
-      {isRoom && screenSize() !== 'narrow' && (
-        <IconButton icon="settings" label="Room settings" onClick={() => chat.show('room')} />
-      )}
+      {!isNarrow && members}
+      {!isNarrow && name !== NO_ROOM && <Bell chat={chat} />}
+      {!isNarrow &&
+        actions.map(({ icon, label, act }) => <IconButton key={label} icon={icon} label={label} onClick={act} />)}
       <IconButton
         icon="search"
         label="Search"
         aria-expanded={navigation.panel === 'search'}
         onClick={() => showPanel(chat, 'search')}
       />
-      {isConversation(name) && <IconButton icon="leave" label="Close direct message" onClick={leave} />}
+      {isNarrow && name !== NO_ROOM && <IconButton icon="more" label="Options" onClick={showMenu} />}
     </header>
   );
 }

@@ -2,12 +2,14 @@
 
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
-import { splitAtLinks, withScheme } from '../../client/text/links';
+import { parseLink } from '../../client/commands/history-location';
+import { splitAtLinks, splitAtRooms, withScheme } from '../../client/text/links';
 import type { Block, Span } from '../../client/text/markdown';
 import { mentionText } from '../../client/text/names';
-import { sanitizeWithTabs } from '../../client/text/sanitize';
+import { sanitizeLine, sanitizeWithTabs } from '../../client/text/sanitize';
 import { Profiles } from './avatar';
 import { lazy } from './lazy';
+import { RoomLink } from './room-link';
 
 const Highlighted = lazy(async () => (await import('./highlighter')).Highlighted);
 /** Code longer than this is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
@@ -67,7 +69,7 @@ function spanOf(
   // Show the real URL if the label has mixed formatting: its parts could spell a fake address that no single part matches.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
-  let drawn = code ? sanitizeWithTabs(text) : withLinks(text);
+  let drawn = code ? sanitizeWithTabs(text) : withLinks(text, withRooms);
   if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
   if (mention !== undefined) drawn = <Mention text={text} mention={mention} />;
@@ -81,17 +83,23 @@ function Mention(span: Span) {
   return <bdi class="mention">{sanitizeWithTabs(mentionText(useContext(Profiles), span))}</bdi>;
 }
 
-export function withLinks(text: string): ComponentChildren {
-  return splitAtLinks(text).map((part, at) => (at % 2 === 0 ? part : linkTo(part)));
+export function withLinks(text: string, drawRest = (rest: string): ComponentChildren => rest): ComponentChildren {
+  return splitAtLinks(text).map((part, at) => (at % 2 === 0 ? drawRest(part) : linkTo(part)));
+}
+
+export function withRooms(text: string): ComponentChildren {
+  return splitAtRooms(text).map((part, at) => (at % 2 === 0 ? part : <RoomLink key={at + part} name={part} />));
 }
 
 function linkTo(address: string, label?: string) {
   const place = address.replace(`${location.origin}${location.pathname}#`, '');
   const isPlace = /^synod:/i.test(place) && address.endsWith(place);
   const where = { href: isPlace ? `#${place}` : withScheme(address), target: isPlace ? '_self' : '_blank' };
+  const room = isPlace ? parseLink(place)?.room : undefined;
+  const name = room && (room.includes('+') ? 'Direct message' : `Message in #${sanitizeLine(room)}`);
   return (
-    <a {...where} dir={label ? 'auto' : 'ltr'} title={label && address} rel="noreferrer">
-      {label ?? address}
+    <a {...where} class={name && 'place'} dir={label ? 'auto' : 'ltr'} title={label && address} rel="noreferrer">
+      {label ?? name ?? address}
     </a>
   );
 }

@@ -124,7 +124,8 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const choices: Choice[] = [];
   const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
-  if (chat.drafts.paneOf(message.index) === 'room') add('thread', 'Open the thread', () => showThread(chat, message));
+  else if (chat.drafts.paneOf(message.index) === 'room')
+    add('thread', 'Open the thread', () => showThread(chat, message));
   if (exists && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
   if (exists && mayPin) add('pin', message.pinnedBy ? 'Unpin' : 'Pin', () => post(message.pinnedBy ? 'unpin' : 'pin'));
   if (exists && isInRoom) add('unread', 'Mark unread', () => post('mark-unread'));

@@ -52,7 +52,7 @@ export function Panel({ chat, title, note, action, children }: PanelProps) {
     <section class={`panel ${chat.navigation.panel}`} aria-label={title}>
       <div class="bar">
         {!isBeside && <IconButton icon="back" label="Back" onClick={() => closePanel(chat)} />}
-        <h2 tabIndex={-1} aria-level={isBeside ? 2 : 1}>
+        <h2 class="truncated" tabIndex={-1} aria-level={isBeside ? 2 : 1}>
           {title} {note && <small>{note}</small>}
         </h2>
         {action}

@@ -17,6 +17,7 @@ export function RoomName({ name, isPrivate, presence }: Props) {
   const nicks = isConversation(name) ? nicksIn(name) : undefined;
   const profiles = useContext(Profiles);
   const names = nicks?.map((nick) => nameOf(profiles, nick) + guestMark(profiles, nick));
+  const label = sanitize(names?.join(', ') ?? name);
   return (
     <span class="room-name">
       {nicks?.length === 1 ? (
@@ -25,7 +26,9 @@ export function RoomName({ name, isPrivate, presence }: Props) {
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}
       <span class="sr-only">{nicks ? '@' : '#'}</span>
-      <bdi class="truncated">{sanitize(names?.join(', ') ?? name)}</bdi>
+      <bdi class="truncated" title={label}>
+        {label}
+      </bdi>
     </span>
   );
 }

@@ -1,17 +1,19 @@
 /** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the switcher and the settings. */
 
-import { useEffect, useState } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import { firstLoggedEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room-model';
-import { NO_ROOM } from '../../client/model/rooms';
-import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
+import { NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { formatPauseEnd, sectionOf } from '../../client/model/settings';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { DialogButton, dialogChoices, isGuest } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
+import { load, save } from '../storage';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
 import { Icon, IconButton } from './icon';
@@ -24,6 +26,7 @@ import { RoomName } from './room-name';
 /** Drawing hundreds of rooms would delay the first messages, so until then only this many are drawn. */
 const ROOMS_AT_FIRST = 25;
 const MAX_START_MS = 2000;
+const COLLATOR = new Intl.Collator(undefined, { numeric: true });
 
 const SETTINGS = [
   'profile',
@@ -42,9 +45,25 @@ export function settingsOf(chat: Chat) {
   return dialogChoices(chat, ...SETTINGS);
 }
 
-/** The sidebar's entries in order. */
+/** The sidebar's entries in order: in each section, rooms by name, and then direct messages with the latest first. */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
-  return roomsBySection(model).filter(({ name }) => name !== NO_ROOM);
+  const all = roomsOf(model).filter(({ name }) => name !== NO_ROOM);
+  const rooms = all.filter(({ name }) => !isConversation(name)).sort((a, b) => COLLATOR.compare(a.name, b.name));
+  return [...new Set([...rooms, ...all])].sort((a, b) => sectionOf(model, a) - sectionOf(model, b));
+}
+
+export function inboxCount(model: ChatModel): number {
+  return roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, 0);
+}
+
+/** Shows the next (1) or previous (-1) room of the sidebar. */
+export function goToNext(chat: Chat, by: number, onlyUnread: boolean): void {
+  const isCurrent = ({ key }: RoomModel) => key === chat.model.current.key;
+  const isWanted = (room: RoomModel) => !onlyUnread || countsOf(room).unread + countsOf(room).mentions > 0;
+  const rooms = listedRooms(chat.model).filter((room) => isCurrent(room) || isWanted(room));
+  const next = rooms.at((rooms.findIndex(isCurrent) + by) % rooms.length);
+  if (next && !isCurrent(next)) goTo(chat, next.name);
+  else if (onlyUnread) chat.toasts.add('No other room has unread messages.');
 }
 
 export function goTo(chat: Chat, room: string): void {
@@ -59,8 +78,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
   const [favourites = [], rooms = [], conversations = []] = [0, 1, 2].map((section) =>
     drawn.filter((room) => sectionOf(model, room) === section),
   );
-  const itemOf = (room: RoomModel) => <RoomItem key={room.name} {...itemProps(chat, room)} />;
-  const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
+  const waiting = inboxCount(model);
   const showSettings = (event: Event) =>
     navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: () => settingsOf(chat) });
   const status = model.profiles?.of(model.person)?.status;
@@ -75,7 +93,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <IconButton icon="close" label="Close" onClick={() => navigation.close()} />
         )}
       </div>
-      <div class="lists">
+      <div class="top">
         <button type="button" class="item go" onClick={() => navigation.open({ type: 'switcher' })}>
           <Icon name="search" />
           <span>Go to…</span>
@@ -91,31 +109,24 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <span>Inbox</span>
           {waiting > 0 && <b class="waiting">{waiting}</b>}
         </button>
-        {favourites.length > 0 && (
-          <>
-            <div class="heading">
-              <h2>Favourites</h2>
-            </div>
-            <ul>{favourites.map(itemOf)}</ul>
-          </>
-        )}
-        <div class="heading">
-          <h2>Rooms</h2>
+      </div>
+      <Scroller>
+        {favourites.length > 0 && <Section chat={chat} title="Favourites" rooms={favourites} />}
+        <Section chat={chat} title="Rooms" rooms={rooms}>
           {!isGuest(chat) && <IconButton icon="plus" label="New room" onClick={() => chat.show('new-room')} />}
-        </div>
-        <ul>{rooms.map(itemOf)}</ul>
+        </Section>
         <DialogButton chat={chat} to="rooms" class="item muted" />
-        <div class="heading">
-          <h2>Direct messages</h2>
+      </Scroller>
+      <Scroller>
+        <Section chat={chat} title="Direct messages" rooms={conversations}>
           <IconButton icon="plus" label="New direct message" onClick={begin} />
-        </div>
-        <ul>{conversations.map(itemOf)}</ul>
+        </Section>
         {conversations.length === 0 && (
           <button type="button" class="item muted" onClick={begin}>
             <Icon name="thread" /> New message
           </button>
         )}
-      </div>
+      </Scroller>
       <div class="foot">
         {status && <DialogButton chat={chat} to="status" label={status} class="item muted" />}
         {pauseEnd && (
@@ -127,13 +138,82 @@ export function Sidebar({ chat }: { chat: Chat }) {
             of={model.nick}
             presence={model.connection.state === 'online' ? presenceOf(findPerson(model, model.nick)) : undefined}
           />
-          <span>
+          <span class="truncated">
             <Nick of={model.nick} />
           </span>
           <Icon name="settings" label="Settings" />
         </button>
       </div>
     </nav>
+  );
+}
+
+/** A collapsed section still lists the current room, and those with something for the user. Its heading counts the rest. */
+function Section(props: { chat: Chat; title: string; rooms: readonly RoomModel[]; children?: ComponentChildren }) {
+  const { chat, title, rooms, children } = props;
+  const [isOpen, setOpen] = useState(() => !load(`collapsed ${title}`));
+  const items = rooms.map((room) => itemProps(chat, room));
+  const isListed = (item: ReturnType<typeof itemProps>) => isOpen || item.isCurrent || item.mentions > 0;
+  const toggle = () => {
+    save(`collapsed ${title}`, isOpen);
+    setOpen(!isOpen);
+    chat.redraw();
+  };
+  return (
+    <div>
+      <div class="heading">
+        <h2>
+          <button type="button" class="item" aria-expanded={isOpen} onClick={toggle}>
+            <Icon name="next" label="Section" /> {title}
+            <Count unread={items.reduce((sum, item) => sum + (isListed(item) ? 0 : item.unread), 0)} mentions={0} />
+          </button>
+        </h2>
+        {children}
+      </div>
+      <ul>{items.map((item) => isListed(item) && <RoomItem key={item.name} {...item} />)}</ul>
+    </div>
+  );
+}
+
+/** A scrolling list that follows the current room, with buttons that lead to the unread rooms above and below the view. */
+function Scroller({ children }: { children: ComponentChildren }) {
+  const ref = useRef<HTMLDivElement>(null);
+  const followed = useRef<readonly unknown[]>([]);
+  const [above, setAbove] = useState<Element>();
+  const [below, setBelow] = useState<Element>();
+  const isForUser = (badge: Element) => badge.matches('.notifying');
+  const measure = () => {
+    const list = ref.current;
+    if (!list) return;
+    const current = list.querySelector('[aria-current=true]');
+    if (current !== followed.current[0] || list.clientHeight !== followed.current[1])
+      current?.scrollIntoView({ block: 'nearest' });
+    followed.current = [current, list.clientHeight];
+    const { top, bottom } = list.getBoundingClientRect();
+    const headingPx = list.querySelector('.heading')?.clientHeight ?? 0;
+    const badges = [...list.querySelectorAll('li .count')];
+    const pick = (hidden: Element[]) => hidden.find(isForUser) ?? hidden[0];
+    setAbove(pick(badges.filter((one) => one.getBoundingClientRect().top < top + headingPx).reverse()));
+    setBelow(pick(badges.filter((one) => one.getBoundingClientRect().bottom > bottom)));
+  };
+  useEffect(measure);
+  const buttonTo = (badge: Element, side: 'up' | 'down') => (
+    <button
+      type="button"
+      class={`primary ${side}${isForUser(badge) ? ' danger' : ''}`}
+      onClick={() => badge.scrollIntoView({ block: 'center' })}
+    >
+      <Icon name={side} label={side} /> {isForUser(badge) ? 'More for you' : 'More unread'}
+    </button>
+  );
+  return (
+    <div class="scroller">
+      {above && buttonTo(above, 'up')}
+      <div class="lists" ref={ref} onScroll={measure}>
+        {children}
+      </div>
+      {below && buttonTo(below, 'down')}
+    </div>
   );
 }
 

@@ -105,9 +105,9 @@ describe('invalid input', () => {
     expect(said(model)).toEqual(['lobby: one', 'lobby: three']);
   });
 
-  test('a line that is not UTF-8 is reported, with exit status 1', async () => {
+  test('a line that is not UTF-8 is reported, with exit status 65', async () => {
     const { status, complaints } = await run(Buffer.from([0x61, 0x0a, 0xff, 0x0a]));
-    expect(status).toBe(1);
+    expect(status).toBe(65);
     expect(complaints).toEqual(['line 2: a line that is not UTF-8 was not sent']);
   });
 
