@@ -116,18 +116,8 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
 }
 
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
-  for (const {
-    key,
-    nick,
-    role,
-    state,
-    muted,
-    formerNicks,
-    inviter,
-    allowance,
-    away,
-    awayUntil,
-  } of chat.people.values()) {
+  for (const person of chat.people.values()) {
+    const { key, nick, role, state, muted, formerNicks, inviter, allowance, away, awayUntil } = person;
     if (!isMember(chat, key)) continue;
     const [{ name, realName, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
     const until = chat.table(GuestEndDates).get(key)?.until ?? 0;
