@@ -192,8 +192,14 @@ export class Application implements Applied {
 
   /** Removes a person from all their rooms. @param text the reason that others see */
   removeEverywhere(person: EditablePerson, text: string): void {
-    this.addEverywhere(person, { kind: 'quit', text });
+    for (const room of Array.from(person.rooms.keys(), (key) => this.state.editRoom(key)))
+      this.addAbout(room, person, { kind: 'quit', text: this.hasGuests(room, person.key) ? '' : text });
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
+  }
+
+  /** Guests are outsiders, so their rooms are not told why somebody has left the chat or a bot has stopped. */
+  hasGuests({ members }: Room, except = ''): boolean {
+    return members.some((key) => key !== except && this.state.isGuest(key));
   }
 
   /** Changes a person's nick, which must be free. The change is announced in their rooms and conversations. */

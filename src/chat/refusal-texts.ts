@@ -2,7 +2,7 @@
  * The wording of all refusals, by public code and then by reason. The replicated state holds only a reason and its arguments
  * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
  */
-import { counted, formatBytes } from '../lib/format';
+import { counted, formatBytes, toDate } from '../lib/format';
 import type { PersonRef } from './ids';
 
 /** A text with advice to type a command. The web app leaves the hint out. */
@@ -19,13 +19,14 @@ const ACTIONS = {
   'add-bots': 'add bots and webhooks',
   'add-guests': 'add guests',
   'change-profiles': 'change the profiles of others',
+  'delete-history': "delete a room's history",
   'delete-messages': "delete other people's messages",
   'delete-room': 'delete it',
   'extend-guests': "postpone a guest's end date",
   invite: 'invite people',
   'invite-guests': 'invite guests to this chat',
   kick: 'remove people',
-  mute: 'mute people',
+  mute: 'silence people',
   other: 'do that',
   'remove-photos': 'remove the photos of others',
   'rename-room': 'rename it',
@@ -47,7 +48,7 @@ const LISTS = {
   invited: 'open invitations',
   keywords: 'keywords',
   moderators: 'moderators',
-  quiet: 'muted people',
+  quiet: 'silenced people',
 };
 
 export type TextKind = keyof typeof TEXTS;
@@ -140,11 +141,11 @@ export const REFUSAL_TEXTS = {
       const stopped = bots.length > 0 ? `; these webhooks and bots would stop: ${listed(bots)}` : '';
       return `${nick} has written ${counted(messages, 'message')}; this would remove ${nick}, and erase all of them for everybody${stopped}`;
     },
-    'confirm-retention': (room: string, kept: number, now: number, through: number, later: number) => {
-      const ofAll = `of the ${kept} messages of #${room} for everybody`;
-      if (now === 0) return `this would later delete up to ${later} ${ofAll}`;
-      const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';
-      return `this would delete ${now} ${ofAll}, up to message ${through}${more}`;
+    'confirm-retention': (room: string, now: number, before: number, later: number) => {
+      const day = toDate(before).toLocaleDateString('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
+      const what = now > 0 ? `delete ${counted(now, 'message')}` : `later delete up to ${counted(later, 'message')}`;
+      const more = now > 0 && later > 0 ? `, and later up to ${later} more` : '';
+      return `this would ${what} from before ${day} in #${room}${more}`;
     },
     'confirm-room-deletion': (room: string, messages: number) =>
       `this would delete #${room} with ${counted(messages, 'message')} for everybody`,
@@ -241,11 +242,11 @@ export const REFUSAL_TEXTS = {
       `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people`,
   },
   muted: {
-    muted: (by: string) => `you are muted by ${by}`,
-    'muted-in-room': (room: string) => `a moderator of #${room} has muted you there`,
-    'owner-muted': (owner: string) => `your owner, ${owner}, is muted`,
+    muted: (by: string) => `you are silenced by ${by}`,
+    'muted-in-room': (room: string) => `a moderator of #${room} has silenced you there`,
+    'owner-muted': (owner: string) => `your owner, ${owner}, is silenced`,
     'owner-muted-in-room': (room: string, owner: string) =>
-      `a moderator of #${room} has muted your owner, ${owner}, there`,
+      `a moderator of #${room} has silenced your owner, ${owner}, there`,
   },
   'nick-in-use': {
     'invited-as-member': (nick: string) => `${nick} is invited as a member; revoke that invitation first`,
@@ -312,7 +313,7 @@ export const REFUSAL_TEXTS = {
     'nobody-waits': () => hinted('no account is waiting with this number', '/people waiting lists them'),
     'not-a-person': (nick: string, role: Role) =>
       hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
-    'not-muted': (nick: string) => `${nick} is not muted`,
+    'not-muted': (nick: string) => `${nick} is not silenced`,
     'not-your-bot': (who: PersonRef, role?: Role) =>
       hinted(`you have no ${role ?? 'bot or webhook'} ${named(who)}`, '/bot and /webhook list yours'),
     'not-your-invitee': (who: PersonRef) => `you have not invited ${named(who)}`,

@@ -7,7 +7,7 @@ export const PREFERENCE_CHOICES = {
   timestamps: ['off', 'time', 'seconds', 'position'],
   /** Which sidebars are shown if there is space: rooms and people (`on`), only rooms, or none. */
   panes: ['on', 'rooms', 'off'],
-  /** Whether to show notices of people joining and leaving a room. */
+  /** Whether to show notices of people joining and leaving a room. A private room always shows who was added. */
   joins: ['on', 'off'],
   /** Whether the terminal UI handles the mouse. */
   mouse: ['on', 'off'],
@@ -23,7 +23,7 @@ export const DEFAULT_PREFERENCES: Preferences = {
   theme: 'dark',
   timestamps: 'time',
   panes: 'on',
-  joins: 'on',
+  joins: 'off',
   mouse: 'off',
   notify: 'bell',
 };

@@ -224,12 +224,11 @@ export class Chat {
   private readonly visibleMessages: VisibleMessages = ({ current }) =>
     [this.visible, this.visibleReplies].find((one) => one?.entries === current.entries)?.range;
 
-  /** Shows a room or a conversation, joining the room if necessary. @param create whether to create a room that does not exist */
+  /** Shows a room or a conversation. @param create whether to create a room that does not exist */
   open(room: string, create = false): void {
     this.missingRoom = undefined;
     this.navigation.uncover();
-    if (isConversation(room) || findRoom(this.model, room)) this.run({ type: 'switch', room });
-    else this.post({ type: 'join', room, create });
+    this.run(create ? post({ type: 'join', room, create }) : { type: 'switch', room });
   }
 
   private showAgain(room: string): boolean {
@@ -246,6 +245,7 @@ export class Chat {
   /** Puts files into an input, where they wait until the user sends them. */
   attach(pane: Pane, files: readonly File[]): void {
     if (this.model.current.name === NO_ROOM) return this.act((model) => errorNotice(model, 'join a room first'));
+    if (this.model.current.preview) return this.act((model) => errorNotice(model, 'join this room first'));
     if (this.drafts.isBlocked(pane)) return this.act((model) => errorNotice(model, REPLIES_ONLY));
     if (pane === 'room') this.navigation.uncover();
     this.attachments.add(this.drafts.keyOf(pane), files);

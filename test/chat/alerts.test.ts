@@ -72,5 +72,5 @@ test('a snapshot keeps the time of the last backup, and a duplicate backup repor
     world.timeMs += 1000;
     world.apply({ type: 'backed-up', round });
   }
-  expect(restored(world.state).table(LastBackup).of()).toEqual({ round: 7, at: 2000 });
+  expect(restored(world.state).table(LastBackup).of()).toEqual({ round: 7, at: 2000, time: 2000 });
 });

@@ -405,7 +405,7 @@ describe('a webhook', () => {
       'alice renewed it, and its sender needs the new URL',
       { type: 'add-webhook', nick: 'pager', room: '', renew: true, code: code('new') },
     ],
-    ['alice muted mal', { type: 'mute', who: 'mal', on: true, text: '' }],
+    ['alice silenced mal', { type: 'mute', who: 'mal', on: true, text: '' }],
     ['alice has changed who may post here', { type: 'silence', room: 'lobby', who: 'mal', on: true }],
     [
       'alice has changed who may post here',

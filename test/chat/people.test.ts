@@ -276,7 +276,7 @@ describe('admins', () => {
       'configuration access is open, without anonymous users; 0 unlimited',
       'alice is the first admin',
       'alice kicked bob from #lobby',
-      'alice muted bob',
+      'alice silenced bob',
     ]);
     const messages = world.history.filter(({ kind }) => kind === 'audit');
     expect(messages.map(({ index, author }) => [index, author])).toEqual([
@@ -327,7 +327,7 @@ test("`whois`, `accounts` and `account` report a person's key, status, invitees 
   expect(formattedQuery(state, keyFor(ALICE), 'accounts')).toEqual([
     'alice: admin, here',
     `eve: member, has not joined, link open until ${5 + LINK_MS}, invited by robert`,
-    'robert: member, muted, here',
+    'robert: member, silenced, here',
   ]);
   expect(runQuery(state, keyFor(ALICE), 'accounts', { after: 'Eve' })).toMatchObject([{ name: 'robert' }]);
   expect(runQuery(state, keyFor(ALICE), 'account', { nick: 'robert' })).toMatchObject([

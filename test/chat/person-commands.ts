@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { ACCESS_MODES } from '../../src/chat/access/access';
+import { DELETERS, INVITERS } from '../../src/chat/access/permissions';
 import type { AnswerCommand, Command, Entry, Open } from '../../src/chat/commands';
 import { Locks } from '../../src/chat/features/locks';
 import { auditedMessages } from '../../src/chat/features/people';
@@ -172,6 +173,11 @@ export function personCommands(
       fc.record({ type: fc.constant('set-picture'), use: fc.constantFrom('photo', 'chat-icon'), file }),
       fc.record({ type: fc.constant('remove-photo'), who }),
       fc.record({ type: fc.constant('set-chat-name'), name: text }),
+      fc.record({
+        type: fc.constant('set-permissions'),
+        invite: fc.constantFrom(...INVITERS),
+        deleteHistory: fc.constantFrom(...DELETERS),
+      }),
       fc.constant({ type: 'remove-chat-icon' }),
     ),
     fc.record({ type: fc.constant('share' as const), room, file, name: text, text, isLink: fc.boolean() }),

@@ -80,6 +80,6 @@ test("a muted person is told the admin's reason, which is not kept in the stored
   const world = World.withTwo();
   const session = () => world.state.sessions.get(BOB);
   world.state.editPerson(session()?.person ?? '').muted = { by: 'alice', reason: 'too loud' };
-  expect(world.say(BOB, 'lobby', 'x').outcomes[0]?.refusal?.message).toBe('you are muted by alice: too loud');
+  expect(world.say(BOB, 'lobby', 'x').outcomes[0]?.refusal?.message).toBe('you are silenced by alice: too loud');
   expect([...(session()?.outcomes ?? [])].at(-1)?.refusal).toEqual(refuse('muted', 'alice'));
 });

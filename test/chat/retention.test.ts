@@ -88,7 +88,7 @@ describe("setting a room's retention", () => {
     world.sweep(0);
     expect(roomOf(world).floor.index).toBe(20);
     talk(world, 10);
-    const message = 'this would delete 25 of the 30 messages of #lobby for everybody, up to message 45';
+    const message = 'this would delete 25 messages from before 2 January 1970 in #lobby';
     expect(sendRequest(5000)).toEqual({ code: 'deletes-messages', message });
     expect(roomOf(world).retentionMs).toBe(20_000);
     expect(verdicts(world.does(ALICE, retain('lobby', 5000)))).toEqual(['ok']);
@@ -158,9 +158,7 @@ describe('the warning about messages to be deleted', () => {
   test('announces 7 of 8 messages when only the newest will be kept', () => {
     const world = governed(LIMITS);
     talk(world, 8);
-    expect(sendRequest(world, 1000)).toBe(
-      'this would delete 7 of the 8 messages of #lobby for everybody, up to message 7',
-    );
+    expect(sendRequest(world, 1000)).toBe('this would delete 7 messages from before 2 January 1970 in #lobby');
     world.does(ALICE, retain('lobby', 1000));
     world.sweep(0);
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
@@ -198,7 +196,7 @@ describe('the warning about messages to be deleted', () => {
       const message = sendRequest(world, wanted) ?? '';
       if (message !== '') world.does(ALICE, retain('lobby', wanted));
       world.sweep(0);
-      const [now = 0, later = 0] = [/delete (\d+) of/, /later \D*(\d+)/].map((at) =>
+      const [now = 0, later = 0] = [/delete (\d+) message/, /later \D*(\d+)/].map((at) =>
         Number(at.exec(message)?.[1] ?? 0),
       );
       expect(messagesOf(kept(world))).toBe(before - now);

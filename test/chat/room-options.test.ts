@@ -56,7 +56,7 @@ test('a moderator can mute and kick people only in their own room', () => {
   world.join(BOB, 'attic');
   expect(told(world.does(ALICE, quiet('bob')))).toEqual(['mute lobby bob: 2: alice']);
   const { refusal } = world.say(BOB, 'lobby', 'x').outcomes[0] ?? {};
-  expect(refusal).toEqual({ code: 'muted', message: 'a moderator of #lobby has muted you there' });
+  expect(refusal).toEqual({ code: 'muted', message: 'a moderator of #lobby has silenced you there' });
   expect(verdicts(world.say(BOB, 'attic', 'x'))).toEqual(['ok']);
   expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: 'x' }))).toEqual(['leave lobby bob']);
   world.join(BOB, 'lobby');

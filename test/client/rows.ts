@@ -29,6 +29,7 @@ export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowO
     timeZone: '',
     photo: '',
     guest: false,
+    admin: false,
     mayInvite: false,
   };
   return { ...row, profile, admin, key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };

@@ -78,15 +78,19 @@ testPage(
     await press(bob.locator('h1'), /launch-plan/);
     await says(bob, 'Who can post');
     expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['Leave']);
+    expect(await shown(bob, 'dialog')).not.toMatch(/Locks|Bots/);
+    await says(olga, 'bob has joined');
+    await close(olga);
+    await say(olga, '/lock printer');
     await press(bob, /^Locks/);
+    await say(olga, '/unlock printer');
+    await says(bob, 'Nobody holds a lock.');
     await submit(bob, 'Lock', 'staging');
     await says(bob, 'holds it');
     await inspect(bob, 'locks');
     await press(bob, 'Back');
     await says(bob, 'Who can post');
     await close(bob);
-    await says(olga, 'bob has joined');
-    await close(olga);
 
     // Addresses and tokens work until they are renewed or removed.
     await openSettings(olga, 'Bots and webhooks');
@@ -139,9 +143,13 @@ testPage(
     await bob.getByRole('button', { name: 'Browse rooms' }).waitFor();
     const inviteButton = bob.getByRole('button', { name: 'Invite people' });
     expect(await inviteButton.count()).toBe(0);
+    expect(await shown(bob, 'nav')).not.toContain('Administration');
+    await press(olga, /^Manage account/);
     await olga.getByRole('spinbutton', { name: 'Invitations left' }).fill('2');
     await olga.keyboard.press('Enter');
     await inviteButton.waitFor();
+    await confirm(olga, 'Release', /will lose all locks/);
+    await press(olga, 'Back');
     await press(bob, 'Close');
     await isClosed(bob);
     // The open card stays with Bob while Ann has his username.
@@ -149,15 +157,14 @@ testPage(
     await submit(bob, 'Username', 'rob');
     await says(olga, 'rob');
     await ann.command('/nick bob');
-    await flip(olga, /^Muted here/);
-    await sees(bob, /rob was muted/);
+    await flip(olga, /^Silenced here/);
+    await sees(bob, /rob was silenced/);
     await ann.command('/nick ann');
     await submit(bob, 'Username', 'bob');
     await sees(bob, /rob is now called bob/);
     await close(bob);
     await inspect(olga, 'person');
-    await confirm(olga, 'Release', /will lose all locks/);
-    await press(olga, 'Kick');
+    await press(olga, 'Remove from room');
     await submit(olga, /^Reason/, 'until Monday');
     await says(olga, 'Not in this room');
     expect(await ann.command('/locks')).toMatchObject({ rows: [] });
@@ -174,8 +181,10 @@ testPage(
     await press(bob, 'Join');
     await says(bob, 'only for people who were invited');
     await bob.getByRole('searchbox').fill('');
-    await press(bob, /^(Join|Open): lobby/);
+    await press(bob, 'Open: lobby');
     await isClosed(bob);
+    await press(bob, 'Join room');
+    await bob.locator('textarea').waitFor();
     await sees(bob, 'lobby', 'h1');
     await press(bob, /^Rooms/);
     await press(bob, /launch/);
@@ -191,9 +200,18 @@ testPage(
     await cleo.joined();
     const { link: pager } = await cleo.command('/webhook add pager');
     await cleo.command('/bot add backups');
-    await openSettings(olga, 'People');
-    await press(olga, /^cleo/);
+    await cleo.command('/profile name Cleo Park');
+    await press(olga, 'Administration');
+    await says(olga, 'Last backup: never');
+    await olga.getByLabel('Who can delete history').selectOption('moderators');
+    await inspect(olga, 'admin');
+    await press(olga, /^Audit log/);
+    await says(olga, 'who may delete history: moderators');
+    await press(olga, 'Back');
+    await press(olga, /^Manage people/);
+    await press(olga, /^Cleo Park/);
     await press(olga, 'Remove');
+    await says(olga, 'Cleo Park will be signed out');
     await says(olga, 'backups');
     await inspect(olga, 'removal');
     await confirm(olga, 'Take over: pager', /stays the same/);

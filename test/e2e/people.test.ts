@@ -211,10 +211,10 @@ test('a removed person has no access until the removal is undone', async () => {
 test('an admin mutes, kicks and assigns roles, and only admins can read the audit log', async () => {
   const mallory = await newcomer('mallory');
   expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'missing-role' });
-  await does(ann, '/mute mallory everywhere shouting');
+  await does(ann, '/silence mallory everywhere shouting');
   await ann.until(({ event, nick }) => event === 'mute' && nick === 'mallory', 'the mute');
   mallory.write('third');
-  expect((await fails(mallory, 'muted')).message).toBe('you are muted by ann: shouting');
+  expect((await fails(mallory, 'muted')).message).toBe('you are silenced by ann: shouting');
   await does(ann, '/kick mallory');
   await mallory.until(({ event }) => event === 'kick', 'the kick');
 

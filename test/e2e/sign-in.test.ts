@@ -326,6 +326,8 @@ testSignIn("a photo needs a login, and the chat's name and icon reach the tab an
     /files\/photos\/\w+/.exec((await page.getAttribute('.avatar[style*=photos]', 'style')) ?? '') ?? [];
   expect([await sizeOf(page, photo), (await fetch(`${first}/${photo}`)).status]).toEqual([[256, 256], 401]);
 
+  await press(page, 'Close');
+  await press(page, 'Administration');
   await press(page, /^Chat name and icon/);
   await page.getByLabel('Name of the chat').fill('Example Team');
   await press(page, 'Save: Name');

@@ -753,11 +753,14 @@ testPage(
     const two = await one.context().newPage();
     await two.goto(`http://127.0.0.1:${ports.web}`);
     await sees(two, 'has joined');
-    await say(one, '/set joins off');
-    await two.locator('.room-event').waitFor({ state: 'detached' });
-    await two.close();
+    await ann.command('/join other');
+    await say(one, '/set joins on');
+    await sees(two, 'ann has joined');
     await say(one, '/set joins -');
-    await sees(one, 'joins: on', '.toast');
+    await sees(one, 'joins: off', '.toast');
+    await two.locator('.room-event', { hasText: 'ann' }).waitFor({ state: 'detached' });
+    await two.close();
+    await ann.command('/join lobby');
     await say(one, '/set');
     await sees(one, 'your settings', 'dialog');
     expect(await shown(one, 'dialog')).not.toContain('theme');

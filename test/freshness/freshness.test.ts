@@ -70,7 +70,8 @@ test('an open client shows what a fresh one shows after a random sequence of com
 });
 
 test('the test generator produces an accepted instance of every public command, except the listed ones', async () => {
-  const isDestructive = (type: string) => Number(/^(remove|erase|delete|retain|leave|kick|mute|make-guest)/.test(type));
+  const isDestructive = (type: string) =>
+    Number(/^(remove|erase|delete|retain|leave|kick|mute|make-guest|set-permissions)/.test(type));
   const types = [...DESCRIPTIONS.keys()].sort((a, b) => isDestructive(a) - isDestructive(b));
   const refused = await check(
     types.map((type, seed) => [type, seed]),

@@ -28,7 +28,7 @@ export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait', 'reope
 
 const DEFAULTS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 /** Retention and erasure run often enough to happen within a sequence. */
-const LIMITS = { ...DEFAULTS, server: { ...DEFAULTS.server, touchMs: 800, erasePauseMs: 1000 } };
+export const LIMITS = { ...DEFAULTS, server: { ...DEFAULTS.server, touchMs: 800, erasePauseMs: 1000 } };
 /** Longer than servers collect changes before they send them. */
 const SETTLE_MS = 1100;
 

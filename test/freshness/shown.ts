@@ -63,7 +63,7 @@ export function shownOfRoom(model: ChatModel) {
   const drawn = (who: Named) => nameOf(profiles, who) + guestMark(profiles, who);
   const onScreen = ({ entries }: RoomModel) =>
     messagesIn(entries)
-      .filter((one) => !isHidden(one, { ignored: settings.ignored, joins: 'on' }))
+      .filter((one) => !isHidden(one, { ignored: settings.ignored, joins: 'on', person }))
       .slice(-SCREEN_MESSAGES);
   const messages = [
     ...onScreen(current).map((one) => [`#${one.index}`, one] as const),

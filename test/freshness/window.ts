@@ -61,7 +61,7 @@ export class Window {
     if (!this.client.state.ended) this.act(noEffects);
   }
 
-  private act(change: (model: ChatModel) => Updated, cause?: ClientEvent): void {
+  act(change: (model: ChatModel) => Updated, cause?: ClientEvent): void {
     const changed = change({ ...this.model, time: this.process.clock.wallMs() + this.skippedMs });
     const { model, effects } = andThen(changed, (next) => afterChange(this.model, next, () => undefined, cause));
     this.model = model;

@@ -2,6 +2,7 @@
 
 import type { Credential, LASTING_KINDS } from '../../chat/access/credential-table';
 import { EmailAddresses, Identities } from '../../chat/access/identity-state';
+import { Permissions } from '../../chat/access/permissions';
 import { Branding, pictureOf } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
 import { Settings } from '../../chat/features/settings';
@@ -108,7 +109,9 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
     }
     return file && Buffer.concat(chunks).toString('base64');
   };
-  for (const { name } of chat.table(Branding).rows()) yield { type: 'chat', name, icon: await dataOf(pictureOf(chat)) };
+  const [[branding], [permissions]] = [chat.table(Branding).rows(), chat.table(Permissions).rows()];
+  if (branding || permissions)
+    yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), permissions };
   for (const { key, nick } of chat.people.values()) {
     const data = await dataOf(pictureOf(chat, key));
     if (data) yield { type: 'photo', nick, data };

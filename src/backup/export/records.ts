@@ -11,6 +11,7 @@ import {
   SCOPES,
 } from '../../chat/access/credential-table';
 import { EMAIL_ADDRESS, IDENTITY_ID } from '../../chat/access/identity-state';
+import { DELETERS, INVITERS } from '../../chat/access/permissions';
 import { CODE_HASH } from '../../chat/ids';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/messages/event-kinds';
@@ -179,7 +180,12 @@ export const ChatRecord = z.discriminatedUnion('type', [
       error: 'expected the details of this kind of event; see docs/reference/export.md',
     }),
   z.strictObject({ type: z.literal('photo'), nick: name, data: z.base64() }),
-  z.strictObject({ type: z.literal('chat'), name: z.string().optional(), icon: z.base64().optional() }),
+  z.strictObject({
+    type: z.literal('chat'),
+    name: z.string().optional(),
+    icon: z.base64().optional(),
+    permissions: z.strictObject({ invite: z.enum(INVITERS), deleteHistory: z.enum(DELETERS) }).optional(),
+  }),
   z.strictObject({ type: z.literal('end') }),
 ]);
 export type ChatRecord = z.output<typeof ChatRecord>;

@@ -151,7 +151,7 @@ async function writeHistory(
   const add = (record: SortedRecord, time: number, content?: Uint8Array): readonly EventRun[] => {
     if (record.type === 'chunk') return chat.addChunk(record, time);
     if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
-    if (record.type === 'chat') return chat.addBranding(record);
+    if (record.type === 'chat') return chat.addChat(record);
     const room = roomOf(record);
     const known = targets.get(room);
     const target = targetsOf(record)

@@ -8,6 +8,7 @@
 import type { AccessRules } from '../../chat/access/access';
 import { confirmedAt } from '../../chat/access/identity-policy';
 import { EmailAddresses, holderOfId, Identities, UNCHECKED } from '../../chat/access/identity-state';
+import { Permissions } from '../../chat/access/permissions';
 import { type Application, roomOfKey } from '../../chat/application';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import { updateProfile } from '../../chat/features/profiles';
@@ -187,7 +188,8 @@ export class NewChat {
     return application.runs;
   }
 
-  addBranding({ name = '', icon }: RecordOf<'chat'>): readonly EventRun[] {
+  addChat({ name = '', icon, permissions }: RecordOf<'chat'>): readonly EventRun[] {
+    if (permissions) this.state.table(Permissions).put(permissions);
     this.state.table(Branding).merge({ name: cleanProfileText(name) });
     return icon ? this.addPicture(icon) : [];
   }
@@ -359,7 +361,8 @@ export class NewChat {
     if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
     if (state.credentialWithKey(key)?.isRevoked)
       throw badInput(`--me ${nick}`, 'your key was revoked in this chat; name a new key file with --identity');
-    if (!state.credentialWithKey(key)) state.addCredential({ kind: 'device', owner: me, key, name: 'import' });
+    if (!state.credentialWithKey(key))
+      state.addCredential({ kind: 'device', owner: me, key, name: 'Terminal on the server' });
     state.setRights(person, 'admin');
     state.table(GuestEndDates).delete(me);
   }

@@ -12,6 +12,7 @@ import { type Refusal, refuse } from '../refusals';
 import { nameIn, type WhichRoom } from '../rooms/address';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
+import { Permissions } from './permissions';
 import { mayRead } from './visibility';
 
 /** The room with this name or ID, if the person is in it. For a webhook, any name resolves to its only room. */
@@ -137,6 +138,12 @@ function moderatorsOf(state: ChatState, { moderators }: Room): readonly PersonKe
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
 export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
   return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireModerator(state, room, key, what);
+}
+
+/** Refuses a moderator if only admins may delete history. In a chat without admins, nobody could allow it. */
+export function refuseDeletingHistory(state: ChatState, key: PersonKey): Refusal | undefined {
+  const isForAdmins = state.hasAdmin && state.table(Permissions).of().deleteHistory === 'admins';
+  return isForAdmins ? requireAdmin(state, key, 'delete-history') : undefined;
 }
 
 /** Requires a moderator or an admin. In a room without moderators, only an admin passes. */

@@ -4,7 +4,7 @@
 export const ACCOUNT_COMMANDS: ReadonlySet<string> = new Set([
   ...['invite-person', 'invite-guest', 'uninvite', 'set-invitations', 'add-join-link', 'revoke-join-link'],
   ...['role', 'make-guest', 'recover', 'confirm-accounts', 'remove-person', 'erase-person'],
-  ...['set-email', 'unlink-identity', 'accept-issuer'],
+  ...['set-email', 'unlink-identity', 'accept-issuer', 'set-permissions'],
   ...['add-bot', 'add-webhook', 'remove-bot', 'take-over-bot', 'set-bot-budget'],
 ]);
 

@@ -6,7 +6,7 @@
 import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../lib/schema';
 import { tellAdmins } from '../access/notices';
 import type { Application } from '../application';
-import { feature } from '../feature';
+import { feature, query } from '../feature';
 import type { ChatState } from '../state/state';
 import { singleRow, table } from '../state/table';
 
@@ -18,8 +18,8 @@ const Label = textTo(1024);
 /** The failing checks that the admins know of; empty once they were told that it is over. */
 const Announced = listOf(record({ name: Label, isProblem: flag }), MAX_ANNOUNCED);
 
-/** `key`: a host, or a subject such as the disks. `changedAt`: the time of the last message, on the log's monotonic clock. */
-const Alert = record({ key: Label, announced: Announced, incidents: count, changedAt: count });
+/** `key`: a host, or a subject such as the disks. `changedAt`: the time of the last message (`text`), on the log's monotonic clock. */
+const Alert = record({ key: Label, announced: Announced, incidents: count, changedAt: count, text });
 export type Alert = Of<typeof Alert>;
 
 /** Sends `text` to all admins. It is ignored unless `after` is the alert's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
@@ -30,27 +30,43 @@ export type Announce = Of<typeof Announce>;
 export const BackedUp = typed('backed-up', { round: count });
 export type BackedUp = Of<typeof BackedUp>;
 
-/** `at`: when the backup ended, on the log's monotonic clock. */
-export const LastBackup = singleRow('lastBackup', record({ round: count, at: count }), { round: 0, at: 0 });
+/** `at`: when the backup ended, on the log's monotonic clock. `time`: the same since the epoch. */
+export const LastBackup = singleRow('lastBackup', record({ round: count, at: count, time: count }), {
+  round: 0,
+  at: 0,
+  time: 0,
+});
 
 /** Members can cause no rows: only servers add them, one for each host or subject. */
 export const Alerts = table('alerts', { row: Alert, key: ({ key }) => key, bounds: () => ({ rows: 0 }) });
 
 export function recordBackup(state: ChatState, round: number): void {
   const last = state.table(LastBackup);
-  if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime });
+  if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime, time: state.time });
 }
 
 export function applyAnnounce(application: Application, entry: Announce): void {
   const { state, monotonicTime: now } = application;
-  const { key, after, announced } = entry;
+  const { key, after, announced, text } = entry;
   const table = state.table(Alerts);
   if (after !== (table.get(key)?.changedAt ?? 0)) return;
   table.deleteAll(table.rows().filter((one) => one.announced.length === 0 && now - one.changedAt >= FORGET_MS));
   const { incidents = 0, changedAt = 0, announced: before = [] } = table.get(key) ?? {};
   const begun = before.length === 0 ? 1 : 0;
-  table.put({ key, announced, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
-  tellAdmins(application, entry.text);
+  table.put({ key, announced, text, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
+  tellAdmins(application, text);
 }
 
-export const alerts = feature({ tables: [Alerts, LastBackup] });
+const health = query('health', {
+  summary: 'the time of the last backup, or 0, and the alerts that are not resolved; for admins',
+  row: { lastBackup: count, alerts: listOf(text) },
+  answer: ({ state, person }) => {
+    if (!state.isAdmin(person)) return 'only admins may see backups and alerts';
+    const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(Alerts).rows()];
+    return [{ lastBackup: round && time, alerts: all.flatMap((one) => (one.announced.length > 0 ? one.text : [])) }];
+  },
+  format: (rows, _, dateOf) =>
+    rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
+});
+
+export const alerts = feature({ queries: [health], tables: [Alerts, LastBackup] });

@@ -9,7 +9,7 @@ import { HOST_ADMIN, PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
 import { fold, maskOf, matches } from '../names';
-import { type Person, PersonState } from '../people/people';
+import { type Person, PersonState, Role } from '../people/people';
 import { explain, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { refuseEndDate } from './guests';
@@ -102,11 +102,11 @@ const whois = query('whois', {
 
 const directory = query('directory', {
   summary: 'the people whose username, display name or full name contains a text, by username, an exact match first',
-  args: { text: optional(text) },
+  args: { text: optional(text), state: optional(PersonState), role: optional(Role) },
   row: { ...PERSON_ROW, state: PersonState },
   maxRows: DIRECTORY_ROWS,
-  answer: (context, { text }) =>
-    findPeople(context, text).map(({ key, state }) => ({ ...personRow(context.state, key), state })),
+  answer: (context, { text, ...only }) =>
+    findPeople(context, text, only).map(({ key, state }) => ({ ...personRow(context.state, key), state })),
   scans: ({ state }) => state.people.size,
   format: (rows) => listed('people', rows, formatPerson),
 });
@@ -121,9 +121,14 @@ const findProfiles = query('find-profiles', {
   format: formatProfiles,
 });
 
-function findPeople({ state, person: viewer }: QueryContext, name = ''): readonly Person[] {
+type PeopleFilter = { readonly [Field in 'state' | 'role']?: Person[Field] | undefined };
+
+function findPeople({ state, person: viewer }: QueryContext, name = '', only: PeopleFilter = {}): readonly Person[] {
+  const fits = (one: Person) => one.state === (only.state ?? one.state) && one.role === (only.role ?? one.role);
   const part = fold(name.slice(0, MAX_NAME_UNITS));
-  const found = state.nicks.holdersWith(part, namedLike(state, name)).filter(({ key }) => mayList(state, viewer, key));
+  const found = state.nicks
+    .holdersWith(part, namedLike(state, name))
+    .filter(({ key }) => mayList(state, viewer, key) && fits(state.people.get(key) as Person));
   return firstOf(
     found,
     DIRECTORY_ROWS,

@@ -18,7 +18,14 @@ import { nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../people/nicks';
 import { isBot, newPerson, type Person, Role } from '../people/people';
 import { cancelLink } from '../people/temporary-accounts';
-import { invitationsLeft, mayInvite, needsNoAllowance, openInvitations, spentInvitations } from '../quotas/allowances';
+import {
+  invitationsLeft,
+  mayInvite,
+  needsNoAllowance,
+  onlyAdminsInvite,
+  openInvitations,
+  spentInvitations,
+} from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
 import { type Room, Rooms } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
@@ -89,6 +96,7 @@ const setInvitations = adminCommand(
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
     if (found.role !== 'member') return refuse('allowance-for-members', found.nick);
+    if (onlyAdminsInvite(state)) return refuse('only-admins', 'invite');
     state.editPerson(found.key).allowance = spentInvitations(state, found) + count;
     return `gave ${found.nick} ${counted(count, 'invitation')}`;
   },
@@ -154,6 +162,7 @@ export const invitations = feature({
 
 function refuseInviter(state: ChatState, person: Person): Refusal | undefined {
   if (person.role === 'anonymous' || isBot(person)) return refuse('role-cannot-invite', person.role);
+  if (onlyAdminsInvite(state) && !state.isAdmin(person.key)) return refuse('only-admins', 'invite');
   return (
     refuseMuted(state, person.key) ?? (mayInvite(state, person) ? undefined : refuse('no-invitations', person.nick))
   );

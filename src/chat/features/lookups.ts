@@ -118,7 +118,7 @@ function mayLookUp(context: QueryContext, other: Person): boolean {
 const users = query('users', {
   summary: 'the profiles of those who are online or in your rooms, or of the person with a number',
   args: { person: optional(count) },
-  row: { ...PROFILE_ROW, admin: flag, bot: flag, webhook: flag },
+  row: { ...PROFILE_ROW, bot: flag, webhook: flag },
   abridged: 'title',
   answer: (context, { person }) => {
     const { state } = context;
@@ -128,7 +128,6 @@ const users = query('users', {
         : [state.personNumbered(person) ?? []].flat().filter((one) => mayLookUp(context, one));
     return found.map((one) => ({
       ...profileRow(state, one),
-      admin: state.isAdmin(one.key),
       bot: isBot(one),
       webhook: one.role === 'webhook',
     }));

@@ -105,14 +105,17 @@ function hasCapacityToDelete({ state, person }: Request): boolean {
 /** Only members get a room's events. This tells other readers when their copies of its messages may be outdated. */
 const revisions = query('revisions', {
   summary:
-    'for the rooms with these IDs that you may read, without conversations: the position of the last edit or deletion, and the last expired index',
+    'for the rooms with these IDs that you may read, without conversations: the position of the last edit or deletion and of the latest event, and the last expired index',
   args: { ids: listOf(count, MAX_QUERIED_ROOMS) },
-  row: { id: count, name: text, position: count, floor: count },
+  row: { id: count, name: text, topic: text, position: count, latest: count, floor: count },
+  abridged: 'topic',
   answer: ({ state, person }, { ids }) =>
     ids
       .flatMap((id) => state.table(Rooms).first('id', id) ?? [])
       .filter(({ key }) => !isConversation(key) && mayRead(state, person, key))
-      .map(({ id, name, lastRevision, floor }) => ({ id, name, position: lastRevision, floor: floor.index })),
+      .map(({ id, name, topic, lastRevision: position, lastPosition: latest, floor }) => {
+        return { id, name, topic, position, latest, floor: floor.index };
+      }),
   scans: (_, { ids }) => ids.length,
   format: (rows) => listed('last revisions', rows, ({ name, position }) => `${name}: ${position}`),
 });

@@ -1,8 +1,10 @@
-/** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
-import { type Fields, flag, nameOrId, text, type ValuesOf, withDefault } from '../../lib/schema';
+/** Moderation: kicking, silencing and permissions. The audit room records the actions of admins, and only admins can read it. */
+
+import { type Fields, flag, nameOrId, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { PERMISSIONS, Permissions } from '../access/permissions';
 import { invitedTo, notInRoom, requireAdmin, requireModerator, roomOf } from '../access/preconditions';
 import type { Request } from '../application';
-import { command, feature, messageKind, type Result, roomChange } from '../feature';
+import { command, feature, messageKind, query, type Result, roomChange } from '../feature';
 import type { PersonRef } from '../ids';
 import { refuseNote, withReason } from '../messages/text';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../people/bot-owners';
@@ -86,19 +88,41 @@ const mute = adminCommand(
     if (!on && !muted) return refuse('not-muted', nick);
     state.editPerson(key).muted = on ? { by: author.nick, reason: text } : undefined;
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', person, by: author.nick, text }, author.number);
-    const why = () => `${author.nick} muted ${nick}, who owns it`;
+    const why = () => `${author.nick} silenced ${nick}, who owns it`;
     if (on) announceStopped(application, author, workingBotsOf(state, key), why);
-    return `${on ? 'muted' : 'unmuted'} ${nick}`;
+    return `${on ? 'silenced' : 'unsilenced'} ${nick}`;
   },
-).publish('mute somebody in the whole chat, which their rooms are told; on: false ends that; for admins');
+).publish('silence somebody in the whole chat, which their rooms are told; on: false ends that; for admins');
+
+const formatPermissions = ({ invite, deleteHistory }: ValuesOf<typeof PERMISSIONS>) =>
+  `who may invite: ${invite === 'chosen' ? 'chosen members' : invite}; who may delete history: ${deleteHistory}`;
+
+const setPermissions = adminCommand(
+  'set-permissions',
+  { invite: optional(PERMISSIONS.invite), deleteHistory: optional(PERMISSIONS.deleteHistory) },
+  ({ state }, { invite, deleteHistory }): AdminResult => {
+    state.table(Permissions).merge({ ...(invite && { invite }), ...(deleteHistory && { deleteHistory }) });
+    return `set ${formatPermissions(state.table(Permissions).of())}`;
+  },
+).publish('set who may invite, and who may set retention or delete a room with messages; for admins');
+
+const permissions = query('permissions', {
+  summary: 'who may invite, and who may delete history; for admins',
+  row: PERMISSIONS,
+  answer: ({ state, person }) =>
+    state.isAdmin(person) ? [state.table(Permissions).of()] : 'only admins may see the permissions',
+  format: (rows) => rows.map(formatPermissions),
+});
 
 export const moderation = feature({
-  commands: [kick, mute],
+  commands: [kick, mute, setPermissions],
+  queries: [permissions],
+  tables: [Permissions],
   events: [
     actorEvent('kick', (nick, by) => `${nick} was removed from the room by ${by}`),
     actorEvent('uninvited', (nick, by) => `the invitation of ${nick} was withdrawn by ${by}`),
-    actorEvent('mute', (nick, by) => `${nick} was muted by ${by}`),
-    actorEvent('unmute', (nick, by) => `${nick} was unmuted by ${by}`),
+    actorEvent('mute', (nick, by) => `${nick} was silenced by ${by}`),
+    actorEvent('unmute', (nick, by) => `${nick} was unsilenced by ${by}`),
     messageKind('audit', 'written', {}),
   ],
 });

@@ -357,7 +357,7 @@ function formatAccount(row: AccountRow, dateOf: (time: number) => string): strin
   const { name, role, state, online, muted, inviter, lastUse, linkUntil } = row;
   const parts = [
     state === 'removed' ? 'removed' : role,
-    muted && 'muted',
+    muted && 'silenced',
     online ? 'here' : lastUse > 0 ? `last here ${dateOf(lastUse)}` : state === 'invited' && 'has not joined',
     linkUntil > 0 && `link open until ${dateOf(linkUntil)}`,
     inviter !== '' && `${isBot(row) ? 'owned' : 'invited'} by ${inviter}`,

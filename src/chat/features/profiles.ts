@@ -186,6 +186,7 @@ export const PROFILE_ROW = {
   title: text,
   timeZone: text,
   photo: text,
+  admin: flag,
   guest: flag,
   mayInvite: flag,
 };
@@ -205,6 +206,7 @@ export function profileRow(state: ChatState, person: Person): Profile {
     title,
     timeZone,
     photo,
+    admin: state.isAdmin(key),
     guest: role === 'guest',
     mayInvite: mayInvite(state, person),
   };

@@ -1,7 +1,10 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
+
 import { count, flag } from '../../lib/schema';
-import { refuseInRoom, refuseMuted, requireModerator } from '../access/preconditions';
+import { refuseDeletingHistory, refuseInRoom, refuseMuted, requireModerator } from '../access/preconditions';
+import type { Application } from '../application';
 import { event, feature, type Result, roomChange } from '../feature';
+import { DAY_MS } from '../limits';
 import { type Refusal, refuse } from '../refusals';
 import { forecast, retentionText } from '../rooms/retention';
 import type { EditableRoom } from '../rooms/rooms';
@@ -16,7 +19,8 @@ const retain = roomChange(
     const refusal =
       refuseMuted(state, person.key) ??
       requireModerator(state, room, person.key, 'set-retention') ??
-      (isLess && !confirmed ? refuseDeletion(room, ageMs, application.monotonicTime) : undefined) ??
+      refuseDeletingHistory(state, person.key) ??
+      (isLess && !confirmed ? refuseDeletion(room, ageMs, application) : undefined) ??
       refuseInRoom(state, room, person.key);
     if (refusal) return refusal;
     const [before, now] = [retentionText(room.retentionMs), retentionText(ageMs)];
@@ -34,9 +38,10 @@ const retained = event('retain', {
 export const retention = feature({ commands: [retain], events: [retained] });
 
 /** Refuses a retention limit that existing messages already exceed, and says how many would be deleted; undefined if none would. */
-function refuseDeletion(room: EditableRoom, ageMs: number, monotonicTime: number): Refusal | undefined {
-  const { floor, messages, name } = room;
+function refuseDeletion(room: EditableRoom, ageMs: number, { time, monotonicTime }: Application): Refusal | undefined {
+  const { floor, name } = room;
   const { through, later } = forecast(room, ageMs, monotonicTime);
   if (through === floor.index && later === 0) return undefined;
-  return refuse('confirm-retention', name, messages - floor.index, through - floor.index, through, later);
+  const nextDay = Math.max(0, Math.ceil((time - ageMs) / DAY_MS)) * DAY_MS;
+  return refuse('confirm-retention', name, through - floor.index, nextDay, later);
 }

@@ -2,7 +2,7 @@
 
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
-import { refuseMuted, refuseTakeover, requireLifecycleRight } from '../access/preconditions';
+import { refuseDeletingHistory, refuseMuted, refuseTakeover, requireLifecycleRight } from '../access/preconditions';
 import { mayList, mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { event, feature, query, type Result, roomChange } from '../feature';
@@ -43,9 +43,10 @@ const deleteRoom = roomChange(
   { confirmed: withDefault(flag, false) },
   (request, requested, room): Result => {
     const { application, state, author } = request;
-    const forbidden = refuseSender(request, room, 'delete-room');
-    if (forbidden) return forbidden;
     const kept = room.messages - room.floor.index;
+    const forbidden =
+      refuseSender(request, room, 'delete-room') ?? (kept > 0 && refuseDeletingHistory(state, request.person.key));
+    if (forbidden) return forbidden;
     const what = `#${room.name} with ${counted(kept, 'message')}`;
     if (kept > 0 && !requested.confirmed) return refuse('confirm-room-deletion', room.name, kept);
     // Delete the whole history first, so that only the `room-deleted` event remains readable.

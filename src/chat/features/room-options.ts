@@ -12,6 +12,7 @@ import {
   noSuchRoom,
   readableRoom,
   refuseBotMembership,
+  refuseDeletingHistory,
   refuseMuted,
   refuseRoom,
   requireAdmin,
@@ -86,7 +87,7 @@ function changeList<Type extends keyof typeof TABLES>(type: Type) {
 }
 
 const setModerator = changeList('set-moderator').publish('make somebody a moderator of a room; on: false ends that');
-const silence = changeList('silence').publish('mute somebody in one room; on: false ends that');
+const silence = changeList('silence').publish('silence somebody in one room; on: false ends that');
 
 const setRoomOption = roomChange(
   'set-room-option',
@@ -217,9 +218,9 @@ const invited = query('invited', {
   format: (rows, { room }) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
 });
 
-/** `mayDelete` includes renaming and archiving. */
+/** `mayDelete` includes renaming and archiving. Retention, and deleting a room with messages, need `mayDeleteHistory`. */
 const settings = query('settings', {
-  summary: "a room's options, retention, number of kept messages and muted people, and your rights in it",
+  summary: "a room's options, retention, number of kept messages and silenced people, and your rights in it",
   args: { room: text },
   row: {
     name: text,
@@ -230,6 +231,7 @@ const settings = query('settings', {
     mutedIds: listOf(count),
     mayModerate: flag,
     mayDelete: flag,
+    mayDeleteHistory: flag,
   },
   answer: (context, args) => {
     const [{ state, person }, room] = [context, readableRoom(context, args.room)];
@@ -245,6 +247,7 @@ const settings = query('settings', {
         mutedIds: muted.map(({ number }) => number),
         mayModerate: may(requireModerator),
         mayDelete: may(requireLifecycleRight),
+        mayDeleteHistory: may(requireModerator) && !refuseDeletingHistory(state, person),
       },
     ];
   },
@@ -252,7 +255,7 @@ const settings = query('settings', {
     listed(`settings of #${rows[0]?.name ?? room}`, rows, ({ options, retentionMs, muted }) => [
       `options: ${options.join(', ') || 'none'}`,
       `kept: ${retentionText(retentionMs)}`,
-      `muted: ${muted.join(', ') || 'nobody'}`,
+      `silenced: ${muted.join(', ') || 'nobody'}`,
     ]),
 });
 

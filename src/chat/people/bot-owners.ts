@@ -89,9 +89,10 @@ export function announceStopped(
   for (const bot of bots.toSorted((a, b) => Number(b.role === 'webhook') - Number(a.role === 'webhook')))
     for (const room of roomsOf(bot)) pushTo(byRoom, room, bot);
   for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
+    const hasGuests = application.hasGuests(state.editRoom(room));
     const sentences = stopped
       .slice(0, MAX_ANNOUNCED_BOTS)
-      .map((bot) => `The ${kindOfBot(bot)} ${bot.nick} has stopped working: ${why(bot)}.`);
+      .map((bot) => `The ${kindOfBot(bot)} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);
     if (stopped.length > sentences.length)
       sentences.push(`${stopped.length - sentences.length} more have stopped, too.`);
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;

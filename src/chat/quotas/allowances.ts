@@ -3,7 +3,9 @@
  * member or as a guest. A removal gives nothing back, because the removed person's files and rooms remain.
  */
 
+import { Permissions } from '../access/permissions';
 import { mayRead } from '../access/visibility';
+import { MAX_INVITATIONS } from '../limits';
 import type { Person } from '../people/people';
 import type { ChatState } from '../state/state';
 
@@ -19,12 +21,18 @@ export function spentInvitations(state: ChatState, person: Person): number {
 
 /** How many more people may join at a member's invitation, including those with an open link. 0 for other roles. */
 export function invitationsLeft(state: ChatState, person: Person): number {
-  if (person.role !== 'member') return 0;
-  return Math.max(0, (person.allowance ?? state.limits.invitationsPerMember) - spentInvitations(state, person));
+  if (person.role !== 'member' || onlyAdminsInvite(state)) return 0;
+  const usual =
+    state.table(Permissions).of().invite === 'members' ? MAX_INVITATIONS : state.limits.invitationsPerMember;
+  return Math.max(0, (person.allowance ?? usual) - spentInvitations(state, person));
+}
+
+export function onlyAdminsInvite(state: ChatState): boolean {
+  return state.table(Permissions).of().invite === 'admins';
 }
 
 export function needsNoAllowance(state: ChatState, { key, role }: Person): boolean {
-  return state.isAdmin(key) || (role === 'member' && state.isUnlimited(key));
+  return state.isAdmin(key) || (role === 'member' && state.isUnlimited(key) && !onlyAdminsInvite(state));
 }
 
 /** Whether an unused link would open a private room to the member who made it, and who could use it themselves. */

@@ -209,7 +209,8 @@ export function settingsOf(flags: ChatFlags, limits: Limits, key = '') {
   const { link } = flags;
   const requested = link === undefined ? (flags.room ?? []) : [roomOfLink(link, flags.room, mode)];
   const [room = DEFAULT_ROOM, ...otherRooms] = requested.map((name) => roomOf(name, limits, link));
-  const isDefaultRoom = requested.length === 0;
+  // Following a link does not join its room.
+  const isDefaultRoom = requested.length === 0 || link !== undefined;
   const settings = { mode, room, otherRooms, isDefaultRoom };
   if (flags.nick === undefined) return { ...settings, ...defaultNicks(limits.chat, key) };
   return { ...settings, nick: nickOf(flags.nick, limits.chat), spareNicks: [] };

@@ -11,11 +11,11 @@ import type { Query } from '../session/queries';
 
 /** The result of parsing one line of input. */
 export type Action =
-  /** Post a command to the log. */
-  | { readonly type: 'command'; readonly command: ByName<Command> }
+  /** Post a command to the log. `toggles`: it mutes the current room, and unmutes it instead if it is known to be muted. */
+  | { readonly type: 'command'; readonly command: ByName<Command>; readonly toggles?: boolean }
   /** Post several commands, each of which succeeds or fails by itself. */
   | { readonly type: 'commands'; readonly commands: readonly ByName<Command>[] }
-  /** Switch to a room that is open, or to a conversation. */
+  /** Show a room or a conversation. A public room is not joined. */
   | { readonly type: 'switch'; readonly room: string }
   /** Send a query to the server. */
   | { readonly type: 'query'; readonly query: ByName<Query> }

@@ -164,7 +164,7 @@ export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly H
   return {
     rows: [...(admins ? PEOPLE_FOR_ADMINS : []), ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const)],
     last: admins
-      ? 'Admins can also /mute NICK everywhere, and do what moderators can in any room that they join.'
+      ? 'Admins can also /silence NICK everywhere, and do what moderators can in any room that they join.'
       : 'Anything else is posted in the current room, also a /path/to/a/file; //text posts "/text".',
   };
 }

@@ -1,6 +1,6 @@
 /** Everyday slash commands: join and leave rooms, post, and manage one's own posts. */
 
-import { LEVELS } from '../../chat/notifications/notification-levels';
+import { LEVELS, usualLevel } from '../../chat/notifications/notification-levels';
 import { count, countFrom, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
 import {
@@ -160,6 +160,17 @@ export const MESSAGING: readonly CommandEntry[] = [
     onlyInWindow: 'long messages are printed whole',
     help: 'expand or collapse a long message',
     onMessage: { title: 'More', key: 'm' },
+  },
+  {
+    name: 'mute',
+    usage: '[on|off]',
+    help: 'mute this room, or unmute it if it is muted',
+    action: (typed, _, room) => {
+      if (!/^(on|off)?$/.test(typed))
+        return problem('/mute mutes this room; /silence NICK stops somebody from posting');
+      const command = { type: 'level', room, level: typed === 'off' ? usualLevel(room) : 'muted' } as const;
+      return inRoom(room, () => ({ type: 'command', command, toggles: typed === '' }));
+    },
   },
   {
     name: 'level',

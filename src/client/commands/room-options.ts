@@ -58,10 +58,10 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
       ),
   },
   {
-    name: 'mute',
-    usage: 'NICK [everywhere] [off] [WHY]',
-    help: 'stop somebody from posting in this room, or everywhere; off unmutes',
-    action: mute,
+    name: 'silence',
+    usage: 'NICK [everywhere] [WHY]',
+    help: 'stop somebody from posting in this room, or everywhere; NICK off ends that',
+    action: silence,
   },
   {
     name: 'kick',
@@ -90,14 +90,14 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
   },
 ];
 
-/** `/mute`: mutes a person in the current room, or in all rooms with `everywhere`. Only `everywhere` takes a reason. */
-function mute(nick: string, rest: string, room: string): Action {
-  // `everywhere` and `off` may come in either order, because the alias `/unmute` puts `off` first.
+/** `/silence`: stops a person from posting in the current room, or in all rooms with `everywhere`. Only `everywhere` takes a reason. */
+function silence(nick: string, rest: string, room: string): Action {
+  // `everywhere` and `off` may come in either order, because the alias `/unsilence` puts `off` first.
   const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];
   const [who, on] = [bareNick(nick), !options.includes('off')];
   if (options.includes('everywhere')) return post({ type: 'mute', who, on, text });
-  if (text !== '') return problem('/mute takes a reason only for muting in all rooms: /mute NICK everywhere WHY');
+  if (text !== '') return problem('/silence takes a reason only for all rooms: /silence NICK everywhere WHY');
   if (isConversation(room))
-    return problem('you cannot mute somebody in a direct message; /ignore hides their messages');
+    return problem('you cannot silence somebody in a direct message; /ignore hides their messages');
   return inRoom(room, (place) => post({ type: 'silence', room: place, who, on }));
 }

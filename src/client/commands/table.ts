@@ -81,7 +81,8 @@ const ALIASES: Readonly<Record<string, string>> = {
   unreact: 'react $ off',
   unignore: 'ignore $ off',
   deop: 'op $ off',
-  unmute: 'mute $ off',
+  unsilence: 'silence $ off',
+  unmute: 'mute off',
 };
 
 /** Resolves an alias to the command's canonical name. Any other word is returned unchanged. */

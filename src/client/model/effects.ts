@@ -62,6 +62,7 @@ export type Purpose =
   | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
   | { readonly type: 'recipient'; readonly key: number; readonly at: number }
   | { readonly type: 'inbox' }
+  | { readonly type: 'preview'; readonly room: string; readonly key: number }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
 

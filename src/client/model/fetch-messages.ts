@@ -31,7 +31,7 @@ import {
 import { hasUnread } from './unread';
 
 /** How many messages one query for older history fetches. */
-const HISTORY_MESSAGES = 100;
+export const HISTORY_MESSAGES = 100;
 /** How many messages one query fetches to fill a gap between loaded messages. */
 const GAP_MESSAGES = 500;
 /** A gap (messages missing between two loaded ones) of at most this size is fetched without the user requesting it. */
@@ -58,8 +58,8 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
  * session fetches its history as part of the join.
  */
 export function fetchFirstMessages(model: ChatModel): Updated {
-  const { name, readThrough, earlier } = model.current;
-  const isOpen = isConversation(name) || readThrough !== undefined;
+  const { name, readThrough, earlier, preview } = model.current;
+  const isOpen = isConversation(name) || readThrough !== undefined || preview;
   return isOpen && earlier === 'unrequested' ? fetchEarlier(model) : noEffects(model);
 }
 

@@ -3,15 +3,17 @@
  * index, and the surrounding messages are fetched if they are not loaded. Pure.
  */
 
-import { fold, isConversation, roomLabel } from '../../chat/names';
+import { isConversation, roomLabel } from '../../chat/names';
+import type { RowOf } from '../../chat/queries';
 import { JOIN_FIRST } from '../commands/actions';
 import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/history-location';
 import type { ClientEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
-import { noEffects, type PurposeOf, queryFor, sendCommand, sendQuery, type Updated } from './effects';
+import { noEffects, type PurposeOf, queryFor, sendQuery, type Updated } from './effects';
 import { addPage } from './fetch-messages';
 import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel, Destination } from './model';
+import { showPreview } from './preview';
 import { isJoined } from './room';
 import type { RoomModel } from './room-model';
 import {
@@ -83,13 +85,17 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
   // A duplicate answer must not scroll the view again.
   const next = changeDestination(model, { pending: undefined });
   if (event.type === 'place') return onPlace(next, event);
-  if (event.type === 'answer' && event.what === 'rooms') return onLinkedRoom(next, event.rows[0]?.name ?? purpose.room);
+  if (event.type === 'answer' && event.what === 'rooms') return onLinkedRoom(next, purpose.room, event.rows[0]);
   return room && event.type === 'history' ? finishJump(next, room, event) : noEffects(model);
 }
 
-/** Continues a jump to a link once its room is known. */
-function onLinkedRoom(model: ChatModel, room: string): Updated {
-  const { position = 0, from } = model.destination as Destination;
+/** Continues a jump to a link once its room is known. @param row undefined if the user cannot read such a room */
+function onLinkedRoom(before: ChatModel, linked: string, row: RowOf<'rooms'> | undefined): Updated {
+  const { position = 0, from } = before.destination as Destination;
+  const room = row?.name ?? linked;
+  const isPreview = row && !findRoom(before, room);
+  if (isPreview && before.rooms.has(from) && before.current.key !== from) return noEffects(before);
+  const model = isPreview ? showPreview(before, row) : before;
   const going = changeDestination(startJump(model, position), model.rooms.has(from) ? { from } : {});
   return goToPlaceIn(going, room, { type: 'position', position });
 }
@@ -98,13 +104,9 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
   const target = place.type === 'time' ? { time: place.time, position: 0 } : { time: 0, position: place.position };
   const { model: going, effects } = continueWith(model, room, { type: 'place', room, ...target });
   if (findRoom(model, room)) return { model: going, effects };
-  if (isConversation(room)) {
-    const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
-    return { model: showRoom(opened, room), effects };
-  }
-  // Only members may query a room, so join it first.
-  const joining = { ...going, joinedFrom: model.current.key };
-  return { model: joining, effects: [sendCommand({ type: 'join', room, create: false }), ...effects] };
+  if (!isConversation(room)) return noEffects(errorNotice(model, `there is no ${roomLabel(room)} that you can read`));
+  const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
+  return { model: showRoom(opened, room), effects };
 }
 
 /** The destination's room: the one that a link names, that of the search result at this position, or else the current room. */
@@ -158,8 +160,7 @@ function continueWith(model: ChatModel, room: string, query: Query): Updated {
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
-  // The room is still being joined. Remember the destination, so that `resumeAfterJoin` can continue the jump.
-  if (!room) return noEffects(changeDestination(model, { index, joining: name }));
+  if (!room) return noEffects(model);
   const at = findMessage(room.entries, index);
   if (at !== undefined) return reveal(model, room, at);
   const before = index + MESSAGES_AROUND - MESSAGES_BEFORE;
@@ -168,15 +169,6 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
   // A room that was never shown needs its latest messages too, or it would seem to end after the destination.
   const lacksEnd = !lastLoggedEntry(room) && (room.awaitsMarker || lastIndexOf(room) >= before);
   return lacksEnd ? { ...going, effects: [sendQuery({ ...query, before: 0 }), ...going.effects] } : going;
-}
-
-/** Resumes a jump that was waiting for the user to join this room. */
-export function resumeAfterJoin(model: ChatModel, name: string): Updated {
-  if (!model.destination) return noEffects(model);
-  const { joining = '', ...destination } = model.destination;
-  return fold(joining) === fold(name)
-    ? goToIndex({ ...model, destination }, name, destination.index ?? 0)
-    : noEffects(model);
 }
 
 /** Completes a jump once the messages around the destination have arrived: shows the message, or says why it cannot. */

@@ -98,7 +98,7 @@ function openJoinedRooms(model: ChatModel, places: readonly RoomRef[]): ChatMode
   let { draftIds } = model;
   const rooms = places.map(({ room: name, roomId }) => {
     const found = findRoom(model, name) ?? roomToOpen({ ...model, draftIds: draftIds++ }, name);
-    const room = { ...found, name, id: roomId ?? found.id };
+    const room = { ...found, name, id: roomId ?? found.id, preview: undefined };
     return room.readThrough === undefined ? { ...room, readThrough: 0, awaitsMarker: true } : room;
   });
   return putRooms(model, rooms);

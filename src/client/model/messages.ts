@@ -34,9 +34,11 @@ export function isThreadOnly(entry: RoomEntry | undefined): boolean {
 /** Whether an entry is not drawn: it stays in its thread, is from an ignored person, or is a join or leave that the user hides. */
 export function isHidden(
   entry: RoomEntry,
-  { ignored, joins }: Pick<Preferences, 'joins'> & Pick<Viewer, 'ignored'>,
+  { ignored, joins, person, isPrivate }: Pick<Preferences, 'joins'> & Omit<Viewer, 'session'> & { isPrivate?: boolean },
 ): boolean {
   if (isThreadOnly(entry)) return true;
+  // Whoever writes in a private room must know who reads it. The user's own join confirms what they did.
+  if (entry.type === 'room-event' && entry.event === 'join' && (isPrivate || entry.author === person)) return false;
   if (entry.type === 'room-event' && joins === 'off' && ['join', 'leave', 'quit'].includes(entry.event)) return true;
   return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry);
 }

@@ -200,8 +200,6 @@ export interface Destination {
   readonly pending?: object | undefined;
   /** The index of the message to show; undefined until the server has resolved it. */
   readonly index: number | undefined;
-  /** The destination's room, while the jump waits for that room to be joined. */
-  readonly joining?: string;
   /** Set if a room opens at its first unread message. That message is not selected. */
   readonly isOpening?: true;
   /** The key of the room that was shown when the user started the jump. */

@@ -29,6 +29,7 @@ import { changeMessages, changesOf, onSingleMessage } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
+import { refreshPreview, showPreview } from './preview';
 import { forgetRecipients, onRecipient } from './recipients';
 import { forgetLog } from './room';
 import type { RoomModel } from './room-model';
@@ -84,6 +85,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'recipient-changed') return noEffects(onError(forgetRecipients(model, event), event));
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
+      if (event.what === 'revisions') return refreshPreview(onAnswer(model, event), event);
       return noEffects(onAnswer(model, event));
     case 'sidebar-rows':
       return noEffects(model.drafts.reduce(rescueThreadDraft, onSidebar(event.rows.reduce(nameRoom, model), event)));
@@ -125,6 +127,12 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return onThreadResponse(model, purpose, event);
     case 'recipient':
       return noEffects(onRecipient(model, purpose, event));
+    case 'preview':
+      if (event.type === 'error') return noEffects(errorNotice(model, event.message, 'error'));
+      if (event.type !== 'answer' || event.what !== 'rooms' || model.current.key !== purpose.key)
+        return noEffects(model);
+      if (event.rows[0]) return noEffects(showPreview(model, event.rows[0]));
+      return { model, effects: [sendQuery({ type: 'query', what: 'similar', args: { room: purpose.room } })] };
     case 'jump':
       return onJumpResponse(model, purpose, event);
     case 'inbox':

@@ -14,7 +14,6 @@ import { countsOf, onTyping } from './attention';
 import { leaveRoom } from './drafts';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
-import { resumeAfterJoin } from './goto';
 import { onEntered, onLeft, onReturned, showJoined } from './joining';
 import { changeMessages } from './message-changes';
 import { messageAt } from './messages';
@@ -169,8 +168,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (room?.wasEntered) return { model, effects };
   const entered = { model: onEntered(model, event), effects };
   const isBack = room?.isKicked || model.leftRooms.includes(event.roomId ?? 0);
-  const loaded = isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;
-  return andThen(loaded, (next) => resumeAfterJoin(next, event.room));
+  return isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {

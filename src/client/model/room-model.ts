@@ -34,6 +34,8 @@ export interface RoomModel {
   readonly isPrivate: boolean;
   /** Whether the user was kicked. The room stays open so that they can see what happened. */
   readonly isKicked: boolean;
+  /** Set while the user reads the room without being in it (preview.ts). `position`: up to which its events were fetched. */
+  readonly preview?: { readonly position: number } | undefined;
   readonly level: Level;
   /** The indexes of the long messages that the user has expanded. */
   readonly unfolded: readonly number[];

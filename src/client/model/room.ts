@@ -107,12 +107,12 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   const readThrough = next.readThrough || event.index;
   // The session has fetched the latest messages as part of the join.
   const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
-  return updateUnread({ ...next, readThrough, earlier }, viewer);
+  return updateUnread({ ...next, readThrough, earlier, preview: undefined }, viewer);
 }
 
 /** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */
-export function isJoined({ readThrough, isKicked }: RoomModel): boolean {
-  return readThrough !== undefined && !isKicked;
+export function isJoined({ readThrough, isKicked, preview }: RoomModel): boolean {
+  return readThrough !== undefined && !isKicked && !preview;
 }
 
 /** Merges a fetched page of history into the timeline. @param isEarlier whether it was fetched to extend the timeline upward */

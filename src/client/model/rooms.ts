@@ -35,7 +35,7 @@ export function requestedRoom(model: ChatModel, which: WhichRoom): RoomModel | u
 /** How to tell the servers which room the user sees under this name. The ID works only for members. */
 export function idOrName(model: ChatModel, which: WhichRoom): WhichRoom {
   const room = requestedRoom(model, which);
-  return (room && !room.isKicked && room.id) || which;
+  return (room && !room.isKicked && !room.preview && room.id) || which;
 }
 
 /** The field that protects a post to a conversation (recipients.ts); none while all its people are unknown. */

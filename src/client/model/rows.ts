@@ -1,5 +1,6 @@
 /** Which queries the model subscribes to, and where their rows go (ADR 65). Pure. */
 
+import { MAX_QUERIED_ROOMS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { type QueryCall, queryOf } from '../../chat/queries';
 import type { WhichRoom } from '../../chat/rooms/address';
@@ -49,11 +50,15 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
   };
 }
 
-/** What keeps the list on screen current. */
+/** What keeps the list and the preview on screen current. */
 function callsOfList(model: ChatModel): readonly QueryCall[] {
   const { list, current, search } = model;
-  if (list === 'pins' && current.name !== NO_ROOM) return [queryOf('pins', { room: idOrName(model, current.name) })];
-  return list === 'search' && search?.unjoinedRooms.length ? [queryOf('revisions', { ids: search.unjoinedRooms })] : [];
+  const found = (list === 'search' && search?.unjoinedRooms) || [];
+  const ids = current.preview && current.id ? [current.id, ...found].slice(0, MAX_QUERIED_ROOMS) : found;
+  return [
+    ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),
+    ...(ids.length > 0 ? [queryOf('revisions', { ids })] : []),
+  ];
 }
 
 export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {

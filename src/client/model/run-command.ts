@@ -6,6 +6,8 @@ import type { ReplyFields } from '../../chat/messages/replies';
 import { utf8Length } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
+import { usualLevel } from '../../chat/notifications/notification-levels';
+import { queryOf } from '../../chat/queries';
 import type { ByName } from '../../chat/rooms/address';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
@@ -25,7 +27,16 @@ import { whoOf } from '../text/names';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, withoutFailed } from './echoes';
-import { andThen, type Effect, joinFirstRoom, noEffects, sendCommand, sendQuery, type Updated } from './effects';
+import {
+  andThen,
+  type Effect,
+  joinFirstRoom,
+  noEffects,
+  queryFor,
+  sendCommand,
+  sendQuery,
+  type Updated,
+} from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
 import {
@@ -156,6 +167,8 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   }));
   switch (action.type) {
     case 'command':
+      if (action.toggles && roomAsCurrent(model).current.level === 'muted')
+        return post(model, { type: 'level', room: current.name, level: usualLevel(current.name) });
       return andThen(runCommand(model, action.command), (next) =>
         // A change of a profile or status causes no event, so show the result.
         action.command.type === 'set-profile' || action.command.type === 'away'
@@ -169,7 +182,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
     case 'commands':
       return { model, effects: action.commands.map((command) => sendCommand(command)) };
     case 'switch':
-      return noEffects(switchTo(model, normalizeName(model, action.room)));
+      return switchTo(model, normalizeName(model, action.room));
     case 'query':
       return queryServer(model, action.query);
     case 'help':
@@ -253,13 +266,18 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 function post(model: ChatModel, command: ByName<Command>): Updated {
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
-  if (command.type !== 'say') return { model: next, effects: [sendCommand(command, id)] };
+  // Taking part in a previewed room joins it.
+  const room = command.type === 'say' || command.type === 'react' ? command.room : '';
+  const join = findRoom(roomAsCurrent(model), room)?.preview
+    ? [sendCommand({ type: 'join', room, create: false })]
+    : [];
+  if (command.type !== 'say') return { model: next, effects: [...join, sendCommand(command, id)] };
   const name = normalizeName(model, command.room);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(model, name)));
   const reply = fold(name) === fold(model.current.name) ? replyFieldsOf(model.current) : {};
   const message = { ...reply, ...command, room: name, text: withEmoji(command.text) };
   if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
-  const effects: Effect[] = [sendCommand(message, id)];
+  const effects: Effect[] = [...join, sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinFirstRoom(name));
@@ -318,10 +336,11 @@ function closeConversation(model: ChatModel, name: string): Updated {
   return { model: leaveRoom(model, name), effects: command.index > 0 ? [sendCommand(command)] : [] };
 }
 
-function switchTo(model: ChatModel, name: string): ChatModel {
-  if (findRoom(model, name)) return showRoom(model, name);
-  if (name === '@' || !isConversation(name)) return errorNotice(model, notIn(model, name));
-  return showRoom(openRoom(model, name), name);
+function switchTo(model: ChatModel, room: string): Updated {
+  if (room === '@') return noEffects(errorNotice(model, notIn(model, room)));
+  if (findRoom(model, room)) return noEffects(showRoom(model, room));
+  if (isConversation(room)) return noEffects(showRoom(openRoom(model, room), room));
+  return { model, effects: [queryFor({ type: 'preview', room, key: model.current.key }, queryOf('rooms', { room }))] };
 }
 
 /** Sends a query that the user entered. The answer is printed. */

@@ -77,7 +77,8 @@ export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>,
 }
 
 function isMember(model: ChatModel, message: ListedMessage): boolean {
-  return roomOf(model, message)?.isKicked === false;
+  const room = roomOf(model, message);
+  return room !== undefined && !room.isKicked && !room.preview;
 }
 
 /** Drops the results in a room that the user has just lost or left. */

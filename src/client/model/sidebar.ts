@@ -108,7 +108,7 @@ function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: V
 }
 
 /** Removes the events that retention has deleted together with the messages up to `floor`. */
-function aboveFloor(room: RoomModel, floor: number): RoomModel {
+export function aboveFloor(room: RoomModel, floor: number): RoomModel {
   if (floor <= (room.row?.floor ?? 0)) return room;
   const oldest = firstLoggedEntry(room.entries);
   return {

@@ -15,6 +15,7 @@ import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch
 import { goToPlace } from './goto';
 import { fetchSingleMessages } from './message-changes';
 import type { ChatModel, Drafts } from './model';
+import { closeLeftPreview } from './preview';
 import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessages } from './read-markers';
 import { identifyRecipients } from './recipients';
 import { newRoom, withoutOldDivider } from './room';
@@ -120,7 +121,7 @@ export function afterChange(
   visible: VisibleMessages,
   cause?: ClientEvent,
 ): Updated {
-  const readable = cause?.type === 'message' ? changed : dropLostResults(before, changed);
+  const readable = cause?.type === 'message' ? changed : closeLeftPreview(before, dropLostResults(before, changed));
   // Opening a thread may show another room, so it comes first.
   const threaded = andThen(updateThread(before, readable, visible), (model) => subscribe(before, model, cause));
   const { current, connection } = threaded.model;

@@ -48,13 +48,13 @@ export function healthFacts(voting: number, all: number, leader: number): readon
   const majority = Math.floor(all / 2) + 1;
   const someUp = `${voting} of ${all} servers ${voting === 1 ? 'is' : 'are'} up`;
   if (voting < majority) return [`posting has stopped: ${someUp}, ${majority} ${majority === 1 ? 'is' : 'are'} needed`];
-  const allUp = all === 1 ? 'the only server is up' : `all ${all} servers are up`;
-  const facts = [voting === all ? allUp : someUp, formatSpare(voting - majority, voting === all)];
+  const up = voting === all ? `all ${all} servers are up` : someUp;
+  const facts = all === 1 ? ['running on one server'] : [up, formatSpare(voting - majority, voting === all)];
   return leader === 0 ? [...facts, 'no leader yet: posting waits for an election'] : facts;
 }
 
 function formatSpare(spare: number, all: boolean): string {
-  if (spare === 0) return all ? 'its failure stops posting' : 'one more failure stops posting';
+  if (spare === 0) return all ? 'one failure stops posting' : 'one more failure stops posting';
   return `${NUMBER_TEXTS[spare] ?? spare}${all ? '' : ' more'} may fail`;
 }
 

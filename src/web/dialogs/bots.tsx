@@ -5,7 +5,7 @@ import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
 import { Entry, List, normalizeName, Placeholder } from './layout';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 import { RoomField } from './room-field';
 
@@ -25,10 +25,10 @@ const KINDS = {
 } as const;
 
 export function Bots() {
-  const { me } = useDialogContext();
+  const { chat, me } = useDialogContext();
   const [settings] = useSettings().rows ?? [];
   if (!me) return <Placeholder />;
-  const room = settings && mayAddMembers(settings) ? settings.name : undefined;
+  const room = settings && mayAddMembers(settings) && !chat.model.current.preview ? settings.name : undefined;
   return (
     <>
       <BotList kind="bot" room={room} />
@@ -89,6 +89,7 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { secret } = KINDS[kind];
   const mayEnter =
     kind === 'bot' ? !model.current.people.some((one) => one.person === person) : rooms.length + moreRooms === 0;
+  const named = useNames();
   const isAdmin = useDialogContext().me?.admin;
   return (
     <Entry
@@ -97,7 +98,7 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
       detail={facts(
         hasToken ? formatLastUse(row, model.time) : `Needs a new ${secret}`,
         `in ${formatRooms(row)}`,
-        !isOwn && `owned by ${owner || 'nobody'}`,
+        !isOwn && `owned by ${owner ? named(owner) : 'nobody'}`,
       )}
     >
       {isAdmin && hasToken && !isOwn && (

@@ -19,16 +19,21 @@ export const DIALOGS = {
   'add-people': { title: 'Add people', icon: 'invite' },
   bots: { title: 'Bots and webhooks', icon: 'bot' },
   locks: { title: 'Locks', icon: 'key' },
+  admin: { title: 'Administration', icon: 'key' },
+  accounts: { title: 'Manage people', icon: 'people' },
   branding: { title: 'Chat name and icon', icon: 'settings' },
-  servers: { title: 'Servers', icon: 'server' },
+  servers: { title: 'Servers and backups', icon: 'server' },
   audit: { title: 'Audit log', icon: 'clock' },
   help: { title: 'Help and shortcuts', icon: 'help' },
   'sign-out': { title: 'Sign out', icon: 'leave' },
 } as const;
 
 export type DialogName = keyof typeof DIALOGS;
-/** Identifies a dialog: one of `DIALOGS`, or the profile card of the person with this number. */
-export type Dialog = DialogName | { readonly person: number };
+/** Identifies a dialog: one of `DIALOGS`, or the profile card or the account of the person with this number. */
+export type Dialog = DialogName | { readonly person: number; readonly isAccount?: true };
+
+/** The parts of the admin page. */
+export const ADMIN_PAGES = ['accounts', 'join-links', 'servers', 'audit', 'branding'] as const;
 
 /** Whether the user is a guest. */
 export function isGuest({ model }: Chat): boolean {
@@ -37,7 +42,12 @@ export function isGuest({ model }: Chat): boolean {
 
 /** Whether to offer a dialog. The servers would refuse some people everything in it. */
 export function isOffered(chat: Chat, dialog: Dialog): boolean {
-  if (dialog === 'invite') return chat.model.profiles?.of(chat.model.person)?.mayInvite === true;
+  const { profiles, person, current } = chat.model;
+  const { admin = false, mayInvite = false } = profiles?.of(person) ?? {};
+  if (dialog === 'invite') return mayInvite;
+  if (dialog === 'admin' || ADMIN_PAGES.some((page) => page === dialog)) return admin;
+  const moderates = admin || current.people.some((one) => one.moderator && one.person === person);
+  if (dialog === 'add-people' && (current.preview || (current.isPrivate && !moderates))) return false;
   const forMembers: readonly Dialog[] = ['rooms', 'new-room', 'add-people', 'bots', 'locks'];
   return !(forMembers.includes(dialog) && isGuest(chat));
 }

@@ -1,40 +1,56 @@
-/** The dialogs about the cluster: the status of its servers, and the audit log of admin actions. */
+/** The dialogs about the cluster: the status of its servers and backups, and the audit log of admin actions. */
 
 import { useState } from 'preact/hooks';
 import { AUDIT_ROOM } from '../../chat/names';
 import { healthFacts, votes } from '../../client/text/cluster';
-import { clockOf, dateOf } from '../../client/text/dates';
+import { dateTimeOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { useAnswer } from '../view/use-answer';
-import { facts, formatRefusalMessage } from './format';
+import { facts, formatRefusalMessage, relative } from './format';
 import { DialogHeader, Entry, Group, Placeholder, Tile } from './layout';
-import { useDialogContext } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 
 const AUDIT_MESSAGES = 50;
 
 /** The state of the servers is not replicated, so it cannot be subscribed to. */
 const POLL_MS = 3000;
 
-export function Servers() {
-  const context = useDialogContext();
-  const cluster = useAnswer(context.chat, { type: 'cluster' }, POLL_MS);
+/** The servers, the open alerts, and an entry that sums them up. The entry is missing until all is known. */
+export function useHealth() {
+  const { chat } = useDialogContext();
+  const cluster = useAnswer(chat, { type: 'cluster' }, POLL_MS);
+  const { rows: [row] = [], refusal } = useRows('health', {});
   // While disconnected, the last response is stale and is not shown.
-  if (cluster?.type !== 'cluster' || context.chat.model.connection.server === 0)
-    return <Placeholder refusal={cluster?.type === 'error' ? formatRefusalMessage(cluster.message) : undefined} />;
-  const { servers, server: connectedTo, leader } = cluster;
+  if (!row || cluster?.type !== 'cluster' || chat.model.connection.server === 0) return { refusal };
+  const [{ servers, leader }, { lastBackup, alerts }] = [cluster, row];
   const up = servers.filter(votes).length;
-  const health = up <= servers.length / 2 ? 'down' : up < servers.length || leader === 0 ? 'degraded' : 'healthy';
-  const [title = '', ...rest] = healthFacts(up, servers.length, leader).map(
-    (part) => part.charAt(0).toUpperCase() + part.slice(1),
-  );
+  const isDegraded = up < servers.length || leader === 0 || alerts.length > 0 || lastBackup === 0;
+  const health = up <= servers.length / 2 ? 'down' : isDegraded ? 'degraded' : 'healthy';
+  const backup = lastBackup ? `${relative(lastBackup, chat.model.time)} (${dateTimeOf(lastBackup)})` : 'never';
+  const summary = {
+    picture: <Tile icon={health === 'healthy' ? 'check' : 'alert'} health={health} />,
+    title: healthFacts(up, servers.length, leader)
+      .join('; ')
+      .replace(/^./, (letter) => letter.toUpperCase()),
+    detail: facts(`Last backup: ${backup}`, alerts.length > 0 && counted(alerts.length, 'open alert')),
+  };
+  return { cluster, alerts, summary };
+}
+
+export function Servers() {
+  const { cluster, alerts, summary, refusal } = useHealth();
+  if (!summary) return <Placeholder refusal={refusal} />;
+  const { servers, server: connectedTo } = cluster;
   return (
     <>
-      <DialogHeader
-        picture={<Tile icon={health === 'healthy' ? 'check' : 'alert'} health={health} />}
-        title={title}
-        detail={facts(...rest)}
-      />
+      <DialogHeader {...summary} />
+      <Group hint="Whoever runs the servers makes backups, with the command “synod backup”.">
+        {alerts.length === 0 && <p class="nothing">No alerts about hosts, disks or certificates.</p>}
+        {alerts.map((text) => (
+          <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
+        ))}
+      </Group>
       <Group hint="A message is delivered only after a majority of the servers has stored it.">
         {servers.map((server) => {
           const { id, state, clients, lag, silentMs } = server;
@@ -62,6 +78,7 @@ export function Servers() {
 export function Audit() {
   // The pages visited so far, each stored as the `before` index of its history query. The last one is on screen.
   const [pages, setPages] = useState([0]);
+  const named = useNames();
   const page = useAnswer(useDialogContext().chat, {
     type: 'history',
     room: AUDIT_ROOM,
@@ -78,8 +95,8 @@ export function Audit() {
           <Entry
             key={position}
             picture={<Avatar of={{ nick, author }} />}
-            title={`${nick} ${text}`}
-            detail={`${dateOf(time)} ${clockOf(time)}`}
+            title={`${named({ nick, author })} ${text}`}
+            detail={dateTimeOf(time)}
           />
         ))}
       </Group>

@@ -6,7 +6,7 @@ import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import { useFocusOnMount } from '../view/filter';
 import { formatRefusalMessage } from './format';
-import { Summary } from './layout';
+import { Entry, Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
@@ -121,7 +121,9 @@ interface ButtonProps {
 }
 
 export function Button({ label, of, action, confirmText, hasReason, details, look }: ButtonProps) {
-  const reason = hasReason && <Field label="Reason (optional)" name="reason" autocapitalize="sentences" />;
+  const reason = hasReason && (
+    <Field label="Reason (optional, and shown to them)" name="reason" autocapitalize="sentences" />
+  );
   const { run, isBusy, note } = useAction(label, [details, reason]);
   return (
     <>
@@ -147,14 +149,16 @@ interface FormProps {
   action(value: (name: string) => string, confirmed: boolean): Promise<Outcome>;
   /** The message shown after a successful submit. */
   readonly done?: string;
+  /** The label of the button that confirms, if the servers ask for that. */
+  readonly verb?: string;
   readonly look?: 'primary';
   /** Called with the values of the fields whenever the user changes one. */
   onChange?(value: (name: string) => string): void;
   readonly children: ComponentChildren;
 }
 
-export function Form({ label, of, action, done, look, onChange, children }: FormProps) {
-  const { run, isBusy, note } = useAction(label);
+export function Form({ label, of, action, done, verb = label, look, onChange, children }: FormProps) {
+  const { run, isBusy, note } = useAction(verb);
   const [isDone, setDone] = useState(false);
   const onSubmit = async (event: Event) => {
     event.preventDefault();
@@ -191,7 +195,7 @@ function valuesOf(form: HTMLFormElement): (name: string) => string {
 }
 
 /** A form that edits a setting. */
-export function SaveForm(props: Pick<FormProps, 'of' | 'action' | 'children'>) {
+export function SaveForm(props: Pick<FormProps, 'of' | 'verb' | 'action' | 'children'>) {
   return <Form label="Save" done="Saved." {...props} />;
 }
 
@@ -212,22 +216,26 @@ interface SwitchProps {
   readonly title: string;
   readonly detail?: string;
   readonly value: boolean;
-  /** The confirmation prompts for turning the switch on and off. */
-  readonly confirmOn?: string;
+  /** The confirmation prompt for turning the switch off. */
   readonly confirmOff?: string | undefined;
   set(value: boolean): Promise<Outcome>;
 }
 
 /** Shows the chosen value at once, and rolls it back if the change is refused. */
-export function Switch({ title, detail, value, confirmOn, confirmOff, set }: SwitchProps) {
-  const { run, note } = useAction(value ? 'Turn off' : 'Turn on');
-  const [wanted, setWanted] = useState<boolean>();
+function useSetting<Value>(verb: string, value: Value, set: (value: Value) => Promise<Outcome>) {
+  const { run, note } = useAction(verb);
+  const [wanted, setWanted] = useState<Value>();
   useEffect(() => setWanted(undefined), [value]);
-  const shown = wanted ?? value;
-  const toggle = async () => {
-    setWanted(!shown);
-    if (!(await run(() => set(!shown), shown ? confirmOff : confirmOn))) setWanted(undefined);
+  const choose = async (next: Value, prompt?: string) => {
+    setWanted(next);
+    if (!(await run(() => set(next), prompt))) setWanted(undefined);
   };
+  return { shown: wanted ?? value, choose, note };
+}
+
+export function Switch({ title, detail, value, confirmOff, set }: SwitchProps) {
+  const { shown, choose, note } = useSetting(value ? 'Turn off' : 'Turn on', value, set);
+  const toggle = () => choose(!shown, shown ? confirmOff : undefined);
   return (
     <div class="entry">
       <label class="setting">
@@ -236,5 +244,35 @@ export function Switch({ title, detail, value, confirmOn, confirmOff, set }: Swi
       </label>
       {note}
     </div>
+  );
+}
+
+interface SelectProps<Value extends string> extends Pick<SwitchProps, 'title' | 'detail'> {
+  readonly value: Value;
+  /** The label of each value. */
+  readonly options: Readonly<Record<Value, string>>;
+  /** The confirmation prompt for changing to each value. */
+  readonly prompts?: Readonly<Record<Value, string>>;
+  set(value: Value): Promise<Outcome>;
+}
+
+/** Like `Switch`, for one of several values. */
+export function Select<Value extends string>({ title, detail, value, options, prompts, set }: SelectProps<Value>) {
+  const { shown, choose, note } = useSetting('Change', value, set);
+  const onInput = (event: Event) => {
+    const next = (event.target as HTMLSelectElement).value as Value;
+    void choose(next, prompts?.[next]);
+  };
+  return (
+    <Entry title={title} detail={detail}>
+      <select aria-label={title} value={shown} onInput={onInput}>
+        {Object.entries<string>(options).map(([key, label]) => (
+          <option key={key} value={key}>
+            {label}
+          </option>
+        ))}
+      </select>
+      {note}
+    </Entry>
   );
 }

@@ -1,8 +1,7 @@
-/** The controls for a guest's role and end date. */
+/** The controls for a person's role and a guest's end date. */
 
-import type { RowOf } from '../../chat/queries';
 import { dateOf, endOfDay } from '../../client/text/dates';
-import { Field, SaveForm, Switch } from './controls';
+import { Field, SaveForm, Select } from './controls';
 import { useDialogContext, useRows } from './queries';
 
 /** A form's field `until`. Browsers submit it as a valid day, or empty. */
@@ -13,23 +12,28 @@ export function LastDayField({ until }: { until?: number }) {
   );
 }
 
-/** For admins: turns a member into a guest or back, and sets a guest's end date. */
-export function GuestAccess({ name, person: who, role }: RowOf<'account'>) {
-  const isGuest = role === 'guest';
-  const { requests } = useDialogContext().chat;
-  const [guest] = useRows('guests', isGuest ? { nick: who } : undefined).rows ?? [];
+/** For admins: sets a person's role, and a guest's end date. */
+export function Role({ name, who, role }: { name: string; who: number; role: 'admin' | 'member' | 'guest' }) {
+  const { requests, model } = useDialogContext().chat;
+  const [guest] = useRows('guests', role === 'guest' ? { nick: who } : undefined).rows ?? [];
+  const demotion =
+    who === model.person ? 'Only another admin can make you one again.' : `${name} will no longer be an admin.`;
   const makeGuest = (until = 0) => requests.post({ type: 'make-guest', who, until });
   return (
     <>
-      <Switch
-        title="Guest"
-        detail={guest ? `Sees only these rooms: ${guest.rooms.join(', ') || 'none'}` : 'Sees only their own rooms'}
-        value={isGuest}
-        confirmOn={`${name} keeps their rooms and direct messages, and will see no others.`}
-        confirmOff={`${name} will see everybody, and can read all public rooms.`}
-        set={(on) => (on ? makeGuest() : requests.post({ type: 'role', who, role: 'member' }))}
+      <Select
+        title="Role"
+        detail={guest ? `Sees only these rooms: ${guest.rooms.join(', ') || 'none'}` : ''}
+        value={role}
+        options={{ guest: 'Guest', member: 'Member', admin: 'Admin' }}
+        prompts={{
+          guest: `${name} keeps their rooms and direct messages, and will see no others.`,
+          member: role === 'admin' ? demotion : `${name} will see everybody, and can read all public rooms.`,
+          admin: `${name} will be able to enter every room, and to remove or take over any account, including yours.`,
+        }}
+        set={(next) => (next === 'guest' ? makeGuest() : requests.post({ type: 'role', who, role: next }))}
       />
-      {isGuest && guest && (
+      {guest && (
         <SaveForm of="Last day" action={(value) => makeGuest(endOfDay(value('until')))}>
           <LastDayField until={guest.until} />
         </SaveForm>

@@ -3,6 +3,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
+import { Admin } from './admin';
 import { Bots } from './bots';
 import type { Dialog } from './catalog';
 import { Audit, Servers } from './cluster';
@@ -12,8 +13,8 @@ import { Invite } from './invite';
 import { JoinLinks } from './join-links';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
-import { People } from './people';
-import { Person } from './person';
+import { Accounts, People } from './people';
+import { Account, Person } from './person';
 import { Branding } from './pictures';
 import { Notifications, Profile, Status } from './profile';
 import { DialogContext, useSubscription } from './queries';
@@ -38,6 +39,8 @@ const VIEWS = {
   'add-people': AddPeople,
   bots: Bots,
   locks: Locks,
+  admin: Admin,
+  accounts: Accounts,
   branding: Branding,
   servers: Servers,
   audit: Audit,
@@ -60,6 +63,7 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
   }, []);
 
   const View = typeof dialog === 'string' && VIEWS[dialog];
+  const Card = typeof dialog === 'object' && dialog.isAccount ? Account : Person;
   // Remount the dialog if the current room changes, so that a half-filled form or open prompt cannot act on the wrong room.
   const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
@@ -67,7 +71,7 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}
-        {!secret && typeof dialog === 'object' && <Person key={key} who={dialog.person} />}
+        {!secret && typeof dialog === 'object' && <Card key={key} who={dialog.person} />}
       </div>
     </DialogContext.Provider>
   );

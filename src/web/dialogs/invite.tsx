@@ -6,12 +6,11 @@ import { findRoom } from '../../client/model/rooms';
 import { endOfDay } from '../../client/text/dates';
 import { answerLines } from '../../client/text/events';
 import { sentence } from '../notice-text';
-import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';
-import { DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
-import { useDialogContext, useRows, useSubscription } from './queries';
+import { DialogLink, Entry, Group, List, normalizeName, Placeholder, Summary } from './layout';
+import { useDialogContext, useNames, useRows, useSubscription } from './queries';
 import { RoomField } from './room-field';
 
 export function Invite() {
@@ -20,6 +19,7 @@ export function Invite() {
   const invitations = useRows('invitations', {});
   const [asGuest, setAsGuest] = useState(false);
   const [entered, setEntered] = useState<ArgsOf<'invitation-effect'>>({});
+  const named = useNames();
   if (!me) return <Placeholder />;
   const invite = async (nick: string, room: string, until = 0) => {
     if (asGuest) return requests.invite({ type: 'invite-guest', nick, room, until });
@@ -42,7 +42,7 @@ export function Invite() {
       <Group
         hint={
           asGuest
-            ? 'A guest sees only the rooms that they are added to, with their whole history, and the people there.'
+            ? 'You get a link to send them. They can read the whole history of the room, which must be one that you are in.'
             : 'You get a link and a QR code. They only need a browser, and can change their username later.'
         }
       >
@@ -52,18 +52,18 @@ export function Invite() {
           onChange={(value) => setEntered({ nick: usernameOf(value('nick')), rooms: [value('room')] })}
           action={(value) => inviteByName(value('nick'), value('room'), endOfDay(value('until')))}
         >
-          <Field label="Their username or full name" name="nick" required placeholder="maria" focusOnMount />
-          <RoomField label="Their first room" required={asGuest} />
-          <label class="field">
-            <span>Their role</span>
-            <select
-              value={asGuest ? 'guest' : 'member'}
-              onInput={(event) => setAsGuest(event.currentTarget.value === 'guest')}
-            >
-              <option value="member">Member</option>
-              <option value="guest">Guest</option>
-            </select>
-          </label>
+          <div class="group" role="radiogroup" aria-label="Their role">
+            <label class="entry setting">
+              <Summary title="Member" detail="A colleague, who can read all public rooms" />
+              <input type="radio" name="role" checked={!asGuest} onInput={() => setAsGuest(false)} />
+            </label>
+            <label class="entry setting">
+              <Summary title="Guest" detail="A customer or partner, who sees only the room that you choose" />
+              <input type="radio" name="role" checked={asGuest} onInput={() => setAsGuest(true)} />
+            </label>
+          </div>
+          <Field label="Their username or full name" name="nick" required placeholder="Maria Lopez" focusOnMount />
+          <RoomField label={asGuest ? 'Their room' : 'Their first room'} required={asGuest} forGuest={asGuest} />
           {asGuest && <LastDayField />}
           <LinkEffect {...entered} guest={asGuest} />
         </Form>
@@ -76,15 +76,18 @@ export function Invite() {
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
         {({ name: nick, person, by, until }) => (
           <Entry
-            picture={<Avatar of={nick} />}
+            person={person}
             title={nick}
-            detail={facts(`Expires ${relative(until, model.time)}`, by !== model.nick && by && `created by ${by}`)}
+            detail={facts(
+              `Expires ${relative(until, model.time)}`,
+              by !== model.nick && by && `created by ${named(by)}`,
+            )}
           >
             <Button
               label="Revoke"
               of={nick}
               look="danger"
-              confirmText={`The link for ${nick} will stop working.`}
+              confirmText={`The link for ${named(nick)} will stop working.`}
               action={() => requests.post({ type: 'uninvite', nick: person })}
             />
           </Entry>

@@ -7,12 +7,13 @@ import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
 import { LinkEffect } from './invite';
 import { Entry, Group, List, normalizeName } from './layout';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 
 export function JoinLinks() {
   const { requests, model } = useDialogContext().chat;
   const { rows, refusal } = useRows('join-links', {});
   const { name: room, isPrivate } = model.current;
+  const named = useNames();
   const firstRoom = isPrivate || isConversation(room) ? '' : room;
   const [typed, setTyped] = useState(firstRoom);
   const rooms = typed
@@ -63,7 +64,7 @@ export function JoinLinks() {
             detail={facts(
               `${joined.length} of ${maxUses} joined`,
               status === 'open' && `expires ${relative(until, model.time)}`,
-              `created by ${by}`,
+              `created by ${named(by)}`,
               rooms.map((one) => `#${one}`).join(' '),
             )}
           >
@@ -71,7 +72,7 @@ export function JoinLinks() {
             {joined.length > 0 && (
               <details class="remark">
                 <summary>Who came</summary>
-                {joined.join(', ')}
+                {joined.map(named).join(', ')}
               </details>
             )}
           </Entry>
@@ -89,12 +90,7 @@ export function KnownLinks({ nick }: { nick: string }) {
     <div class="affected">
       <p>With an open join link, they can return under another name. Revoke those that they know.</p>
       {rows.map(({ number, joined }) => (
-        <Entry
-          key={number}
-          icon="invite"
-          title={`Link ${number}`}
-          detail={joined.includes(nick) && `${nick} came by it`}
-        >
+        <Entry key={number} icon="invite" title={`Link ${number}`} detail={joined.includes(nick) && 'They came by it'}>
           <Revoke number={number} />
         </Entry>
       ))}

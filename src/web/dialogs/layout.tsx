@@ -85,7 +85,7 @@ export function DialogLink({ to, ...summary }: Partial<SummaryProps> & { to: Dia
   if (!isOffered(chat, to)) return null;
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
-      <Summary {...(typeof to === 'string' ? DIALOGS[to] : { title: '' })} {...summary} />
+      <Summary {...(typeof to === 'string' && !summary.picture ? DIALOGS[to] : { title: '' })} {...summary} />
       <Icon name="next" />
     </button>
   );

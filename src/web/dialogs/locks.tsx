@@ -9,7 +9,7 @@ import { Filter } from '../view/filter';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
 import { Entry, FEW_ROWS, Group, List, normalizeName } from './layout';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 import { useRoomName } from './room';
 
 type Claim = RowOf<'locks'>;
@@ -75,6 +75,7 @@ export function Locks() {
 
 function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Claim): boolean }) {
   const { requests, model } = useDialogContext().chat;
+  const named = useNames();
   const [isWhole, setWhole] = useState(false);
   return (
     <ol class="queue">
@@ -90,7 +91,7 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
           <li key={`${person} ${since} ${claim}`}>
             <Entry
               picture={<Avatar of={whoOf(one)} size="small" />}
-              title={nick}
+              title={named(whoOf(one))}
               tags={[holds ? 'holds it' : `waiting (${at})`, leaseMs > 0 && 'program']}
               detail={facts(text, relative(since, model.time), room && `#${room}`)}
             >
@@ -100,7 +101,7 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
                   label={holds ? 'Force release' : 'Remove'}
                   of={`${nick}, ${name}`}
                   look="danger"
-                  confirmText={`${nick} ${loss}.`}
+                  confirmText={`${named(whoOf(one))} ${loss}.`}
                   action={unlock}
                 />
               )}

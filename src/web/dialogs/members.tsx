@@ -1,4 +1,4 @@
-/** The dialogs for the current room's members, invited people and muted people, and for adding people. */
+/** The dialogs for the current room's members, invited people and silenced people, and for adding people. */
 
 import type { ComponentProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
@@ -61,12 +61,12 @@ export function Members() {
         </List>
       )}
       {muted.length > 0 && (
-        <List title="Muted here" rows={muted.map((name, at) => ({ name, person: mutedIds[at] ?? 0 }))}>
+        <List title="Silenced here" rows={muted.map((name, at) => ({ name, person: mutedIds[at] ?? 0 }))}>
           {({ name, person: who }) => (
             <Entry title={name} person={who}>
               {mayModerate && (
                 <Button
-                  label="Unmute"
+                  label="Unsilence"
                   of={name}
                   action={() => requests.post({ type: 'silence', room, who, on: false })}
                 />

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { RowOf } from '../../chat/queries';
+import type { ArgsOf, RowOf } from '../../chat/queries';
 import { whoOf } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
@@ -17,7 +17,7 @@ import { useDialogContext, useRows } from './queries';
 
 type Listed = RowOf<'directory'>;
 
-const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
+export const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
 
 /** The props of a person's list entry: avatar, nick, role and presence. */
 export function personSummary(row: RowOf<'names' | 'people'> & Partial<Listed>) {
@@ -35,13 +35,14 @@ export function goTo(chat: Chat, room: string): void {
 interface DirectoryProps {
   /** Content rendered next to the filter field. */
   readonly beside: ComponentChildren;
+  readonly only?: ArgsOf<'directory'> | undefined;
   keeps?(row: Listed): boolean;
   children(row: Listed): ComponentChildren;
 }
 
-export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
+export function Directory({ beside, only, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
-  const { rows, refusal, hasMore } = useRows('directory', { text: normalizeName(typed) });
+  const { rows, refusal, hasMore } = useRows('directory', { ...only, text: normalizeName(typed) });
   return (
     <>
       <div class="finder">
@@ -52,7 +53,7 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
         rows={rows?.filter(keeps)}
         refusal={refusal}
         hasMore={hasMore}
-        empty={typed === '' ? 'There is nobody else.' : 'Nobody has that name.'}
+        empty={typed === '' ? 'There is nobody to show.' : 'Nobody has that name.'}
         moreHint="There are more people. Type part of a name to find them."
       >
         {children}
@@ -73,8 +74,33 @@ export function People() {
   );
 }
 
+const FILTERS: Readonly<Record<string, ArgsOf<'directory'>>> = {
+  Everybody: {},
+  Active: { state: 'active' },
+  'Not joined yet': { state: 'invited' },
+  Removed: { state: 'removed' },
+  Admins: { role: 'admin' },
+  Guests: { role: 'guest' },
+};
+
+export function Accounts() {
+  const [filter, setFilter] = useState('Everybody');
+  const select = (
+    <select aria-label="Show" value={filter} onInput={({ currentTarget }) => setFilter(currentTarget.value)}>
+      {Object.keys(FILTERS).map((label) => (
+        <option key={label}>{label}</option>
+      ))}
+    </select>
+  );
+  return (
+    <Directory beside={select} only={FILTERS[filter]}>
+      {(row) => <DialogLink to={{ person: row.person, isAccount: true }} {...personSummary(row)} />}
+    </Directory>
+  );
+}
+
 /** For admins: the accounts that wait for confirmation. */
-function Waiting() {
+export function Waiting() {
   const { chat, me } = useDialogContext();
   const { rows = [] } = useRows('waiting-accounts', me?.admin ? {} : undefined);
   if (rows.length === 0) return null;

@@ -1,21 +1,22 @@
-/** A person's profile card, with the actions that the user may take on them, in the current room and in the whole chat. */
+/** A person's profile card, with the actions that the user may take on them, and their account for admins. */
 
 import { MAX_INVITATIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { clockIn } from '../../chat/notifications/quiet-hours';
 import type { RowOf } from '../../chat/queries';
+import { whoOf } from '../../client/text/names';
 import { isIgnored } from '../../client/text/relevance';
 import { AffectedBots } from './bots';
 import { DialogButton, isGuest } from './catalog';
 import { Button, Field, SaveForm, Switch } from './controls';
 import { formatDevice, relative } from './format';
-import { GuestAccess } from './guests';
+import { Role } from './guests';
 import { KnownLinks } from './join-links';
-import { DialogHeader, Entry, Group, Placeholder } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, Placeholder } from './layout';
 import { AddToRoom } from './members';
-import { goTo, personSummary } from './people';
+import { goTo, personSummary, STATES } from './people';
 import { ProfileForm } from './profile';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 import { SignOnOf } from './sign-on';
 
@@ -56,18 +57,26 @@ export function Person({ who }: { who: number }) {
         </Group>
       )}
       {person && !isGuest(chat) && <InRoom person={person} isSelf={isSelf} />}
-      {account && person && !person.anonymous && !isSelf && <ProfileForm profile={person.profile} />}
-      {account && <Account account={account} isSelf={isSelf} />}
+      {account && (
+        <Group>
+          <DialogLink
+            to={{ person: who, isAccount: true }}
+            title="Manage account"
+            detail="Change their role, or remove them from the chat"
+          />
+        </Group>
+      )}
     </>
   );
 }
 
-/** The actions on a person in the current room: invite, make moderator, mute and kick. */
+/** The actions on a person in the current room: invite, make moderator, silence and remove. */
 function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean }) {
   const { requests, model } = useDialogContext().chat;
   const [settings] = useSettings().rows ?? [];
-  if (!settings) return null;
-  const [{ name: room, mayModerate, mutedIds }, { name, person: who }] = [settings, person];
+  const name = useNames()(whoOf(person));
+  if (!settings || model.current.preview) return null;
+  const [{ name: room, mayModerate, mutedIds }, { person: who }] = [settings, person];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
     if (person.bot || !mayAddMembers(settings)) return null;
     return (
@@ -79,7 +88,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   if (!mayModerate) return null;
   const comesBack = model.current.isPrivate
     ? 'They need a new invitation to come back.'
-    : 'The room is public, so they can join again. To stop them from posting, mute them.';
+    : 'The room is public, so they can join again. To stop them from posting, silence them.';
   return (
     <Group title={`In #${room}`}>
       <Switch
@@ -92,14 +101,14 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
       {!isSelf && (
         <>
           <Switch
-            title="Muted here"
+            title="Silenced here"
             detail="Can read, but not post"
             value={mutedIds.includes(who)}
             set={(on) => requests.post({ type: 'silence', room, who, on })}
           />
-          <Entry title="Remove from the room">
+          <Entry title="In this room">
             <Button
-              label="Kick"
+              label="Remove from room"
               look="danger"
               confirmText={`${name} will be removed from #${room}, with their bots and webhooks. ${comesBack}`}
               hasReason
@@ -112,36 +121,78 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   );
 }
 
-const RESTORE = { title: 'Restore the account', detail: 'Gives you a new link for them' };
-const RECOVER = { title: 'Recover the account', detail: 'Signs out all their devices, and gives you a new link' };
+/** What a new link means in each state of an account. */
+const NEW_LINK = {
+  invited: { label: 'New link', title: 'Send the invitation again', detail: 'Their earlier link stops working' },
+  active: { label: 'Recover', title: 'Recover the account', detail: 'Signs them out, and gives you a link for them' },
+  removed: { label: 'Restore', title: 'Restore the account', detail: 'Gives you a new link for them' },
+};
 
-/** A person's account details and account actions. Shown only to admins. */
-function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
+/** A person's account, and what admins can do with it. */
+export function Account({ who }: { who: number }) {
+  const { rows: [account] = [], refusal } = useRows('account', { nick: who });
+  return account ? <AccountControls account={account} /> : <Placeholder refusal={refusal} />;
+}
+
+function AccountControls({ account }: { account: RowOf<'account'> }) {
   const { requests, model } = useDialogContext().chat;
-  const { name, person: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
-  const [isPerson, isRemoved] = [role === 'member' || role === 'admin' || role === 'guest', state === 'removed'];
+  const { name: nick, person: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
+  const [named, profile] = [useNames(), model.profiles?.of(who)];
+  const [name, isSelf, isRemoved] = [named(whoOf(account)), who === model.person, state === 'removed'];
+  const isPerson = role === 'member' || role === 'admin' || role === 'guest';
+  const onlyAdminsInvite = useRows('permissions', {}).rows?.[0]?.invite === 'admins';
+  const mayHaveLocks = useRows('locks', {}).rows?.length !== 0;
   const isProgram = role === 'bot' || role === 'webhook';
   const program = useRows('owned-bots', isProgram && inviter ? { owner: inviter } : undefined).rows?.find(
     ({ person }) => person === who,
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
-  const beforeRemoval = [affected, isPerson && <KnownLinks key="links" nick={name} />];
+  const beforeRemoval = [affected, isPerson && <KnownLinks key="links" nick={nick} />];
   return (
     <>
-      <Group title="Account" hint="Only admins see this.">
-        {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={inviter} />}
-        {model.profiles?.of(who)?.photo && (
-          <Entry title="Photo">
+      <DialogHeader title={nick} person={who} detail={STATES[state]} />
+      <Group>
+        {isPerson && !isRemoved && <Role name={name} who={who} role={role} />}
+        {!isSelf && isPerson && (
+          <Entry {...NEW_LINK[state]}>
+            <Button
+              label={NEW_LINK[state].label}
+              confirmText={
+                devices.length > 0 &&
+                `All devices, passwords and tokens of ${name} will stop working immediately.${role !== 'admin' && invited.length > 0 ? ' Those whom they invited are suspended until you confirm them.' : ''}`
+              }
+              details={affected}
+              action={() => requests.invite({ type: 'recover', nick, person: who })}
+            />
+          </Entry>
+        )}
+        {!isSelf && !isRemoved && (
+          <Entry title="Remove from the chat" detail="Their messages are kept, and their username stays reserved">
             <Button
               label="Remove"
-              of="Photo"
+              look="danger"
+              confirmText={`${name} will be signed out immediately and removed from all rooms.`}
+              hasReason
+              details={beforeRemoval}
+              action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
+            />
+          </Entry>
+        )}
+      </Group>
+      {profile && !isRemoved && !isSelf && role !== 'anonymous' && <ProfileForm profile={profile} />}
+      <Group title="Details">
+        {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={named(inviter)} />}
+        {profile?.photo && (
+          <Entry title="Photo">
+            <Button
+              label="Delete photo"
               confirmText={`The photo of ${name} will be deleted.`}
               action={() => requests.post({ type: 'remove-photo', who })}
             />
           </Entry>
         )}
-        {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
+        {invited.length > 0 && <Entry title="Has invited" detail={invited.map(named).join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (
           <Entry key={device.id} icon="device" title={device.name} detail={formatDevice(device, model.time)} />
@@ -159,19 +210,8 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         )}
       </Group>
       {isPerson && <SignOnOf {...account} />}
-      <Group title="In the whole chat">
-        {isPerson && !isRemoved && role !== 'admin' && <GuestAccess {...account} />}
-        {isPerson && !isRemoved && role !== 'guest' && (
-          <Switch
-            title="Admin"
-            detail="Can manage all people and rooms"
-            value={role === 'admin'}
-            confirmOn={`${name} will be able to enter every room, and to remove or take over any account, including yours.`}
-            confirmOff={isSelf ? 'Only another admin can make you one again.' : undefined}
-            set={(on) => requests.post({ type: 'role', who, role: on ? 'admin' : 'member' })}
-          />
-        )}
-        {role === 'member' && !isRemoved && (
+      <Group title="More">
+        {role === 'member' && !isRemoved && !onlyAdminsInvite && (
           <SaveForm of="Invitations left" action={(value) => setInvitations(Number(value('count')))}>
             <Field
               label="Invitations left"
@@ -186,52 +226,30 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         {program && (
           <Switch
             title="Separate limits"
-            detail={`Has its own rate limits and quotas instead of sharing those of ${inviter}`}
+            detail={`Has its own rate limits and quotas instead of sharing those of ${named(inviter)}`}
             value={program.ownBudget}
             set={(own) => requests.post({ type: 'set-bot-budget', nick: who, own })}
           />
         )}
         {role !== 'admin' && !isRemoved && (
-          <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
+          <Entry
+            title={muted ? 'Silenced everywhere' : 'Silence everywhere'}
+            detail="Can read, but not post in any room"
+          >
             <Button
-              label={muted ? 'Unmute' : 'Mute'}
+              label={muted ? 'Unsilence' : 'Silence'}
               confirmText={muted ? undefined : `This will be announced in every room that ${name} is in.`}
               hasReason
               action={({ reason }) => requests.post({ type: 'mute', who, on: !muted, text: reason })}
             />
           </Entry>
         )}
-        {!isSelf && !isRemoved && (
+        {!isSelf && !isRemoved && mayHaveLocks && (
           <Entry title="Release their locks" detail="Including locks held by their bots">
             <Button
               label="Release"
               confirmText={`${name} will lose all locks and places in queues. Work that they started under a lock may still be running.`}
               action={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
-            />
-          </Entry>
-        )}
-        {!isSelf && isPerson && (
-          <Entry {...(isRemoved ? RESTORE : RECOVER)}>
-            <Button
-              label="Recover"
-              confirmText={
-                devices.length > 0 &&
-                `All devices, passwords and tokens of ${name} will stop working immediately.${role !== 'admin' && invited.length > 0 ? ' Those whom they invited are suspended until you confirm them.' : ''}`
-              }
-              details={affected}
-              action={() => requests.invite({ type: 'recover', nick: name, person: who })}
-            />
-          </Entry>
-        )}
-        {!isSelf && !isRemoved && (
-          <Entry title="Remove from the chat" detail="Their messages are kept, and their username stays reserved">
-            <Button
-              label="Remove"
-              look="danger"
-              confirmText={`${name} will be signed out immediately and removed from all rooms.`}
-              hasReason
-              details={beforeRemoval}
-              action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
             />
           </Entry>
         )}

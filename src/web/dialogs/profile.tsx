@@ -38,10 +38,6 @@ export function Profile() {
         <DialogLink to="status" detail="Such as a holiday, with its last day" />
         <DialogLink to="notifications" detail="Quiet hours, keywords and ignored people" />
         <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
-        <DialogLink to="invite" detail="With a link or a QR code" />
-        <DialogLink to="servers" detail="Status of the servers that run this chat" />
-        {me?.admin && <DialogLink to="branding" detail="For the tab, the installed app and notifications" />}
-        {me?.admin && <DialogLink to="audit" detail="What admins did, and who invited whom" />}
       </Group>
     </>
   );
@@ -132,6 +128,7 @@ export function Notifications() {
         />
         <Switch
           title="Show who joins and leaves"
+          detail="Private rooms always show who was added"
           value={joins === 'on'}
           set={(on) => prefer(chat, 'joins', on ? 'on' : 'off')}
         />

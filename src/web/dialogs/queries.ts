@@ -4,6 +4,8 @@ import { createContext } from 'preact';
 import { useContext, useEffect, useRef } from 'preact/hooks';
 import { type ArgsOf, type QueryCall, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
 import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
+import { type Named, nameOf } from '../../client/text/names';
+import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { formatRefusalMessage } from './format';
 
@@ -17,6 +19,12 @@ export interface DialogContext {
 
 export const DialogContext = createContext(undefined as unknown as DialogContext);
 export const useDialogContext = () => useContext(DialogContext);
+
+/** Returns a function that names a person for a sentence. */
+export function useNames(): (who: Named) => string {
+  const { profiles } = useDialogContext().chat.model;
+  return (who) => sanitizeLine(nameOf(profiles, who));
+}
 
 /** The current answer to a query. After its arguments have changed, the previous answer stays until the new one arrives. */
 export function useSubscription({ client }: Chat, call: QueryCall | undefined): AnswerEvent | undefined {

@@ -5,14 +5,17 @@ import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { useDialogContext } from './queries';
 
-/** Preselects the current room only if it is public. */
-export function RoomField({ label, required }: { label: string; required: boolean }) {
+/** Preselects the current room only if it is public, and never for a guest, who would read its whole history. */
+export function RoomField({ label, required, forGuest }: { label: string; required: boolean; forGuest?: boolean }) {
   const { chat, me } = useDialogContext();
   const rooms = roomsOf(chat.model).filter(
-    ({ name, isPrivate }) =>
-      name !== NO_ROOM && !isConversation(name) && (!isPrivate || me?.admin || me?.moderatorOf.includes(name)),
+    ({ name, isPrivate, preview }) =>
+      !preview &&
+      name !== NO_ROOM &&
+      !isConversation(name) &&
+      (!isPrivate || me?.admin || me?.moderatorOf.includes(name)),
   );
-  const preselected = rooms.find((room) => room === chat.model.current && !room.isPrivate);
+  const preselected = rooms.find((room) => room === chat.model.current && !room.isPrivate && !forGuest);
   // The first option is the default. The key discards the selection if that room becomes private.
   rooms.sort((a, b) => Number(b === preselected) - Number(a === preselected));
   return (

@@ -36,7 +36,8 @@ export function mayAddMembers({ mayModerate, options }: Settings): boolean {
 export function Room() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
-  const { name: room, topic, people, isPrivate } = model.current;
+  const { name: room, topic, people, isPrivate, preview } = model.current;
+  const hasLocks = useRows('locks', {}).rows?.some((claim) => claim.room === room);
   const { rows: [settings] = [], refusal } = useSettings();
   if (useRoomName() === undefined) return <Placeholder refusal={refusal} />;
   return (
@@ -57,14 +58,15 @@ export function Room() {
       <Group>
         <DialogLink
           to="members"
-          detail={people.length === 1 ? '1 member' : `${formatMemberCount(model.current)} members`}
+          detail={!preview && (people.length === 1 ? '1 member' : `${formatMemberCount(model.current)} members`)}
         />
-        <DialogLink to="bots" detail="Let programs post here" />
-        <DialogLink to="locks" detail="Who is using what" />
+        {settings && mayAddMembers(settings) && !preview && <DialogLink to="bots" detail="Let programs post here" />}
+        {hasLocks && <DialogLink to="locks" detail="Who is using what" />}
       </Group>
       {!settings && <Placeholder refusal={refusal} />}
       {settings && (settings.mayModerate ? <Options {...settings} /> : <OptionsSummary {...settings} />)}
-      <LifecycleControls room={room} settings={settings} />
+      {settings && <Retention {...settings} />}
+      {!preview && <LifecycleControls room={room} settings={settings} />}
     </>
   );
 }
@@ -72,61 +74,64 @@ export function Room() {
 const inDays = (ms: number) => Number((ms / DAY_MS).toPrecision(12));
 
 /** A read-only summary of the room's rules, for users who cannot change them. */
-function OptionsSummary({ options, retentionMs }: Settings) {
+function OptionsSummary({ options }: Settings) {
   const posters = options.includes('announcements')
     ? 'Moderators. Everybody can react, and reply in threads'
     : 'All members';
   return (
     <Group title="Options" hint="Only the room’s moderators can change these.">
       <Entry title="Who can post" detail={options.includes('archived') ? 'Nobody' : posters} />
-      <Entry
-        title="Message retention"
-        detail={retentionMs > 0 ? counted(Number(inDays(retentionMs).toFixed(3)), 'day') : 'No limit'}
-      />
     </Group>
   );
 }
 
-function Options({ name: room, options, retentionMs }: Settings) {
+function Options({ name: room, options }: Settings) {
   const { chat, me } = useDialogContext();
   const { requests } = chat;
   const option = (name: Settings['options'][number]) => ({
     value: options.includes(name),
     set: (on: boolean) => requests.post({ type: 'set-room-option', room, option: name, on }),
   });
+  return (
+    <Group title="Options">
+      <Switch
+        title="Private"
+        detail="Only people who are invited can see it and join"
+        confirmOff={`Everyone in the chat will be able to read the entire history of #${room}.`}
+        {...option('invite-only')}
+      />
+      <Switch
+        title="Announcements"
+        detail="Only moderators start messages. Everybody reacts, and replies in threads"
+        {...option('announcements')}
+      />
+      {me?.admin && <Switch title="New people join automatically" {...option('auto-join')} />}
+    </Group>
+  );
+}
+
+function Retention({ name: room, retentionMs, mayDeleteHistory }: Settings) {
+  const { requests } = useDialogContext().chat;
   const retain = (value: (name: string) => string, confirmed: boolean) =>
     requests.post({ type: 'retain', room, ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
+  const kept =
+    retentionMs > 0 ? `for ${counted(Number(inDays(retentionMs).toFixed(3)), 'day')}` : 'without a time limit';
+  if (!mayDeleteHistory) return <p class="hint">Messages are kept {kept}.</p>;
   return (
-    <>
-      <Group title="Options">
-        <Switch
-          title="Private"
-          detail="Only people who are invited can see it and join"
-          confirmOff={`Everyone in the chat will be able to read the entire history of #${room}.`}
-          {...option('invite-only')}
+    <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave the field empty for no limit.">
+      <SaveForm of="Message retention" verb="Delete" action={retain}>
+        <Field
+          name="days"
+          label="Days"
+          type="number"
+          min={0}
+          max={100_000}
+          step="any"
+          placeholder="No limit"
+          defaultValue={retentionMs > 0 ? String(inDays(retentionMs)) : ''}
         />
-        <Switch
-          title="Announcements"
-          detail="Only moderators start messages. Everybody reacts, and replies in threads"
-          {...option('announcements')}
-        />
-        {me?.admin && <Switch title="New people join automatically" {...option('auto-join')} />}
-      </Group>
-      <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave the field empty for no limit.">
-        <SaveForm of="Message retention" action={retain}>
-          <Field
-            name="days"
-            label="Days"
-            type="number"
-            min={0}
-            max={100_000}
-            step="any"
-            placeholder="No limit"
-            defaultValue={retentionMs > 0 ? String(inDays(retentionMs)) : ''}
-          />
-        </SaveForm>
-      </Group>
-    </>
+      </SaveForm>
+    </Group>
   );
 }
 
@@ -170,7 +175,7 @@ function LifecycleControls({ room, settings }: { room: string; settings: Setting
           action={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
         />
       </Entry>
-      {settings?.mayDelete && (
+      {settings?.mayDelete && (settings.mayDeleteHistory || settings.messages === 0) && (
         <Entry title="Delete the room" detail="For everybody. This cannot be undone">
           <Button
             label="Delete"

@@ -49,11 +49,8 @@ export function Rooms() {
             tags={[room.private && 'private', room.archived && 'archived']}
             detail={facts(counted(room.members, 'member'), room.topic)}
           >
-            <Button
-              {...(isMember(room.name) ? { label: 'Open', look: 'plain' } : { label: 'Join' })}
-              of={room.name}
-              action={() => enter(room.name)}
-            />
+            <Button label="Open" look="plain" of={room.name} action={async () => void goTo(chat, room.name)} />
+            {!isMember(room.name) && <Button label="Join" of={room.name} action={() => enter(room.name)} />}
           </Entry>
         )}
       </List>

@@ -3,6 +3,7 @@
 import { useMemo, useRef } from 'preact/hooks';
 import { encode } from 'uqr';
 import type { InvitedEvent } from '../../client/session/events';
+import { nameParts } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { Button } from './controls';
 import { Tile } from './layout';
@@ -11,8 +12,8 @@ import { useDialogContext, useRows } from './queries';
 const SHOWN_ONCE = 'Copy it now: it will not be shown again.';
 
 /** @returns the heading, the label of the secret, and advice on using it */
-function textsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
-  const week = `Anyone who opens this link is signed in as ${nick}, so send it only to them. It works once and expires in a week.`;
+function textsFor({ what, nick }: InvitedEvent, person: string): readonly [string, string, string] {
+  const week = `Anyone who opens this link is signed in as ${person}, so send it only to them. It works once and expires in a week.`;
   switch (what) {
     case 'invite':
       return [
@@ -22,7 +23,7 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
       ];
     case 'invite-person':
     case 'invite-guest':
-      return [`Invitation for ${nick}`, 'Link', week];
+      return [`Invitation for ${person}`, 'Link', week];
     case 'add-join-link':
       return [
         'Join link',
@@ -30,7 +31,7 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
         `Anyone who opens this link can join, so share it only with your team. ${SHOWN_ONCE}`,
       ];
     case 'recover':
-      return [`New link for ${nick}`, 'Link', week];
+      return [`New link for ${person}`, 'Link', week];
     case 'add-password':
       return ['Your IRC password', 'Password', `Log in with it as ${nick}. ${SHOWN_ONCE}`];
     case 'add-recovery-code':
@@ -50,7 +51,7 @@ function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
 }
 
 /** Once the link has been used, returns a message that names the new device or person; '' until then. */
-function useArrival({ what, nick }: InvitedEvent): string {
+function useArrival({ what, nick }: InvitedEvent, name: string): string {
   const devices = useRows('devices', what === 'invite' ? {} : undefined).rows;
   const [person] =
     useRows('whois', what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? { nick } : undefined)
@@ -58,18 +59,19 @@ function useArrival({ what, nick }: InvitedEvent): string {
   const [before, arrival] = [useRef(devices), useRef('')];
   before.current ??= devices;
   const added = devices?.find(({ id }) => !before.current?.some((one) => one.id === id));
-  arrival.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${nick} has joined` : '';
+  arrival.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${name} has joined` : '';
   return arrival.current;
 }
 
 export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): void }) {
-  const { requests } = useDialogContext().chat;
+  const { requests, model } = useDialogContext().chat;
   const { what, nick, code, link, token } = secret;
-  const [heading, name, advice] = textsFor(secret);
+  const [person] = nameParts(model.profiles, nick);
+  const [heading, name, advice] = textsFor(secret, person);
   const example = exampleFor(secret);
   const url = name === 'Link' ? link : undefined;
   const isTyped = what === 'add-password' || what === 'add-recovery-code';
-  const arrival = useArrival(secret);
+  const arrival = useArrival(secret, person);
   const revoke = () => requests.post(what === 'invite' ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
   return (
     <section class="secret">

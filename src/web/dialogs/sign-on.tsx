@@ -6,7 +6,7 @@ import { deviceKey } from '../storage';
 import { Button, Field, SaveForm } from './controls';
 import { relative } from './format';
 import { Entry, Group } from './layout';
-import { useDialogContext, useRows } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 
 function formatStatus({ status, until }: RowOf<'sign-on'>, now: number): string {
   return (
@@ -41,7 +41,8 @@ export function OwnSignOn() {
 export function SignOnOf({ name, person: who }: RowOf<'account'>) {
   const { requests, model } = useDialogContext().chat;
   const [row] = useRows('sign-on', { nick: who }).rows ?? [];
-  if (!row || (!row.issuer && !row.email && row.status === 'not linked')) return null;
+  const [provider, named] = [useProvider()?.name, useNames()];
+  if (!row || (!provider && row.status === 'not linked')) return null;
   return (
     <Group
       title="Single sign-on"
@@ -52,7 +53,7 @@ export function SignOnOf({ name, person: who }: RowOf<'account'>) {
           <Button
             label="Unlink"
             look="danger"
-            confirmText={`The identity provider will no longer sign ${name} in, or end their access.`}
+            confirmText={`The identity provider will no longer sign ${named(name)} in, or end their access.`}
             action={() => requests.post({ type: 'unlink-identity', who })}
           />
         )}

@@ -14,6 +14,7 @@ import { namedLabel, nameOf, whoOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
+import { isGuest } from '../dialogs/catalog';
 import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { sentence } from '../notice-text';
 import { screenSize, watchScreen } from '../screen';
@@ -29,6 +30,7 @@ import { lazy } from './lazy';
 import { Overlays } from './overlays';
 import { closePanel } from './panel';
 import { PinsView } from './pins';
+import { JoinPrompt } from './room-intro';
 import { Search } from './search';
 import { goToNext, inboxCount, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
@@ -102,7 +104,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
               <MissingRoom chat={chat} />
               <Kicked chat={chat} />
               {!isThreadAlone && notices}
-              <RoomComposer chat={chat} />
+              {model.current.preview ? <JoinPrompt chat={chat} /> : <RoomComposer chat={chat} />}
             </div>
             {panelOf(chat, isThreadAlone && notices)}
             <div class="sr-only" role="log" aria-label="New messages">
@@ -253,9 +255,11 @@ function MissingRoom({ chat }: { chat: Chat }) {
           {label(row.name)}
         </button>
       ))}
-      <button type="button" onClick={() => chat.open(name, true)}>
-        Create the public room {label(name)}
-      </button>
+      {!isGuest(chat) && (
+        <button type="button" onClick={() => chat.open(name, true)}>
+          Create the public room {label(name)}
+        </button>
+      )}
       <button type="button" onClick={() => chat.forgetMissingRoom()}>
         Cancel
       </button>

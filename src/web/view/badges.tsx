@@ -30,7 +30,8 @@ export function MessageButton({ chat, message, pane, isUnfolded }: Props & { isU
   const rest = folded(message.text)?.rest;
   const isInvited = invitation !== undefined && !isOwn(chat.model, message);
   if (!isInvited && !rest) return null;
-  const onClick = () => (isInvited ? chat.open(invitation) : chat.run(window({ type: 'fold', index }), pane));
+  const onClick = () =>
+    isInvited ? chat.post({ type: 'join', room: invitation }) : chat.run(window({ type: 'fold', index }), pane);
   return (
     <div class="badges">
       <button type="button" onClick={onClick}>

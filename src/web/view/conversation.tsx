@@ -351,11 +351,12 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
 
 /** The indexes of the rows to render. The range stops at any gap of unloaded messages, so that scrolling cannot skip it. */
 function entriesToDraw(
-  { current: room, preferences, settings }: ChatModel,
+  { current: room, preferences, settings, person }: ChatModel,
   lastEntries = SCREENS_AT_END * screenEntries(),
 ) {
   const { entries, scrolled } = room;
-  const isShown = (entry: RoomEntry) => !isHidden(entry, { joins: preferences.joins, ignored: settings.ignored });
+  const viewer = { joins: preferences.joins, ignored: settings.ignored, person, isPrivate: room.isPrivate };
+  const isShown = (entry: RoomEntry) => !isHidden(entry, viewer);
   const screen = screenEntries();
   const drawn: number[] = [];
   let end = entries.length - (scrolled?.below ?? 0);

@@ -19,7 +19,7 @@ import { Count } from './sidebar';
 
 export function Header({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
-  const { name, topic, isPrivate, people } = model.current;
+  const { name, topic, isPrivate, people, preview } = model.current;
   const isRoom = name !== NO_ROOM && !isConversation(name);
   const nick = isConversation(name) && !isGroup(name) ? name.slice(1) : undefined;
   const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
@@ -31,7 +31,8 @@ export function Header({ chat }: { chat: Chat }) {
   const actions: Choice[] = isRoom ? dialogChoices(chat, 'room') : [];
   if (name !== NO_ROOM) actions.unshift({ icon: 'pin', label: 'Pinned messages', act: () => showPanel(chat, 'pins') });
   if (isConversation(name)) actions.push({ icon: 'leave', label: 'Close direct message', act: leave });
-  const choices = () => [...(isRoom ? dialogChoices(chat, 'members') : []), ...actions, ...bellChoices(chat)];
+  const bell = () => (preview ? [] : bellChoices(chat));
+  const choices = () => [...(isRoom ? dialogChoices(chat, 'members') : []), ...actions, ...bell()];
   const showMenu = (event: Event) =>
     navigation.open({ type: 'menu', title: 'Options', near: boundsOf(event), choices });
   const members = isRoom && people.length > 0 && (
@@ -62,7 +63,7 @@ export function Header({ chat }: { chat: Chat }) {
         )}
       </div>
       {!isNarrow && members}
-      {!isNarrow && name !== NO_ROOM && <Bell chat={chat} />}
+      {!isNarrow && name !== NO_ROOM && !preview && <Bell chat={chat} />}
       {!isNarrow &&
         actions.map(({ icon, label, act }) => <IconButton key={label} icon={icon} label={label} onClick={act} />)}
       <IconButton

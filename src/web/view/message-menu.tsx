@@ -5,7 +5,6 @@ import { answeredBy } from '../../client/model/message-changes';
 import { openThread } from '../../client/model/thread';
 import type { MessageEvent } from '../../client/session/events';
 import { copiedOf } from '../../client/text/markdown';
-import { shownNick } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -115,24 +114,24 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const [exists, isOwn] = [!message.deleted, message.author === person];
   // The room's moderators may also delete other people's messages.
   const mayDelete = isOwn || current.people.some((one) => one.moderator && one.person === person);
-  const mayPin = !current.row?.repliesOnly;
+  const mayPin = !current.row?.repliesOnly && !current.preview;
   // The room's read marker does not cover the replies that stay in a thread.
   const isInRoom = answeredBy(current, { target: message.index }) && !message.threadOnly;
   const post = (type: 'pin' | 'unpin' | 'mark-unread') => chat.post({ type, room: current.name, index: message.index });
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
-  const [copied, author] = [copiedOf(message.text), shownNick(message)];
+  const copied = copiedOf(message.text);
   const choices: Choice[] = [];
   const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
   else if (chat.drafts.paneOf(message.index) === 'room')
     add('thread', 'Open the thread', () => showThread(chat, message));
-  if (exists && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
+  if (exists && isOwn && !current.preview) add('edit', 'Edit', () => beginEdit(chat, message));
   if (exists && mayPin) add('pin', message.pinnedBy ? 'Unpin' : 'Pin', () => post(message.pinnedBy ? 'unpin' : 'pin'));
-  if (exists && isInRoom) add('unread', 'Mark unread', () => post('mark-unread'));
+  if (exists && isInRoom && !current.preview) add('unread', 'Mark unread', () => post('mark-unread'));
   if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
   if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
   add('link', 'Copy link', () => chat.copy(link));
-  if (!isOwn) add('person', `About ${author}`, () => chat.show({ person: message.author ?? 0 }));
+  if (!isOwn) add('person', 'View profile', () => chat.show({ person: message.author ?? 0 }));
   const confirmDelete = () => chat.navigation.open({ type: 'delete', message });
   if (exists && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });
   return choices;

@@ -22,7 +22,8 @@ export function Overlays({ chat }: { chat: Chat }) {
     case undefined:
       return <ToastList chat={chat} />;
     case 'dialog': {
-      const title = typeof overlay.dialog === 'string' ? DIALOGS[overlay.dialog].title : 'Person';
+      const { dialog } = overlay;
+      const title = typeof dialog === 'string' ? DIALOGS[dialog].title : dialog.isAccount ? 'Manage account' : 'Person';
       return (
         <Modal key={JSON.stringify(overlay.dialog)} chat={chat} class="dialog" title={title}>
           <DialogView chat={chat} dialog={overlay.dialog} />

@@ -51,3 +51,16 @@ export function RoomIntro({ chat }: { chat: Chat }) {
     </div>
   );
 }
+
+/** Takes the place of the input in a room that the user reads without being in it. */
+export function JoinPrompt({ chat }: { chat: Chat }) {
+  const room = chat.model.current.name;
+  return (
+    <p class="composer replies-only" tabIndex={-1}>
+      Join #<bdi>{sanitize(room)}</bdi> to write in it.{' '}
+      <button type="button" class="primary" onClick={() => chat.post({ type: 'join', room })}>
+        Join room
+      </button>
+    </p>
+  );
+}

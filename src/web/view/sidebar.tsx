@@ -36,7 +36,7 @@ const SETTINGS = [
   'invite',
   'people',
   'bots',
-  'locks',
+  'admin',
   'help',
   'sign-out',
 ] as const;
@@ -133,6 +133,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <DialogButton chat={chat} to="notifications" label={`Paused until ${pauseEnd}`} class="item muted" />
         )}
         <DialogButton chat={chat} to="invite" class="item muted" />
+        <DialogButton chat={chat} to="admin" class="item muted" />
         <button type="button" class="item" onClick={showSettings}>
           <Avatar
             of={model.nick}

@@ -12,7 +12,7 @@ import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';
 import { searchNames } from '../../client/text/names';
 import type { Chat } from '../chat';
-import { dialogChoices } from '../dialogs/catalog';
+import { ADMIN_PAGES, dialogChoices } from '../dialogs/catalog';
 import { focusSoon } from './focus';
 import { Icon } from './icon';
 import type { Choice } from './menu';
@@ -43,7 +43,7 @@ export function Switcher({ chat }: { chat: Chat }) {
     chat.navigation.close();
     target?.act();
   };
-  // Enter waits for the servers' answer. Otherwise a fast typist would join a room whose name is only similar.
+  // Enter waits for the servers' answer. Otherwise a fast typist would open a room whose name is only similar.
   const mustWait = isLoading && selected === 0 && !targets[0]?.isOpen;
   useLayoutEffect(() => {
     if (isEntered && !mustWait) choose(targets[0]);
@@ -150,7 +150,7 @@ function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string
     .map((person) => roomTarget(chat, { name: `@${person.name}`, presence: presenceOf(person) }));
   const others = rooms
     .filter((name) => !findRoom(model, name))
-    .map((name) => roomTarget(chat, { name }, <small>Join</small>));
+    .map((name) => roomTarget(chat, { name }, <small>Not joined</small>));
   const { name } = model.current;
   const choices: readonly Choice[] = [
     { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
@@ -159,6 +159,7 @@ function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
     ...(name === NO_ROOM || isConversation(name) ? [] : dialogChoices(chat, 'room')),
     ...settingsOf(chat),
+    ...dialogChoices(chat, ...ADMIN_PAGES),
   ];
   return [...open, ...people, ...others, ...choices.map(plain)];
 }

@@ -9,11 +9,13 @@ import { Composer } from './composer';
 import { Conversation } from './conversation';
 import { Icon } from './icon';
 import { Panel } from './panel';
+import { JoinPrompt } from './room-intro';
 
 /** @param props.children notices to show above the input */
 export function ThreadView(props: { chat: Chat; thread: ThreadModel; children: ComponentChildren }) {
   const { chat, thread, children } = props;
-  const follow = (
+  const { preview } = chat.model.current;
+  const follow = !preview && (
     <button type="button" class="action" onClick={() => chat.act(toggleFollow)}>
       <Icon name={thread.isFollowed ? 'bell-off' : 'bell'} /> {thread.isFollowed ? 'Unfollow' : 'Follow'}
     </button>
@@ -22,7 +24,7 @@ export function ThreadView(props: { chat: Chat; thread: ThreadModel; children: C
     <Panel chat={chat} title="Thread" note={`in ${roomLabel(thread.name)}`} action={follow}>
       <Conversation key={thread.draftId} chat={chat} pane="thread" />
       {children}
-      <Composer chat={chat} pane="thread" />
+      {preview ? <JoinPrompt chat={chat} /> : <Composer chat={chat} pane="thread" />}
     </Panel>
   );
 }

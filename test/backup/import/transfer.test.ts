@@ -109,10 +109,10 @@ describe('in JSON Lines exports and imports,', () => {
     await expect(imported({ all: jsonl(...records, twin) })).rejects.toThrow(/same email/);
   });
 
-  test("photos and the chat's name and icon survive, and what is no picture is left out", async () => {
+  test("photos and the chat's name, icon and permissions survive, and what is no picture is left out", async () => {
     const data = btoa(`RIFF1234WEBP${'x'.repeat(70_000)}`);
     const kept = [
-      { type: 'chat', name: 'Acme', icon: data },
+      { type: 'chat', name: 'Acme', icon: data, permissions: { invite: 'admins', deleteHistory: 'moderators' } },
       { type: 'photo', nick: 'ann', data },
     ];
     const bad = [

@@ -80,8 +80,8 @@ test.each([
   ['online', '', 'bob is here'],
   ['retain', { ageMs: 30 * 86_400_000 }, 'bob set how long messages are kept here: 30 days'],
   ['kick', { by: 'alice', text: 'spam' }, 'bob was removed from the room by alice: spam'],
-  ['mute', { by: 'alice' }, 'bob was muted by alice'],
-  ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
+  ['mute', { by: 'alice' }, 'bob was silenced by alice'],
+  ['unmute', { by: 'alice' }, 'bob was unsilenced by alice'],
   ['renamed', 'hall', 'bob renamed this room to #hall'],
   ['room-deleted', '', 'bob deleted this room'],
 ] as const)(

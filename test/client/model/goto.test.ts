@@ -2,8 +2,9 @@
 
 import { linkTo } from '../../../src/client/commands/history-location';
 import { FIRST_JOIN } from '../../../src/client/model/effects';
+import { onEvent } from '../../../src/client/model/on-event';
 import type { MessageEvent } from '../../../src/client/session/events';
-import { message, OWN, roomEvent } from '../events';
+import { message } from '../events';
 import { TestClient } from './driver';
 
 function messages(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
@@ -34,9 +35,16 @@ test('a message link leads to its renamed room, even if a newer room has taken t
   const client = TestClient.online().enter('/goto synod://lobby/7');
   client.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 0 }).effects();
   expect(client.answer('jump', linked('lobby', 7, 'attic')).effects()).toMatchObject([
-    { command: { type: 'join', room: 'attic' } },
     { query: { type: 'place', room: 'attic', position: 7 } },
+    { query: { type: 'history', room: 'attic', before: 0 } },
   ]);
+});
+
+test('opening a room that cannot be read asks for similar names, so that a link cannot make an admin join it', () => {
+  const purpose = { type: 'preview', room: 'board', key: TestClient.online().chat.current.key };
+  const answer = { ...linked('board', 0), rows: [], purpose };
+  const { effects } = onEvent(TestClient.online().chat, answer);
+  expect(effects).toMatchObject([{ query: { what: 'similar', args: { room: 'board' } } }]);
 });
 
 describe('/goto', () => {
@@ -93,12 +101,11 @@ describe('/goto', () => {
     ]);
   });
 
-  test('highlights the linked message if its lookup finishes before the join', () => {
-    const client = TestClient.online().enter('/goto synod://dev/7').answer('jump', linked('dev', 7));
-    client.answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
-    client.hear(...messages(4, 60, { room: 'dev', earlier: true }));
-    client.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
-    expect(client.chat.current).toMatchObject({ name: 'dev', highlighted: 5 });
+  test('says that the room of a link cannot be read, and does not try to join it', () => {
+    const client = TestClient.online().enter('/goto synod://dev/7');
+    client.effects();
+    expect(client.answer('jump', { ...linked('dev', 7), rows: [] }).effects()).toEqual([]);
+    expect(told(client)).toBe('there is no #dev that you can read');
   });
 
   test('a link to a direct message works for both people, and for nobody else', () => {

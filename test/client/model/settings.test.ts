@@ -1,5 +1,7 @@
 /** Preferences, shared settings and notifications. */
 
+import { isHidden } from '../../../src/client/model/messages';
+import { changeCurrent } from '../../../src/client/model/rooms';
 import { foundItems } from '../../../src/client/model/search';
 import { localTimeZone } from '../../../src/client/text/dates';
 import { NOTIFY_PAUSE_MS } from '../../../src/client/text/relevance';
@@ -29,7 +31,7 @@ function notifications(client: TestClient): readonly string[] {
 describe('/set', () => {
   test('lists all settings, or shows one', () => {
     expect(TestClient.online().enter('/set').notices.at(-1)).toBe(
-      'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: on\n  mouse: off\n  notify: bell',
+      'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: off\n  mouse: off\n  notify: bell',
     );
     expect(TestClient.online().enter('/set notify').notices.at(-1)).toBe('notify: bell');
     expect(TestClient.online().enter('/theme').notices.at(-1)).toBe('theme: dark');
@@ -141,5 +143,25 @@ describe('a notification', () => {
     expect(more).toEqual([]);
     expect(notification).toBe(`bell synod: bob: ${'x'.repeat(115)}`);
     expect(notifications(preferring({ notify: 'off' }).hear(...flood))).toEqual([]);
+  });
+});
+
+test("by default joins and leaves are hidden, except the user's own join and joins of a private room", () => {
+  const viewer = { ...DEFAULT_PREFERENCES, ignored: [], person: 1 };
+  const events = [{ author: 1 }, { author: 2 }, { author: 2, event: 'leave' } as const].map((one) => roomEvent(one));
+  expect(events.map((one) => isHidden(one, viewer))).toEqual([false, true, true]);
+  expect(events.map((one) => isHidden(one, { ...viewer, isPrivate: true }))).toEqual([false, false, true]);
+});
+
+test.each([
+  ['/mute', 'all', 'muted'],
+  ['/mute', 'muted', 'mentions'],
+  ['/mute on', 'muted', 'muted'],
+  ['/unmute', 'muted', 'mentions'],
+] as const)('%s in a room with the level %s sets the level %s', (typed, level, expected) => {
+  const client = TestClient.online();
+  client.change(changeCurrent(client.chat, (room) => ({ ...room, level })));
+  expect(client.enter(typed).effects().at(-1)).toMatchObject({
+    command: { type: 'level', room: 'lobby', level: expected },
   });
 });

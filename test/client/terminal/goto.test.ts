@@ -347,20 +347,20 @@ describe('/goto', () => {
     );
   });
 
-  test('joins the room of a link first', () => {
+  test('shows the room of a link without joining it', () => {
     const story = Story.online();
     story.enter('/goto synod://old/7').effects();
     expect(story.answer('jump', linked('old', 7, 'dev')).effects()).toMatchObject([
-      { type: 'post', command: { type: 'join', room: 'dev' } },
       {
         type: 'query',
         query: { type: 'place', room: 'dev', time: 0, position: 7 },
         id: '',
         purpose: expect.objectContaining({ type: 'jump' }),
       },
+      { query: { type: 'history', room: 'dev', before: 0 } },
     ]);
-    story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...messages(4, 60, { room: 'dev' }));
-    story.press('M-1').answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
+    story.answer('earlier', { type: 'history', room: 'dev', messages: messages(4, 60, { room: 'dev' }), more: true });
+    story.answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
     expect(story.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5');
   });

@@ -98,7 +98,7 @@ test('in a narrow window, the help screen puts each explanation below its comman
   ];
   expect(wide.slice(at, next)).toEqual([
     expect.stringMatching(/^\/create ROOM +create a room/),
-    expect.stringMatching(/^ {37}\/private on$/),
+    expect.stringMatching(/^ {34}\/private on$/),
   ]);
 });
 

@@ -15,7 +15,7 @@ import { personRow, whoisRow } from '../rows';
 import { message as wireMessage } from '../session/script';
 import { Story } from './window-model';
 
-const UNSET = { title: '', timeZone: '', photo: '', guest: false, mayInvite: false };
+const UNSET = { title: '', timeZone: '', photo: '', guest: false, admin: false, mayInvite: false };
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
 const NAMELESS: Profile = { ...UNSET, nick: 'other', person: 9, name: '', displayName: '' };
 

@@ -49,7 +49,7 @@ describe('/set', () => {
   });
 });
 
-test('with joins=off, join and leave events are hidden', () => {
+test('with joins=off, the joins and leaves of others are hidden', () => {
   const said = (story: Story) => {
     story.hear(
       roomEvent({ index: 1, position: 2 }),
@@ -59,13 +59,13 @@ test('with joins=off, join and leave events are hidden', () => {
     );
     return conversation(story).slice(1);
   };
-  const [alice, joined, ...rest] = said(preferring({}));
+  const [alice, joined, ...rest] = said(preferring({ joins: 'on' }));
   expect([alice, joined, rest.at(-1)]).toEqual([
     '09:10          -- alice has joined',
     '09:10          -- bob has joined',
     '09:10          -- bob has left',
   ]);
-  expect(said(preferring({ joins: 'off' }))).toEqual(rest.slice(0, -1));
+  expect(said(preferring({ joins: 'off' }))).toEqual([alice, ...rest.slice(0, -1)]);
 });
 
 test('with each kind of timestamp, wrapped rows stay aligned with their text', () => {

@@ -6,6 +6,7 @@ import type { Size, WindowEffect, WindowState } from '../../../src/client/termin
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { DEFAULT_PREFERENCES } from '../../../src/config/preferences';
 import { TIME } from '../events';
 import { Driver } from '../model/driver';
 
@@ -22,7 +23,9 @@ export class Story extends Driver<WindowEffect> {
 
   constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice') {
     super();
-    const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [] }, size, 0);
+    // Joins are shown, so that the screens cover how room events are drawn.
+    const preferences = { ...DEFAULT_PREFERENCES, joins: 'on' } as const;
+    const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [], preferences }, size, 0);
     this.state = model;
     this.record(effects);
   }

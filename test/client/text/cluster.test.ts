@@ -98,7 +98,7 @@ describe("in the cluster's fault tolerance summary,", () => {
     servers(...Array.from({ length: all }, (_, at) => (at < there ? 'follower' : other)));
 
   test.each([
-    [1, 1, 'the only server is up; its failure stops posting'],
+    [1, 1, 'running on one server'],
     [3, 3, 'all 3 servers are up; one may fail'],
     [2, 3, '2 of 3 servers are up; one more failure stops posting'],
     [1, 3, 'posting has stopped: 1 of 3 servers is up, 2 are needed'],

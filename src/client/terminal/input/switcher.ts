@@ -2,10 +2,9 @@
 
 import { MAX_NAME_UNITS } from '../../../chat/limits';
 import { fold, isConversation, roomLabel } from '../../../chat/names';
-import { post } from '../../commands/actions';
 import { countsOf } from '../../model/attention';
 import { joinableNames } from '../../model/completion';
-import { noEffects, sendQuery, type Updated } from '../../model/effects';
+import { noEffects, sendQuery } from '../../model/effects';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room-model';
 import { findRoom, NO_ROOM, roomsOf } from '../../model/rooms';
@@ -97,13 +96,7 @@ export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly C
 
 function placeChoice(chat: ChatModel, name: string, displayName: string): Choice {
   const room = findRoom(chat, name);
-  const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'join';
-  return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act: (now) => goTo(closeThread(now), name) };
-}
-
-function goTo(chat: ChatModel, room: string): Updated {
-  return run(
-    chat,
-    findRoom(chat, room) || isConversation(room) ? { type: 'switch', room } : post({ type: 'join', room }),
-  );
+  const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'not joined';
+  const act = (now: ChatModel) => run(closeThread(now), { type: 'switch', room: name });
+  return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act };
 }

@@ -61,8 +61,8 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
 export function paneOf(state: WindowState, { conversation, thread, height }: Layout = layoutOf(state)): Pane {
   const width = (state.chat.current.root && thread) || conversation;
   const { preferences, time: now, position, profiles } = state.chat;
-  const { timestamps, joins } = preferences;
-  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position, profiles, ...UNSTYLED };
+  const [{ timestamps, joins }, { isPrivate }] = [preferences, state.chat.current];
+  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, isPrivate, position, profiles, ...UNSTYLED };
 }
 
 /** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */

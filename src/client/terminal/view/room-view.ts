@@ -53,6 +53,7 @@ export interface Pane extends Viewer {
   /** What each message is prefixed with: nothing, the time, or its log position. */
   readonly timestamps: Preferences['timestamps'];
   readonly joins: Preferences['joins'];
+  readonly isPrivate?: boolean;
   /** The highest log position seen. Positions shown before messages are padded to its width. */
   readonly position: number;
 }

@@ -94,11 +94,16 @@ function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): 
 
 /** The room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
-  const { name, topic, isPrivate, level } = chat.current;
+  const { name, topic, isPrivate, level, preview } = chat.current;
   const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
   const partner = everybody.find((one) => `@${one.name}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
-  const remarks = [isPrivate && 'private', level === 'muted' && level, about].filter(Boolean);
+  const remarks = [
+    preview && 'not joined: posting joins',
+    isPrivate && 'private',
+    level === 'muted' && level,
+    about,
+  ].filter(Boolean);
   return ` ${[printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
 }
 
