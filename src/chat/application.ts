@@ -169,6 +169,7 @@ export class Application implements Applied {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms = new Map(person.rooms).set(room.key, this.state.position + 1);
+    this.state.trigger('roomJoined', person, room.key);
     // Send a presence update: the room's members may not have the newcomer's away text yet, and take them for online.
     if (person.away !== '' || (!author && !this.state.isOnline(person.key))) this.onChanged(person);
     const happening = {

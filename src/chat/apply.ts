@@ -29,6 +29,7 @@ import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
+import { fireReminders } from './features/reminders';
 import { applyChunk } from './features/uploads';
 import { HOST_ADMIN } from './ids';
 import { withChange, withVersion } from './log/cluster';
@@ -349,6 +350,7 @@ function applySweep(application: Application): void {
   forgetOverdue(application);
   for (const { key } of withEndedStatus(state, monotonicTime))
     application.onChanged(Object.assign(state.editPerson(key), { away: '', awayUntil: undefined }));
+  fireReminders(application);
   for (const table of state.tables) table.deleteAll(table.expired(monotonicTime));
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, monotonicTime)) {

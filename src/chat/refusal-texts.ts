@@ -47,7 +47,9 @@ const LISTS = {
   ignored: 'ignored people',
   invited: 'open invitations',
   keywords: 'keywords',
+  markedReplies: 'replies marked as unread',
   moderators: 'moderators',
+  reminders: 'messages saved for later',
   quiet: 'silenced people',
 };
 
@@ -288,6 +290,7 @@ export const REFUSAL_TEXTS = {
   },
   'no-such-message': {
     'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
+    'not-kept-for-later': () => 'you have not saved that message for later',
     'message-number-needed': () => 'give the number of the message, which is 1 or higher',
     'message-unreadable': (index: number, room: string) => `message ${index} of ${room} cannot be read now; try again`,
     'no-such-message': (room: string, messages: number, index: number) =>

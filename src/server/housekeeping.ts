@@ -6,6 +6,7 @@
 import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access/access';
 import { signInRules } from '../chat/access/identity-state';
 import { isGatewaySession } from '../chat/feature';
+import { remindersToFire } from '../chat/features/reminders';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log/log-id';
 import type { Applied } from '../chat/messages/events';
@@ -144,7 +145,9 @@ export class Housekeeping {
     const leads = this.context.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
     this.unassignMissed(now, leads);
     if (leads) this.proposeConfigured();
-    if (leads && chat.sweepDue(logClock.now.monotonicTime)) propose([encodeEntry({ type: 'sweep' })]);
+    const { time, monotonicTime } = logClock.now;
+    if (leads && (chat.sweepDue(monotonicTime) || remindersToFire(chat, time).length > 0))
+      propose([encodeEntry({ type: 'sweep' })]);
   }
 
   /**

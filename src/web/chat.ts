@@ -34,7 +34,8 @@ import type { DeviceKey } from '../client/session/identity';
 import { Requests } from '../client/session/requests';
 import type { Outbox } from '../client/session/saved-session';
 import { folded } from '../client/text/folding';
-import { nameOf } from '../client/text/names';
+import { nameOf, withMentionNames } from '../client/text/names';
+import { noteOf } from '../client/text/notifications';
 import { isOfOthers, notifies } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
@@ -47,7 +48,7 @@ import { downloadLink } from './file-login';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
-import { isTouch } from './screen';
+import { INPUTS, isTouch } from './screen';
 import { clientOptions, type GatewaySockets } from './socket';
 import { load, save } from './storage';
 import { Toasts } from './toasts';
@@ -316,6 +317,10 @@ export class Chat {
     this.saveDrafts();
   };
 
+  private readonly onInput = () => {
+    this.model = { ...this.model, inputAt: systemClock.wallMs() };
+  };
+
   private listen(): void {
     for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, this.onViewChange);
     addEventListener(
@@ -326,6 +331,7 @@ export class Chat {
       const isUnsaved = this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '';
       if (isUnsaved || this.attachments.hasUnsent) event.preventDefault();
     });
+    for (const type of INPUTS) addEventListener(type, this.onInput, { capture: true, passive: true });
     addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
     addEventListener('drop', (event) => this.takeFiles(event, event.dataTransfer));
     addEventListener('paste', (event) => this.takeFiles(event, event.clipboardData));
@@ -472,8 +478,11 @@ export class Chat {
     switch (effect.type) {
       case 'set-preference':
         return void this.prefer(effect.key, effect.text);
-      case 'notify':
-        return withPush((push) => cause?.type === 'message' && push.showMessage(this, cause));
+      case 'notify': {
+        const { profiles, nick } = this.model;
+        const note = cause?.type === 'message' ? noteOf(withMentionNames(profiles, cause), nick) : effect.note;
+        return withPush((push) => note && push.showNote(note));
+      }
       case 'help':
         return this.show('help');
       case 'copy':

@@ -20,7 +20,7 @@ export type Panel = {
 export type Overlay =
   | { readonly type: 'sidebar' | 'switcher' | 'new-conversation' }
   | { readonly type: 'dialog'; readonly dialog: Dialog }
-  | { readonly type: 'picture' | 'delete'; readonly message: MessageEvent }
+  | { readonly type: 'picture' | 'delete' | 'later'; readonly message: MessageEvent }
   | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }
   | { readonly type: 'menu'; readonly title: string; choices(): readonly Choice[]; readonly near: DOMRect }
   | { readonly type: 'emoji'; readonly choose: (emoji: string) => void; readonly near: DOMRect }

@@ -5,11 +5,11 @@
 
 import { fold } from '../chat/names';
 import { errorNotice, findRoom, roomsOf } from '../client/model/rooms';
-import type { MessageEvent, RoomEvent } from '../client/session/events';
-import { withMentionNames } from '../client/text/names';
-import { isSafariEndpoint, type Note, noteOf } from '../client/text/notifications';
+import type { RoomEvent } from '../client/session/events';
+import { isSafariEndpoint, type Note } from '../client/text/notifications';
 import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
+import { INPUTS } from './screen';
 import { load, save } from './storage';
 
 /** The state of the push subscription. With `failed`, notifications arrive only while the web app is open. */
@@ -20,7 +20,6 @@ const SUBSCRIBE_MS = 15_000;
 const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
 const RENEW_MS = 60 * 60_000;
-const INPUTS = ['keydown', 'pointerdown', 'pointermove', 'wheel', 'focus'];
 const ONLY_OPEN = 'notifications work only while this tab is open';
 
 export let pushState: PushState = 'off';
@@ -28,7 +27,6 @@ export let pushState: PushState = 'off';
 /** Call once, when the client is online. From then on the subscription follows the `notify` preference. */
 export function start(chat: Chat, setActive: (on: boolean) => void): void {
   let [wanted, read, renewedMs] = [chat.model.preferences.notify, '', 0];
-  // Only real input counts as activity. Scroll events do not, because the web app scrolls by itself too.
   const onInput = () => {
     read = '';
     setActive(!document.hidden);
@@ -50,10 +48,14 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
     const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
     wanted = chat.model.preferences.notify;
     if (wanted !== before || performance.now() - renewedMs > RENEW_MS) sync(wanted !== before);
-    if (now !== read)
-      void closeNotifications(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
+    if (now !== read) void closeNotifications((note) => isDealtWith(chat, note));
     read = now;
   }, POLL_MS);
+}
+
+function isDealtWith({ model }: Chat, { room, index }: Note): boolean {
+  const isReminder = model.reminders.some((one) => one.due && one.room === room && one.index === index);
+  return !isReminder && index <= (findRoom(model, room)?.readThrough ?? 0);
 }
 
 /** Subscribes to push unless the servers already have the subscription. A failure is shown only if the user asked for push. */
@@ -110,12 +112,10 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
 }
 
 /** Shows a notification via the service worker. Skipped if Safari will also get a push, as it would show the message twice. */
-export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
+export async function showNote(note: Note): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (pushState === 'on' && isSafariEndpoint(endpoint)) return;
-  (await navigator.serviceWorker.ready).active?.postMessage(
-    noteOf(withMentionNames(chat.model.profiles, message), chat.model.nick),
-  );
+  (await navigator.serviceWorker.ready).active?.postMessage(note);
 }
 
 /** Closes a deleted message's notification. After a bulk deletion, which names no single message, closes all notifications. */

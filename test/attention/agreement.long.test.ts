@@ -1,7 +1,9 @@
 /** Three people chat at random on a simulated cluster. The servers, the reader's windows and the pushes must agree with `model.ts`. */
+
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
+import { inboxCount } from '../../src/client/model/attention';
 import { noEffects } from '../../src/client/model/effects';
 import { scrollToEnd } from '../../src/client/model/messages';
 import { flushReadMarkers, jumpToLatest, markEverythingRead } from '../../src/client/model/read-markers';
@@ -39,7 +41,10 @@ const WEIGHTS = {
   follow: 2,
   read: 1,
   'read-thread': 1,
-  'mark-unread': 1,
+  'mark-unread': 3,
+  settle: 2,
+  react: 2,
+  later: 2,
   'view-room': 1,
   'view-thread': 1,
   'read-all': 1,
@@ -150,8 +155,16 @@ class Scenario {
         model.read(index);
         return this.send(READER, { type, room, index });
       case 'mark-unread':
-        model.marker = Math.min(model.marker, index - 1);
+        model.markUnread(message);
         return this.send(READER, { type, room, index });
+      case 'settle':
+      case 'react':
+        model.settle(message);
+        return this.send(READER, { type, room, index, emoji: '👍', on: true });
+      case 'later':
+        message.isSaved = !message.isSaved;
+        if (message.isSaved) model.settle(message);
+        return this.send(READER, { type, room, index, at: 0, on: message.isSaved });
       case 'read-thread':
         model.readThread(root, index);
         return this.send(READER, { type, room, root: root.index, index });
@@ -193,6 +206,28 @@ class Scenario {
     await this.compare();
   }
 
+  /** The reader is reminded of a message that they have read, in a muted room, while one server after the other fails. */
+  async remindDuringFailovers(): Promise<void> {
+    const message = { room: this.nameOf(0), index: 1 };
+    await this.send(PARTNER, { type: 'say', kind: 'message', room: message.room, text: 'pay the rent' });
+    await this.send(READER, { type: 'read', ...message });
+    await this.send(READER, { type: 'level', room: message.room, level: 'muted' });
+    await this.send(READER, {
+      type: 'later',
+      ...message,
+      at: pick(this.sessions, READER).state.time + 60_000,
+      on: true,
+    });
+    await this.wait(55_000);
+    expect(this.run.pushed).toEqual([]);
+    for (const server of [0, 1, 2]) {
+      await this.failOver(server);
+      await this.wait(40_000);
+    }
+    expect(this.run.pushed).toEqual(['pay the rent']);
+    expect(this.devices.map(({ model }) => inboxCount(model))).toEqual([1, 1]);
+  }
+
   /** Restarts the server that was killed last, and kills one. */
   private async failOver(choice: number): Promise<void> {
     const { cluster } = this.run;
@@ -223,6 +258,7 @@ class Scenario {
         unread,
         mentions,
         threads,
+        later: inbox.later.filter(isHere).map(({ index }) => index),
         inbox: inbox.messages.filter((one) => isHere(one) && one.unread).map(({ index }) => index),
       };
     });
@@ -256,16 +292,25 @@ class Scenario {
   }
 }
 
-async function check(steps: readonly Step[]): Promise<void> {
+async function withScenario(act: (scenario: Scenario) => Promise<void>): Promise<void> {
   const scenario = new Scenario();
   try {
     await scenario.start();
-    for (const one of steps) await scenario.perform(one);
-    await scenario.compare();
+    await act(scenario);
   } finally {
     for (const index of scenario.run.cluster.indexes.values()) index.close();
   }
 }
+
+function check(steps: readonly Step[]): Promise<void> {
+  return withScenario(async (scenario) => {
+    for (const one of steps) await scenario.perform(one);
+    await scenario.compare();
+  });
+}
+
+test('a reminder fires once and not early, although each server fails in turn', () =>
+  withScenario((scenario) => scenario.remindDuringFailovers()));
 
 test('unread counts, inbox and pushes match a reference model, also after a failover and on a new device', () =>
   fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 10 }));

@@ -19,6 +19,11 @@ export interface Message {
   isDeleted?: boolean;
   /** Whether an edit has made it notify the reader, who has not read the room since. */
   isLate?: boolean;
+  /** Whether the reader has opened, answered, saved or reacted to it while it was in their inbox. */
+  isSettled?: boolean;
+  /** Whether the reader has marked this reply as unread. */
+  isMarked?: boolean;
+  isSaved?: boolean;
 }
 
 const isPersonal = (content: Content) => content === 'mention' || content === 'keyword';
@@ -55,6 +60,7 @@ export class ModelRoom {
       wasFollowed,
     };
     this.messages.push(message);
+    if (author === READER && parent && root) for (const answered of [parent, root]) this.settle(answered);
     return this.counts(message) && (notifies(message) || (this.level === 'all' && !message.threadOnly));
   }
 
@@ -71,6 +77,30 @@ export class ModelRoom {
 
   follow(root: Message, on: boolean, read = this.messages.length): void {
     if (!on || !this.threads.get(root)?.on) this.threads.set(root, { on, read });
+    if (!on) this.unmark(root);
+  }
+
+  settle(message: Message): void {
+    if (this.isListed(message) && message.author !== READER)
+      Object.assign(message, { isSettled: true, isLate: false, isMarked: false });
+  }
+
+  markUnread(message: Message): void {
+    if (message.root && message.threadOnly) {
+      this.follow(message.root, true);
+      message.isMarked = true;
+    } else {
+      this.marker = Math.min(this.marker, message.index - 1);
+      message.isSettled = false;
+    }
+  }
+
+  private unmark(root: Message | undefined, through = this.messages.length): void {
+    for (const message of this.messages.slice(0, through)) if (message.root === root) message.isMarked = false;
+  }
+
+  private isListed(message: Message): boolean {
+    return notifies(message) && (message.threadOnly || !this.isDirect);
   }
 
   read(index = this.messages.length): void {
@@ -81,15 +111,20 @@ export class ModelRoom {
   readThread(root: Message | undefined, index = this.messages.length): void {
     const thread = this.threads.get(root);
     if (thread) thread.read = Math.max(thread.read, index);
+    this.unmark(root, index);
   }
 
   /** The counts of the sidebar, the indexes of the unread messages in the inbox, and the unread replies by root. */
   expected() {
     const all = this.messages.filter((message) => this.counts(message));
-    const replies = all.filter((one) => one.threadOnly && this.threads.get(one.root)?.on && this.isUnread(one));
+    const existing = this.messages.filter(({ isDeleted }) => !isDeleted);
+    const isNewReply = (one: Message) => one.threadOnly && this.threads.get(one.root)?.on && this.isUnread(one);
+    const replies = existing.filter((one) =>
+      one.isMarked ? this.level !== 'muted' : this.counts(one) && isNewReply(one),
+    );
     const unread = replies.length + all.filter((one) => !one.threadOnly && one.index > this.marker).length;
     const inbox = all.filter(
-      (one) => notifies(one) && (one.isLate || this.isUnread(one)) && (one.threadOnly || !this.isDirect),
+      (one) => this.isListed(one) && (one.isLate || one.isMarked || (!one.isSettled && this.isUnread(one))),
     );
     const threads: Record<number, number> = {};
     for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
@@ -99,6 +134,7 @@ export class ModelRoom {
       mentions: red.length + (this.isDirect ? unread : 0),
       inbox: inbox.map(({ index }) => index),
       threads,
+      later: existing.filter(({ isSaved }) => isSaved).map(({ index }) => index),
     };
   }
 

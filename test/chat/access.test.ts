@@ -60,6 +60,8 @@ const COMMANDS = `
   delete:other       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   read               R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   mark-unread        R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  settle             R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  later              R..     RPC    RP.      R..      R..   ...  ...   ...    ...      ...    ...     ...
   follow             R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   read-thread        R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   close-conversation ...     ..C    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -170,6 +172,7 @@ const QUERIES = `
   markers            R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   threads            R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   notifications      R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  reminders          R..     RPC    RP.      R..      R..   ...  ...   ...    ...      ...    ...     ...
   own-settings       R..     RPC    RP.      R..      R..   ...  ...   ...    ...      ...    ...     ...
   levels             R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   absent             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -344,6 +347,7 @@ function setScene(stage: Stage): void {
     );
     does(who, ...Object.values(PLACES).map((room): Command => ({ type: 'favourite', room, on: true })));
     does(who, ...Object.values(PLACES).map((room): Command => ({ type: 'follow', room, index: 1, on: true })));
+    does(who, ...Object.values(PLACES).map((room): Command => ({ type: 'later', room, index: 1, at: 0, on: true })));
     does(who, ...marks, ...levels, { type: 'add-password', name: 'spare', code: code(`password of ${who}`) });
   }
   does('dora', say('public', '@channel'), say('private', '@channel'));
@@ -408,7 +412,11 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'remove-chat-icon' },
     { type: 'set-permissions', invite: 'members' },
     { type: 'react', room, index: 1, emoji: 'x', on },
-    ...(['pin', 'unpin', 'mark-unread', 'close-conversation'] as const).map((type) => ({ type, room, index: 1 })),
+    ...(['pin', 'unpin', 'mark-unread', 'settle', 'close-conversation'] as const).map((type) => ({
+      type,
+      room,
+      index: 1,
+    })),
     { type: 'edit', room, index: 1, text },
     { type: 'delete', room, index: 1 },
     { type: 'erase-person', who, confirmed: true },
@@ -417,6 +425,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'favourite', room, on },
     { type: 'keyword', text: 'word', on },
     { type: 'follow', room, index: 1, on },
+    { type: 'later', room, index: 1, at: 0, on },
     { type: 'read-thread', room, root: 1, index: 1 },
     { type: 'ignore', nick, on },
     { type: 'pause', minutes: 1 },
@@ -769,6 +778,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'room-directory':
     case 'markers':
     case 'threads':
+    case 'reminders':
     case 'notifications':
     case 'levels':
     case 'own-settings':

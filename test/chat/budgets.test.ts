@@ -184,7 +184,7 @@ describe('a bot', () => {
     has('other', BOTS_FACTOR * FIRST_LIMITS.roomsPerPerson);
     for (let at = 0; at < 200_000; at += 1) setMarker(state, `${at}`, 'lobby', 1);
     for (const nick of ['robot', 'mal']) team.does(nick, { type: 'read', room: 'lobby', index: 1 });
-    expect(['calm', 'robot'].map((nick) => state.table(ReadMarkers).of(team.person(nick).key).markers)).toEqual([
+    expect(['calm', 'robot'].map((nick) => state.table(ReadMarkers).of(team.person(nick).key).read)).toEqual([
       ['0', 1],
       ['0', 1, 'lobby', 1],
     ]);

@@ -164,6 +164,7 @@ describe('a guest', () => {
     expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual(['ok', 'ok']);
     expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual([
       'join board gus: asGuest: carol: 5',
+      expect.stringContaining('carol added you to #board'),
     ]);
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
     expect(verdicts(world.does(GUS, { type: 'topic', room: 'project', text: 'mine' }))).toEqual(['missing-role']);

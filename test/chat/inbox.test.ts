@@ -77,7 +77,8 @@ test('hundreds of replies in a thread evict no mention from the inbox', () => {
   post(world, BOB, 'well', 1);
   for (let at = 0; at < 300; at += 1) post(world, EVE, 'no', 1);
   const { mentions, replies } = attentionIn(world.state, world.state.people.get(keyFor(BOB)) as Person, 'lobby');
-  expect([mentions.length, replies]).toEqual([300, 300]);
+  // Bob has settled the first mention by answering it.
+  expect([mentions.length, replies]).toEqual([299, 300]);
 });
 
 test('an inactive thread is dropped from the state, unless it has unread replies', () => {

@@ -106,7 +106,11 @@ test("read markers change the state's digest, and survive a snapshot", () => {
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
-  ['a person twice', (row) => row.push(keyFor(ALICE), []), 'the snapshot has two rows in markers with the same key'],
+  [
+    'a person twice',
+    (row) => row.push(keyFor(ALICE), [], []),
+    'the snapshot has two rows in markers with the same key',
+  ],
   [
     'two markers for one room',
     ([, own]) => own.push('lobby', 2),
@@ -122,15 +126,15 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
     ([, own]) => own.splice(0, 1, 'attic'),
     `the snapshot has a read marker of ${keyFor(ALICE)} beyond the last message of its room`,
   ],
-  ['a truncated marker', ([, own]) => own.push('attic'), 'markers: not a list of at most 262144'],
+  ['a truncated marker', ([, own]) => own.push('attic'), 'read: not a list of at most 262144'],
 ])('a snapshot with %s is refused', (_, spoil, reason) => {
   const world = talked();
   world.does(ALICE, read('lobby', 1));
   const chunks = structuredClone(chunksOf(world.state)) as unknown as [number, unknown, unknown, number[]][];
   const row = chunks.find(([, kind]) => kind === 'markers')?.[2] as [string, unknown[], ...unknown[]];
-  expect(row).toHaveLength(2);
+  expect(row).toHaveLength(3);
   spoil(row);
-  chunks[0]?.[3].splice(TABLES.indexOf(ReadMarkers), 1, row.length / 2);
+  chunks[0]?.[3].splice(TABLES.indexOf(ReadMarkers), 1, row.length / 3);
   expect(() => fromChunks(chunks)).toThrow(new SchemaError(reason));
 });
 

@@ -107,5 +107,12 @@ test('after random commands, no table mutates a row in place, and the state matc
     for (const name of watcher.changedLists) unchanged.delete(name);
   }
   // A new table needs commands above that change its rows. The rows of these are only added, replaced whole or deleted.
-  expect([...unchanged]).toEqual(['endedSessions', 'deletedFiles', 'accountRequests']);
+  expect([...unchanged]).toEqual([
+    'endedSessions',
+    'deletedFiles',
+    'outsideMentions',
+    'markedReplies',
+    'accountRequests',
+    'reminders',
+  ]);
 });

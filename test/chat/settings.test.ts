@@ -87,3 +87,25 @@ test('erasing a person erases their settings', () => {
   world.does(ALICE, { type: 'erase-person', who: 'bob', confirmed: true });
   expect(ownSettings(world.state, keyFor(BOB))).toEqual(DEFAULT_SETTINGS);
 });
+
+test.each([
+  ['26T23:00', '27T05:00', false],
+  ['26T23:00', '27T23:00', true],
+  ['26T20:59', '26T21:01', true],
+  ['27T22:00', '28T04:00', false],
+])('resuming at %s UTC lifts only that night of quiet hours (at %s, paused: %s)', (resumed, now, expected) => {
+  const at = (time: string) => Date.parse(`2027-03-${time}Z`);
+  const quietHours = { from: '22:00', to: '07:00', resumedAt: at(resumed) };
+  expect(isPaused({ pausedUntil: 0, quietHours, timeZone: 'Europe/Paris' }, at(now))).toBe(expected);
+});
+
+test("quiet hours in another time zone keep the person's own, and resuming keeps the quiet hours", () => {
+  const world = World.withTwo();
+  for (const timeZone of ['Europe/Paris', 'UTC'])
+    world.does(BOB, { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone });
+  world.does(BOB, { type: 'pause', minutes: 0 });
+  expect(ownSettings(world.state, keyFor(BOB))).toMatchObject({
+    timeZone: 'Europe/Paris',
+    quietHours: { timeZone: 'UTC', resumedAt: world.state.time },
+  });
+});

@@ -1,5 +1,7 @@
 /** Whom a message notifies: what a server delivers, and what it lists in inboxes and followed threads. */
+
 import type { Command } from '../../src/chat/commands';
+import { MAX_REMINDERS } from '../../src/chat/features/reminders';
 import { eventsOf } from '../../src/chat/messages/events';
 import { KeywordIndex } from '../../src/chat/notifications/keywords';
 import { hashOfCode } from '../../src/protocol/wire/proof';
@@ -33,7 +35,7 @@ class Story {
     return this;
   }
 
-  rows(who: number, what: 'notifications' | 'threads') {
+  rows(who: number, what: 'notifications' | 'threads' | 'reminders') {
     this.server.request(who, { type: 'query', id: 1, what, args: {} });
     return this.server.toldTo(who, 'answer').at(-1)?.rows as unknown as readonly { index: number; unread: unknown }[];
   }
@@ -66,10 +68,10 @@ test.each(['deliver', 'history'] as const)(
   },
 );
 
-test('somebody outside the room is not mentioned, and gets no earlier @channel on joining', () => {
+test('somebody outside the room is not mentioned, and on joining gets what named them, but no earlier @channel', () => {
   const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'leave', room, text: '' });
   story.does(ANN, say('@bob'), say('@channel')).does(BOB, { type: 'join', room });
-  expect([story.details(ANN)[1], story.unread(BOB)]).toEqual([{}, []]);
+  expect([story.details(ANN)[1], story.unread(BOB)]).toEqual([{}, [2]]);
 });
 
 test('an edit notifies only newly mentioned people, even if they had read the message', () => {
@@ -146,4 +148,43 @@ test('the texts of duplicate, out-of-order or forbidden commands are not parsed 
   const parsed = parse.mock.calls.join().length;
   parse.mockRestore();
   expect(parsed).toBeLessThan(1000);
+});
+
+const leave: Command = { type: 'leave', room, text: '' };
+const later = (index: number): Command => ({ type: 'later', room, index, at: 0, on: true });
+
+test.each<Command>([
+  { type: 'settle', room, index: 2 },
+  reply(2),
+  { type: 'react', room, index: 2, emoji: 'x', on: true },
+  later(2),
+])('the command "$type" settles one @channel message for its sender only, until they mark it unread', (command) => {
+  const story = new Story().does(ANN, say('@bob'), say('@channel'), say('@bob')).does(BOB, command);
+  expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1, 3], [2]]);
+  expect(story.does(BOB, { type: 'mark-unread', room, index: 2 }).unread(BOB)).toEqual([1, 2, 3]);
+});
+
+test('a mention that IRC has only delivered stays unread', () => {
+  const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'read', room, index: 1, onlyDelivered: true });
+  expect(story.unread(BOB)).toEqual([1]);
+});
+
+test('somebody who is added to a room is told, and gets the messages that still name them, once', () => {
+  const story = new Story().does(ANN, { type: 'join', room: 'ops' });
+  for (const text of ['@bob', '@bob', '@bob @eve', '@eve']) story.does(ANN, { ...say(text), room: 'ops' } as Command);
+  story.does(ANN, { type: 'edit', room: 'ops', index: 1, text: 'nobody' }, { type: 'delete', room: 'ops', index: 2 });
+  expect(story.unread(BOB)).toEqual([]);
+  expect(story.does(ANN, { type: 'add-to-room', room: 'ops', nick: 'bob' }).unread(BOB)).toEqual([3]);
+  expect(eventsOf(story.server.toldTo(BOB, 'deliver').flatMap(({ runs }) => runs)).at(-1)?.text).toBe(
+    'ann added you to #ops',
+  );
+  expect(story.does(BOB, { ...leave, room: 'ops' }, { type: 'join', room: 'ops' }).unread(BOB)).toEqual([]);
+});
+
+test('a person saves a limited number of messages, also outside their rooms, and a deletion frees a place', () => {
+  const story = new Story().does(BOB, leave);
+  for (let index = 1; index <= MAX_REMINDERS + 1; index += 1) story.does(ANN, say('to do')).does(BOB, later(index));
+  expect(story.server.toldTo(BOB, 'failed')).toMatchObject([{ message: expect.stringContaining('the most allowed') }]);
+  story.does(ANN, { type: 'delete', room, index: 1 });
+  expect([story.rows(BOB, 'reminders').length, story.rows(ANN, 'reminders')]).toEqual([MAX_REMINDERS - 1, []]);
 });

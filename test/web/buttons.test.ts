@@ -88,7 +88,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },
   ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },
   ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-notification': PUSHES, pushed: PUSHES },
-  ...{ 'mark-unread': TALKING, 'close-conversation': TALKING },
+  ...{ 'mark-unread': TALKING, settle: TALKING, later: TALKING, 'close-conversation': TALKING },
   ...{ level: BELL, favourite: BELL },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(['vouch', 'claim-checks', 'report-check'].map((type) => [type, 'only gateways send it'])),

@@ -10,6 +10,7 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
   ...['tags', 'edit', 'delete', 'react', 'pin', 'unpin', 'topic', 'upload', 'cancel-upload', 'share'],
   ...['join', 'leave', 'close', 'depart', 'away', 'set-picture', 'remove-photo', 'set-profile'],
   ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
+  ...['settle', 'later'],
   ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],
   ...CREDENTIAL_COMMANDS,
 ]);
@@ -17,6 +18,6 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'settings', 'pins', 'similar', 'branding', 'erasures', 'revisions'],
   ...['names', 'people', 'whois', 'directory', 'absent', 'profile', 'profiles', 'find-profiles'],
-  ...['conversations', 'markers', 'notifications', 'threads', 'consumers'],
+  ...['conversations', 'markers', 'notifications', 'threads', 'reminders', 'consumers'],
   ...['levels', 'sign-on', 'own-settings', 'devices', 'made-with', 'terminal', 'sign-in-methods', 'push'],
 ]);

@@ -6,10 +6,10 @@ import { ALERT_SENDER_NICK } from '../names';
 import { conversationKey } from '../rooms/rooms';
 
 /** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
-export function tell(application: Application, person: PersonKey, text: string): void {
+export function tell(application: Application, person: PersonKey, text: string, sender = 'sign-in'): void {
   if (person === HOST_ADMIN) return;
   const key = conversationKey(person, person);
-  application.addEvent(roomOfKey(application.state, key, key), withoutCommand('sign-in'), { kind: 'notice', text });
+  application.addEvent(roomOfKey(application.state, key, key), withoutCommand(sender), { kind: 'notice', text });
 }
 
 /** Sends each admin a direct message, which they can read while they are one. */

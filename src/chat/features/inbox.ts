@@ -1,18 +1,20 @@
 /** Each person's inbox: a bounded list of the messages that notified them. `@channel` is stored once, with its room (ADR 51). */
 
 import { pushTo } from '../../lib/multimap';
-import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
+import { count, countFrom, flag, listOf, type Of, record, text } from '../../lib/schema';
+import { checkedMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import { feature, listed, query } from '../feature';
+import type { Application } from '../application';
+import { aboutMessage, feature, listed, query, type Result, roomCommand } from '../feature';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { ONGOING, type Person } from '../people/people';
 import { evictFairly } from '../quotas/fair-share';
 import type { ChatState } from '../state/state';
-import { type MessageId, messageKey, table } from '../state/table';
-import { markerOf } from './read-markers';
+import { type MessageId, messageKey, personalKey, table } from '../state/table';
+import { changeMarker, markerOf, setMarker } from './read-markers';
 import { Settings } from './settings';
-import { readerOf, threadsOf, unreadReplies } from './threads';
+import { MarkedReplies, markReplyUnread, readerOf, threadsOf, unreadReplies } from './threads';
 
 /** The maximum number of messages in a person's inbox, and of those with `@channel` that a room remembers. */
 export const MAX_INBOX = 512;
@@ -25,6 +27,9 @@ const TRIM_STEP = 32;
 const RECIPIENTS_PER_ROW = 32;
 /** The recipient that stands for all members of the room. */
 export const WHOLE_ROOM = 0;
+/** How many messages of one author wait for outsiders to join their rooms, and for how long. */
+const MAX_OUTSIDE_MENTIONS = 16;
+const OUTSIDE_MENTION_MS = 7 * 24 * 3600 * 1000;
 
 const Item = record({
   room: text,
@@ -40,7 +45,7 @@ const Item = record({
   threadOnly: flag,
   /** The numbers of the people in whose inboxes the message is. */
   to: listOf(count, RECIPIENTS_PER_ROW),
-  /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
+  /** Those of them whom an edit or their own join has added. Their marker may be past the message, so it is unread until they read the room again. */
   late: listOf(count, RECIPIENTS_PER_ROW),
   /** For a reply that stays in its thread: those whom it names or answers. The other recipients only follow the thread. */
   addressed: listOf(count, RECIPIENTS_PER_ROW),
@@ -61,15 +66,67 @@ export const Inbox = table('inbox', {
   deleteOn: { personErased: ['author'] },
 });
 
+/** The inbox items that a person has opened, answered or reacted to. They count as read wherever the room's marker is (ADR 68). */
+export const Settled = table('settled', {
+  row: record({ room: text, index: count, person: count }),
+  key: (row) => personalKey(row.person, row),
+  indexes: { person: ({ person }) => person },
+  bounds: (limits) => ({ rows: MAX_INBOX * limits.people }),
+  message: (row) => row,
+  deleteOn: { personRemoved: ['person'], personForgotten: ['person'] },
+});
+
+/** Recent messages that name people outside their room. Whoever of them joins gets the message in their inbox. */
+const OutsideMentions = table('outsideMentions', {
+  row: record({ item: Item, expiresAt: count }),
+  key: ({ item }) => messageKey(item),
+  indexes: {
+    author: ({ item }) => item.author,
+    outsider: ({ item }) => item.to.map((person) => `${person} ${item.room}`),
+  },
+  bounds: (limits) => ({ rows: MAX_OUTSIDE_MENTIONS * limits.people }),
+  expiresAt: ({ expiresAt }) => expiresAt,
+  sweepDelayMs: () => OUTSIDE_MENTION_MS,
+  message: ({ item }) => item,
+  deleteOn: { personForgotten: ['author'], personErased: ['author'] },
+});
+
+/** Records which outsiders a message names now. */
+export function setOutsiders(state: ChatState, message: Omit<Item, 'part' | 'late' | 'addressed'>): void {
+  const mentions = state.table(OutsideMentions);
+  mentions.delete(messageKey(message));
+  if (message.to.length === 0) return;
+  const item = { ...message, to: message.to.slice(0, RECIPIENTS_PER_ROW), part: 0, late: [], addressed: [] };
+  mentions.put({ item, expiresAt: state.monotonicTime + OUTSIDE_MENTION_MS });
+  mentions.deleteAll(mentions.find('author', item.author).slice(0, -MAX_OUTSIDE_MENTIONS));
+}
+
+function deliverOutsideMentions(state: ChatState, { number }: Person, room: string): void {
+  const found = state.table(OutsideMentions).find('outsider', `${number} ${room}`);
+  for (const { item } of found.slice(-MAX_OUTSIDE_MENTIONS)) {
+    const parts = state
+      .table(Inbox)
+      .ofMessage(item)
+      .map(({ part }) => part);
+    const to = [number];
+    addRecipients(state, { ...item, to, late: to, addressed: to }, Math.max(-1, ...parts) + 1);
+    setOutsiders(state, { ...item, to: item.to.filter((one) => one !== number) });
+  }
+}
+
 /** Adds a message to the inboxes of `to`, and removes it from all others. */
 export function setRecipients(state: ChatState, item: Omit<Item, 'part'>): void {
+  state.table(Inbox).deleteAll(state.table(Inbox).ofMessage(item));
+  addRecipients(state, item, 0);
+}
+
+function addRecipients(state: ChatState, item: Omit<Item, 'part'>, firstPart: number): void {
   const inbox = state.table(Inbox);
   const [allLate, allAddressed] = [new Set(item.late), new Set(item.addressed)];
-  inbox.deleteAll(inbox.ofMessage(item));
   for (let part = 0; part * RECIPIENTS_PER_ROW < item.to.length; part += 1) {
     const to = item.to.slice(part * RECIPIENTS_PER_ROW, (part + 1) * RECIPIENTS_PER_ROW);
     const [late, addressed] = [to.filter((one) => allLate.has(one)), to.filter((one) => allAddressed.has(one))];
-    inbox.put({ part, ...item, to, late, addressed });
+    inbox.put({ ...item, part: firstPart + part, to, late, addressed });
   }
   // The recipients of one row tend to drop it together, so it is written once for all of them.
   const dropped = new Map<Item, number[]>();
@@ -79,6 +136,7 @@ export function setRecipients(state: ChatState, item: Omit<Item, 'part'>): void 
 }
 
 function removeRecipients(state: ChatState, item: Item, removed: readonly number[]): void {
+  for (const person of removed) state.table(Settled).delete(personalKey(person, item));
   const stays = (person: number) => !removed.includes(person);
   if (item.to.some(stays))
     state.table(Inbox).put({ ...item, to: item.to.filter(stays), late: item.late.filter(stays) });
@@ -137,7 +195,9 @@ function chooseToEvict(oldestFirst: readonly Item[], count: number): readonly It
 
 /** Reading a room does not read the replies that stay in a thread which the person follows. */
 function isRead(state: ChatState, { key, number }: Person, item: Item): boolean {
-  if (item.late.includes(number)) return false;
+  const own = personalKey(number, item);
+  if (item.late.includes(number) || state.table(MarkedReplies).has(own)) return false;
+  if (state.table(Settled).has(own)) return true;
   const reader = item.threadOnly && readerOf(state, item, number);
   if (reader && (reader.on || item.index <= reader.read)) return item.index <= reader.read;
   return item.index <= (markerOf(state, key, item.room) ?? 0);
@@ -168,6 +228,42 @@ export function attentionIn(state: ChatState, person: Person, room: string) {
   };
 }
 
+/** Records that a person has dealt with a message. Does nothing unless it is in their inbox. */
+export function settle(application: Application, person: Person, { room, index }: MessageId): void {
+  const [{ state }, { key, number }] = [application, person];
+  const rows = state.table(Inbox).ofMessage({ room, index });
+  const item = rows.find(({ to }) => to.includes(number)) ?? rows.find(({ to }) => to.includes(WHOLE_ROOM));
+  if (!item || item.author === number) return;
+  if (!isRead(state, person, item)) application.onAttentionChanged(key, room);
+  clearLate(state, item, number);
+  state.table(MarkedReplies).delete(personalKey(number, item));
+  const settled = state.table(Settled);
+  settled.put({ room, index, person: number });
+  if (settled.count('person', number) > MAX_INBOX)
+    settled.deleteAll(settled.find('person', number).slice(0, TRIM_STEP));
+}
+
+function clearLate(state: ChatState, item: Item, person: number): void {
+  if (item.late.includes(person)) state.table(Inbox).put({ ...item, late: item.late.filter((one) => one !== person) });
+}
+
+const settleCommand = roomCommand('settle', { index: countFrom(1) }, (request, { index }, room): Result => {
+  return changeMarker(request, room, index, (message) => settle(request.application, request.person, message));
+}).publish('mark one message of your inbox as read, and leave those around it unread');
+
+const markUnread = roomCommand('mark-unread', { index: countFrom(1) }, (request, { index }, room): Result => {
+  const { state, person, checked } = request;
+  const found = checked.find((one) => one.room === room.key && one.index === index);
+  if (found?.threadRoot) {
+    const reply = checkedMessage(request, room, index);
+    return 'code' in reply ? reply : markReplyUnread(request, room, found.threadRoot, index);
+  }
+  return changeMarker(request, room, index, (message) => {
+    state.table(Settled).delete(personalKey(person.number, message));
+    if (index <= (markerOf(state, person.key, room.key) ?? 0)) setMarker(state, person.key, room.key, index - 1);
+  });
+}).publish('mark a message and all later ones as unread, or one reply in a thread');
+
 const notifications = query('notifications', {
   summary: 'the unread and the latest read messages that notified you, oldest first, except in muted rooms',
   row: { room: text, index: count, unread: flag },
@@ -195,16 +291,17 @@ const notifications = query('notifications', {
 });
 
 export const inbox = feature({
+  commands: [settleCommand, aboutMessage(markUnread)],
   queries: [notifications],
-  tables: [Inbox],
+  tables: [Inbox, Settled, OutsideMentions],
   triggers: {
+    roomJoined: deliverOutsideMentions,
     roomLeft: clearInbox,
     personRemoved: clearInbox,
     personForgotten: clearInbox,
     roomRead(state, { number }, { room, index }) {
       for (const item of state.table(Inbox).find('late', number))
-        if (item.room === room && item.index <= index)
-          state.table(Inbox).put({ ...item, late: item.late.filter((one) => one !== number) });
+        if (item.room === room && item.index <= index) clearLate(state, item, number);
     },
   },
 });

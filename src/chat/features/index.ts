@@ -27,6 +27,7 @@ import { profiles } from './profiles';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
+import { reminders } from './reminders';
 import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
@@ -74,4 +75,5 @@ export const FEATURES = [
   alerts,
   confirmations,
   signOnSetup,
+  reminders,
 ] as const;

@@ -4,7 +4,7 @@
  * notify whom is computed outside the state machine (server/push).
  */
 
-import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed } from '../../lib/schema';
+import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../lib/schema';
 import type { Application } from '../application';
 import { command, feature, isGatewaySession, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
@@ -33,6 +33,7 @@ export const DESTINATION = {
 
 /** Identifies a message that notifies somebody. `room`: the room's key. */
 export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };
+type NotifiedMessage = ValuesOf<typeof NOTIFIED_MESSAGE>;
 /** A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to`: the numbers of the subscriptions. */
 export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
 
@@ -56,7 +57,7 @@ const ENDPOINT = /^https:\/\/[!-~]+$/;
 const P256DH = /^B[\w-]{86}$/;
 const AUTH = /^[\w-]{22}$/;
 
-const PushNotification = record({ ...NOTIFIED_MESSAGE, isShown: flag, isDeleted: flag });
+const PushNotification = record({ ...NOTIFIED_MESSAGE, isShown: flag, isDeleted: flag, isReminder: flag });
 export type PushNotification = Of<typeof PushNotification>;
 
 const Subscription = record({
@@ -267,16 +268,23 @@ function withNotification(subscription: Subscription, added: Of<typeof addNotifi
       notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)),
     };
   if (position <= through) return subscription;
+  return { ...enqueued(subscription, { room, index, position, time }, false), through: position };
+}
+
+/** @param message its `time` is that of the reminder */
+export function pushReminder(state: ChatState, person: PersonKey, message: NotifiedMessage): void {
+  updateSubscriptions(state, person, (one) => enqueued(one, message, true));
+}
+
+function enqueued(subscription: Subscription, message: NotifiedMessage, isReminder: boolean): Subscription {
+  const { room, position } = message;
+  const before = subscription.notifications.filter((one) => one.position !== position);
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
   const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd[0];
-  const notification = { room, index, position, time, isShown: false, isDeleted };
-  return {
-    ...subscription,
-    through: position,
-    notifications: [...before.filter((one) => one !== dropped), notification],
-  };
+  const notification = { ...message, isShown: false, isDeleted: false, isReminder };
+  return { ...subscription, notifications: [...before.filter((one) => one !== dropped), notification] };
 }
 
 function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: number): Subscription | undefined {

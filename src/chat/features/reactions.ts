@@ -1,10 +1,12 @@
 /** Reactions: an emoji or a short word below a message. */
+
 import { counted } from '../../lib/format';
 import { count, flag, textTo, withDefault } from '../../lib/schema';
 import { messageIn, refuseResponse } from '../access/preconditions';
 import { event, feature, type Happened, type Result, roomCommand } from '../feature';
 import { refuseText } from '../messages/text';
 import { refuse } from '../refusals';
+import { settle } from './inbox';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
 export const MAX_EMOJI_UNITS = 64;
@@ -30,11 +32,10 @@ const react = roomCommand('react', { index: count, ...REACTION }, (request, { in
   const target = messageIn(request, room, index);
   if (typeof target !== 'number') return target;
   if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
-  return (
-    refuseText(emoji, state.limits, 'reaction') ??
-    refuseResponse(state, room, person.key) ??
-    request.emit(room, { kind: 'reaction', target, emoji, on })
-  );
+  const refusal = refuseText(emoji, state.limits, 'reaction') ?? refuseResponse(state, room, person.key);
+  if (refusal) return refusal;
+  if (on) settle(request.application, person, { room: room.key, index: target });
+  return request.emit(room, { kind: 'reaction', target, emoji, on });
 }).publish('react to a message; index 0 is the last one, and on: false removes the reaction');
 
 const reaction = event('reaction', {

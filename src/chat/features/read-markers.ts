@@ -1,7 +1,7 @@
 /** Read markers: how far a person has read in each room. They are shared by the person's devices, and hidden from other people. */
 
 import { mapOfPairs, valueInPairs, withPair } from '../../lib/compact';
-import { count, countFrom, flatListOf, record, SchemaError, text } from '../../lib/schema';
+import { count, flag, flatListOf, optional, record, SchemaError, text } from '../../lib/schema';
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
@@ -14,16 +14,21 @@ import type { Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { type MessageId, table } from '../state/table';
 
+/** `delivered`: an IRC client has received the messages, perhaps with nobody there to read them. The gateway does not replay those. */
+type MarkerKind = 'read' | 'delivered';
+const IndexByRoom = flatListOf({ room: text, index: count });
+
 /**
  * The last message that a person has read in each of their rooms. Without a marker, everything before their join counts as read.
  * A row for each marker would take several times the memory, so room keys and indexes alternate in one list.
  */
 export const ReadMarkers = table('markers', {
-  row: record({ key: PersonKey, markers: flatListOf({ room: text, index: count }) }),
+  row: record({ key: PersonKey, read: IndexByRoom, delivered: IndexByRoom }),
   key: ({ key }) => key,
-  bounds: (limits) => ({ rows: limits.people, markers: limits.roomsPerPerson }),
+  defaults: { key: '', read: [], delivered: [] },
+  bounds: (limits) => ({ rows: limits.people, read: limits.roomsPerPerson, delivered: limits.roomsPerPerson }),
   deleteOn: { personForgotten: ['key'] },
-  check({ key, markers }, snapshot) {
+  check({ key, read: markers }, snapshot) {
     const byRoom = mapOfPairs(markers);
     if (byRoom.size < markers.length / 2)
       throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
@@ -40,9 +45,9 @@ const IndexByPerson = flatListOf({ person: PersonKey, index: count }, MAX_IN_CON
  * because others can start any number of them with one person.
  */
 export const ConversationMarkers = table('conversationMarkers', {
-  row: record({ room: text, read: IndexByPerson, closed: IndexByPerson }),
+  row: record({ room: text, read: IndexByPerson, delivered: IndexByPerson, closed: IndexByPerson }),
   key: ({ room }) => room,
-  defaults: { room: '', read: [], closed: [] },
+  defaults: { room: '', read: [], delivered: [], closed: [] },
   bounds: (limits) => ({ rows: limits.rooms }),
   deleteOn: { roomRemoved: ['key'] },
   check({ room, read, closed }, snapshot) {
@@ -52,10 +57,15 @@ export const ConversationMarkers = table('conversationMarkers', {
 });
 
 /** The index of the last message that a person has read; undefined if they have no marker in the room with this key. */
-export function markerOf(state: ChatState, key: PersonKey, room: string): number | undefined {
+export function markerOf(
+  state: ChatState,
+  key: PersonKey,
+  room: string,
+  kind: MarkerKind = 'read',
+): number | undefined {
   return isConversation(room)
-    ? valueInPairs(state.table(ConversationMarkers).of(room).read, key)
-    : valueInPairs(state.table(ReadMarkers).get(key)?.markers ?? [], room);
+    ? valueInPairs(state.table(ConversationMarkers).of(room)[kind], key)
+    : valueInPairs(state.table(ReadMarkers).of(key)[kind], room);
 }
 
 /** The last message of a conversation when the person closed it, or 0. A later message brings the conversation back. */
@@ -64,17 +74,27 @@ export function closedThrough(state: ChatState, key: PersonKey, room: string): n
 }
 
 /** @param index undefined removes the marker */
-export function setMarker(state: ChatState, key: PersonKey, room: string, index: number | undefined): undefined {
+export function setMarker(
+  state: ChatState,
+  key: PersonKey,
+  room: string,
+  index: number | undefined,
+  kind: MarkerKind = 'read',
+): undefined {
   const [ofPeople, ofConversations] = [state.table(ReadMarkers), state.table(ConversationMarkers)];
   if (isConversation(room))
-    return ofConversations.merge({ room, read: withPair(ofConversations.of(room).read, key, index) });
-  const markers = withPair(ofPeople.get(key)?.markers ?? [], room, index);
-  return markers.length > 0 ? ofPeople.put({ key, markers }) : ofPeople.delete(key);
+    return ofConversations.merge({ room, [kind]: withPair(ofConversations.of(room)[kind], key, index) });
+  const row = { ...ofPeople.of(key), key, [kind]: withPair(ofPeople.of(key)[kind], room, index) };
+  return row.read.length + row.delivered.length > 0 ? ofPeople.put(row) : ofPeople.delete(key);
 }
 
 /** Moves a marker forward, never back. */
-function advance(state: ChatState, key: PersonKey, { room, index }: MessageId): void {
-  if (index > (markerOf(state, key, room) ?? 0)) setMarker(state, key, room, index);
+function advance(state: ChatState, key: PersonKey, { room, index }: MessageId, kind?: MarkerKind): void {
+  if (index > (markerOf(state, key, room, kind) ?? 0)) setMarker(state, key, room, index, kind);
+}
+
+function receivedThrough(state: ChatState, key: PersonKey, room: string): number {
+  return Math.max(markerOf(state, key, room) ?? 0, markerOf(state, key, room, 'delivered') ?? 0);
 }
 
 /** Checks that a command names a message of the room, applies `change`, and tells the sender's devices. */
@@ -84,20 +104,16 @@ export function changeMarker(request: Request, room: Room, index: number, change
   request.application.onAttentionChanged(request.person.key, room.key);
 }
 
-const read = roomCommand('read', { index: count }, (request, sent, room): Result => {
+const read = roomCommand('read', { index: count, onlyDelivered: optional(flag) }, (request, sent, room): Result => {
   const { state, person } = request;
   return changeMarker(request, room, sent.index, (marker) => {
+    if (sent.onlyDelivered) return advance(state, person.key, marker, 'delivered');
     advance(state, person.key, marker);
     state.trigger('roomRead', person, marker);
   });
-}).publish('mark a room as read up to a message, unless you have already read farther');
-
-const markUnread = roomCommand('mark-unread', { index: countFrom(1) }, (request, sent, room): Result => {
-  const { state, person } = request;
-  return changeMarker(request, room, sent.index, ({ room, index }) => {
-    if (index <= (markerOf(state, person.key, room) ?? 0)) setMarker(state, person.key, room, index - 1);
-  });
-}).publish('mark a message and all later ones as unread');
+}).publish(
+  'mark a room as read up to a message, unless you have already read farther; onlyDelivered just ends its replay over IRC',
+);
 
 const closeConversation = roomCommand('close-conversation', { index: count }, (request, sent, room): Result => {
   const { state, person } = request;
@@ -110,11 +126,13 @@ const closeConversation = roomCommand('close-conversation', { index: count }, (r
 }).publish('mark a conversation as read up to a message, and hide it until it has a later one');
 
 const markers = query('markers', {
-  summary: 'the last message that you have read in each room and conversation',
+  summary:
+    'the last message that you have read in each room and conversation; with orDelivered, or that IRC has delivered',
+  args: { orDelivered: optional(flag) },
   row: { room: text, index: count },
-  answer: ({ state, person }) =>
+  answer: ({ state, person }, { orDelivered }) =>
     [...(state.people.get(person)?.rooms.keys() ?? []), ...state.conversations(person)].flatMap((room) => {
-      const index = markerOf(state, person, room);
+      const index = orDelivered ? receivedThrough(state, person, room) : markerOf(state, person, room);
       return index !== undefined && mayRead(state, person, room) ? { room: state.nameFor(person, room), index } : [];
     }),
   scans: ({ state, person }) => state.conversations(person).length,
@@ -122,22 +140,29 @@ const markers = query('markers', {
 });
 
 export const readMarkers = feature({
-  commands: [read, markUnread, closeConversation],
+  commands: [read, closeConversation],
   queries: [markers],
   tables: [ReadMarkers, ConversationMarkers],
-  triggers: { roomLeft: (state, { key }, room) => setMarker(state, key, room, undefined) },
+  triggers: {
+    roomLeft(state, { key }, room) {
+      setMarker(state, key, room, undefined);
+      setMarker(state, key, room, undefined, 'delivered');
+    },
+  },
 });
 
-/** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages. */
+/** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages, preferring undelivered ones. */
 export function listOwnRooms(state: ChatState, key: PersonKey, max: number) {
   const stateOf = (room: string) => {
     const { id = 0, messages = 0 } = state.roomsByKey.get(room) ?? {};
     return { id, name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };
   };
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
+  const isNew = (room: string) => receivedThrough(state, key, room) < (state.roomsByKey.get(room)?.messages ?? 0);
   const unread = state
     .conversations(key)
     .filter((room) => mayRead(state, key, room))
+    .sort((a, b) => Number(isNew(a)) - Number(isNew(b)))
     .map(stateOf)
     .filter((room) => room.read < room.messages);
   return [...rooms, ...unread.slice(-max)];

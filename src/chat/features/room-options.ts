@@ -6,6 +6,7 @@
  */
 
 import { count, flag, listOf, nameOrId, text, withDefault } from '../../lib/schema';
+import { tell } from '../access/notices';
 import {
   invitedTo,
   mayManageBot,
@@ -24,7 +25,7 @@ import { type Request, roomOfKey } from '../application';
 import { event, feature, listed, messageKind, query, type Result, roomChange } from '../feature';
 import type { PersonKey, PersonRef } from '../ids';
 import { withReason } from '../messages/text';
-import { isConversation, roomLabel } from '../names';
+import { ALERT_SENDER_NICK, isConversation, roomLabel } from '../names';
 import { isStray, removeStrayBots, watchForMuting } from '../people/bot-owners';
 import { findPerson, findPresent } from '../people/nicks';
 import { isBot, type Person } from '../people/people';
@@ -158,7 +159,11 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
   if (isBot(invited)) return letBotIn(request, invited, room);
   if (leaksToInviter(state, invited, room.key))
     return refuse('inviter-has-link', invited.nick, state.nickOf(invited.inviter));
-  const add = () => application.enter(state.editPerson(key), room, undefined, person.nick);
+  const add = (): undefined => {
+    application.enter(state.editPerson(key), room, undefined, person.nick);
+    // An invitee finds their rooms when they first sign in.
+    if (invited.until === 0) tell(application, key, `${person.nick} added you to #${room.name}`, ALERT_SENDER_NICK);
+  };
   if (invited.role === 'guest')
     return refuseGuestIn(state, person, room) ?? refuseAdding(state, person, invited, room) ?? add();
   if (isAdding && !refuseAdding(state, person, invited, room)) return add();

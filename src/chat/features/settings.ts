@@ -46,7 +46,16 @@ const COMMON_FIELDS = {
   /** When the pause of notifications ends, in milliseconds since the epoch; 0 for no pause. */
   pausedUntil: count,
   /** The daily period without notifications, such as 22:00 to 07:00. It includes `from`, but not `to`. */
-  quietHours: optional(record({ from: textTo(5), to: textTo(5) })),
+  quietHours: optional(
+    record({
+      from: textTo(5),
+      to: textTo(5),
+      /** Set if the times are in another zone than the person's. */
+      timeZone: optional(TimeZone),
+      /** When the person last resumed their notifications. That lifts the period in which it happened. */
+      resumedAt: optional(count),
+    }),
+  ),
   /** The person's IANA time zone, for their quiet hours and their profile; '' if it is not set. */
   timeZone: TimeZone,
 };
@@ -147,9 +156,11 @@ const ignore = command('ignore', { nick: nameOrId, on }, (request, { nick, on })
 }).publish('ignore somebody; on: false ends that');
 
 const pause = command('pause', { minutes: countTo(MAX_PAUSE_MINUTES) }, (request, { minutes }): Result => {
-  const until = Math.min(request.application.time + 60_000 * minutes, Number.MAX_SAFE_INTEGER);
-  return save(request, { pausedUntil: minutes === 0 ? 0 : until });
-}).publish('pause your notifications; 0 minutes resumes them');
+  const { time } = request.application;
+  if (minutes > 0) return save(request, { pausedUntil: Math.min(time + 60_000 * minutes, Number.MAX_SAFE_INTEGER) });
+  const { quietHours } = request.state.table(Settings).of(request.person.key);
+  return save(request, { pausedUntil: 0, quietHours: quietHours && { ...quietHours, resumedAt: time } });
+}).publish('pause your notifications; 0 minutes resumes them, even within quiet hours');
 
 /** The client checks that the time zone exists: servers may have different time zone databases, and must all get the same result. */
 const quietHours = command(
@@ -158,8 +169,9 @@ const quietHours = command(
   (request, { from, to, timeZone }): Result => {
     if (from === '' && to === '') return save(request, { quietHours: undefined });
     if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to) return refuse('bad-quiet-hours');
-    const zone = timeZone || request.state.table(Settings).of(request.person.key).timeZone;
-    return refuseTimeZone(zone, true) ?? save(request, { quietHours: { from, to }, timeZone: zone });
+    const own = request.state.table(Settings).of(request.person.key).timeZone || timeZone;
+    const quietHours = { from, to, timeZone: timeZone === '' || timeZone === own ? undefined : timeZone };
+    return refuseTimeZone(timeZone || own, true) ?? save(request, { quietHours, timeZone: own });
   },
 ).publish('pause your notifications each day, such as from 22:00 to 07:00; without times, end that');
 
@@ -196,7 +208,8 @@ function formatSettings(own: OwnSettings, dateOf: DateOf): readonly string[] {
     `keywords: ${keywords.join(', ') || 'none'}`,
     ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.map(({ nick }) => nick).join(', ')}`,
     `notifications are ${pausedUntil ? `paused until ${dateOf(pausedUntil, true)}` : 'not paused'}`,
-    `quiet hours: ${quietHours ? `${quietHours.from} to ${quietHours.to}, ${timeZone}` : 'none'}`,
+    `quiet hours: ${quietHours ? `${quietHours.from} to ${quietHours.to}, ${quietHours.timeZone ?? timeZone}` : 'none'}`,
+    ...(quietHours?.resumedAt ? [`notifications were resumed on ${dateOf(quietHours.resumedAt, true)}`] : []),
   ];
 }
 

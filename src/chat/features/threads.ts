@@ -4,19 +4,23 @@ import { lowest } from '../../lib/binary-search';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
+import type { Request } from '../application';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { isBot, type Person } from '../people/people';
 import { evictFairly } from '../quotas/fair-share';
+import { refuse } from '../refusals';
+import type { Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { type Tables, table } from '../state/table';
+import { personalKey, type Tables, table } from '../state/table';
 import { changeMarker } from './read-markers';
 import { Settings } from './settings';
 
 /** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
 export const MAX_THREADS_OF_ONE = 256;
+export const MAX_MARKED_REPLIES = 100;
 const DAY_MS = 24 * 3600 * 1000;
 /** A thread leaves the state when it has been quiet for this long, or for `UNREAD_QUIET_MS` if it has unread replies. */
 export const QUIET_MS = 90 * DAY_MS;
@@ -61,10 +65,52 @@ export const ThreadReaders = table('threadReaders', {
   bounds: (limits) => ({ rows: MAX_THREADS_OF_ONE * limits.people }),
   deleteOn: { personRemoved: ['person'], personForgotten: ['person'] },
   onDelete(reader, state): void {
+    state.table(MarkedReplies).deleteAll(markedBy(state, reader));
     const key = threadKey(reader);
     if (state.table(ThreadReaders).count('thread', key) === 0) state.table(Threads).delete(key);
   },
 });
+
+/** The replies that people have marked as unread. A reader cannot move back instead, because `Thread.replies` forgets read ones. */
+export const MarkedReplies = table('markedReplies', {
+  row: record({ room: text, index: count, root: count, person: count }),
+  key: (reply) => personalKey(reply.person, reply),
+  indexes: { reader: (reply) => readerKey(reply, reply.person), person: ({ person }) => person },
+  bounds: (limits) => ({ rows: MAX_MARKED_REPLIES * limits.people }),
+  message: (reply) => reply,
+});
+
+function markedBy(state: Tables, reader: Reader) {
+  return state.table(MarkedReplies).find('reader', readerKey(reader, reader.person));
+}
+
+/** Marks one reply as unread, and lets the person follow its thread. */
+export function markReplyUnread(
+  { application, state, person }: Request,
+  room: Room,
+  root: number,
+  index: number,
+): Result {
+  const { number } = person;
+  if (state.table(MarkedReplies).count('person', number) >= MAX_MARKED_REPLIES)
+    return refuse('own-list-full', MAX_MARKED_REPLIES, 'markedReplies');
+  setFollowing(state, number, room, root, true);
+  state.table(MarkedReplies).put({ room: room.key, index, root, person: number });
+  application.onAttentionChanged(person.key, room.key);
+}
+
+function setFollowing(
+  state: ChatState,
+  person: number,
+  { key: room, messages }: Room,
+  root: number,
+  on: boolean,
+): void {
+  touchThread(state, { room, root });
+  const known = readerOf(state, { room, root }, person);
+  if (known && !on) state.table(MarkedReplies).deleteAll(markedBy(state, known));
+  setReader(state, { room, root, person, on, read: on && known?.on ? known.read : messages, by: person });
+}
 
 export function readerOf(state: ChatState, thread: ThreadId, person: number): Reader | undefined {
   return state.table(ThreadReaders).get(readerKey(thread, person));
@@ -130,7 +176,8 @@ export function unreadReplies(state: ChatState, reader: Reader, ignored: readonl
   if (!reader.on) return 0;
   const { replies } = state.table(Threads).of(threadKey(reader));
   const skipped = new Set(ignored).add(reader.person);
-  return replies.filter(({ index, author }) => index > reader.read && !skipped.has(author)).length;
+  const unread = replies.filter(({ index, author }) => index > reader.read && !skipped.has(author));
+  return new Set([...unread, ...markedBy(state, reader)].map(({ index }) => index)).size;
 }
 
 const follow = roomCommand(
@@ -139,11 +186,7 @@ const follow = roomCommand(
   (request, { index, on }, room): Result => {
     const { application, state, person, resolved } = request;
     if (index === 0 || index > room.messages) return noSuchMessage(request, room, index);
-    const thread = { room: room.key, root: resolved[0]?.thread?.root ?? index };
-    touchThread(state, thread);
-    const known = readerOf(state, thread, person.number);
-    const read = on && known?.on ? known.read : room.messages;
-    setReader(state, { room: room.key, root: thread.root, person: person.number, on, read, by: person.number });
+    setFollowing(state, person.number, room, resolved[0]?.thread?.root ?? index, on);
     application.onAttentionChanged(person.key, room.key);
   },
 ).publish('follow the thread of a message, whose earlier replies count as read; on: false unfollows it');
@@ -153,7 +196,9 @@ const readThread = roomCommand('read-thread', { root: count, index: count }, (re
   return changeMarker(request, room, sent.index, ({ room, index }) => {
     const [{ root }, { number }, readers] = [sent, person, state.table(ThreadReaders)];
     for (const reader of root === 0 ? threadsOf(state, number, room) : [readerOf(state, { room, root }, number)]) {
-      if (!reader || index <= reader.read) continue;
+      if (!reader) continue;
+      state.table(MarkedReplies).deleteAll(markedBy(state, reader).filter((reply) => reply.index <= index));
+      if (index <= reader.read) continue;
       readers.put({ ...reader, read: index });
       updateReplies(state, reader);
       application.work.chargeScan(person.key, readers.count('thread', threadKey(reader)));
@@ -176,7 +221,7 @@ const followed = query('threads', {
         return {
           room: state.nameFor(person, thread.room),
           root: thread.root,
-          read,
+          read: Math.min(read, ...markedBy(state, thread).map(({ index }) => index - 1)),
           muted,
           unread: unreadReplies(state, thread, state.table(Settings).of(person).ignored),
         };
@@ -193,7 +238,7 @@ const followed = query('threads', {
 export const threads = feature({
   commands: [follow, readThread],
   queries: [followed],
-  tables: [Threads, ThreadReaders],
+  tables: [Threads, ThreadReaders, MarkedReplies],
   triggers: {
     roomLeft: (state, { number }, room) => state.table(ThreadReaders).deleteAll(threadsOf(state, number, room)),
     personErased: (state, { number }) =>

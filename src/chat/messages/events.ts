@@ -1,4 +1,3 @@
-/** The results of applying a batch: events, which a room's members see, and each command's outcome. Also helpers for runs of events. */
 import { count, flag, type Of, optional, record, text } from '../../lib/schema';
 import { type PersonKey, SessionId } from '../ids';
 import { Refusal } from '../refusals';
@@ -84,6 +83,8 @@ export const CheckedMessage = record({
   author: count,
   isText: flag,
   isDeleted: flag,
+  /** For a reply that stays in its thread: the thread's root. */
+  threadRoot: optional(count),
 });
 export type CheckedMessage = Of<typeof CheckedMessage>;
 

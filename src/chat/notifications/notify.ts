@@ -3,7 +3,7 @@
 import { mayStartMessages } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Application } from '../application';
-import { Inbox, setRecipients, WHOLE_ROOM } from '../features/inbox';
+import { Inbox, setOutsiders, setRecipients, settle, WHOLE_ROOM } from '../features/inbox';
 import { readerOf, readersOf, setReader, touchThread, updateReplies } from '../features/threads';
 import type { PersonKey } from '../ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../messages/event-kinds';
@@ -106,7 +106,13 @@ export function notify(application: Application, sender: Person, resolution: Res
     const answered = new Set(earlier.length > 0 ? earlier.flatMap(({ addressed }) => addressed) : [thread?.answered]);
     const addressed = threadOnly ? others([...named, ...reply.filter((person) => answered.has(person))]) : [];
     setRecipients(state, { room, index, position, ...facts, to, late, addressed });
+    const outsiders = resolution.mentions.flatMap(({ person }) =>
+      person === WHOLE_ROOM || canReach(person) ? [] : person,
+    );
+    if (!isConversation(room)) setOutsiders(state, { room, index, position, ...facts, to: [...new Set(outsiders)] });
   }
+  if (!edited && root > 0)
+    for (const answered of [target, root]) settle(application, sender, { room, index: answered });
 
   const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
   replaceDetails(application, {

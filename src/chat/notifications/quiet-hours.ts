@@ -2,6 +2,8 @@
 
 import type { OwnSettings } from '../features/settings';
 
+const DAY_MS = 24 * 3600 * 1000;
+
 /** Formatters are slow to create. The keys are the lower-case names of zones that exist, so there are a few hundred at most. */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
@@ -30,8 +32,17 @@ export function isPaused(
   time: number,
 ): boolean {
   if (time < pausedUntil) return true;
-  const now = quietHours && clockIn(timeZone)?.format(time);
-  if (!quietHours || !now) return false;
-  const { from, to } = quietHours;
-  return from < to ? from <= now && now < to : from <= now || now < to;
+  const clock = quietHours && clockIn(quietHours.timeZone ?? timeZone);
+  if (!quietHours || !clock) return false;
+  const { from, to, resumedAt } = quietHours;
+  const sinceStart = (timeOfDay: string) => (msOf(timeOfDay) - msOf(from) + DAY_MS) % DAY_MS;
+  const lastStart = (at: number) => at - sinceStart(clock.format(at));
+  if (time - lastStart(time) >= sinceStart(to)) return false;
+  // Daylight saving time can shift a computed start by an hour.
+  return resumedAt === undefined || Math.abs(lastStart(time) - lastStart(resumedAt)) > DAY_MS / 2;
+}
+
+/** @param timeOfDay such as `07:05` */
+function msOf(timeOfDay: string): number {
+  return 60_000 * (60 * Number(timeOfDay.slice(0, 2)) + Number(timeOfDay.slice(3)));
 }

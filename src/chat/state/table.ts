@@ -91,6 +91,11 @@ export function messageKey({ room, index }: MessageId): string {
   return `${index} ${room}`;
 }
 
+/** The key of a row that one person has about a message. */
+export function personalKey(person: IndexValue, message: MessageId): string {
+  return `${person} ${messageKey(message)}`;
+}
+
 /** `before` is undefined for a new row, and `after` for a deleted one. */
 export interface RowChange<Row> {
   readonly key: string;

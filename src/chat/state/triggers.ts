@@ -17,6 +17,7 @@ export interface TriggerArguments {
   deviceLockedOut: [person: PersonKey, device: PersonKey];
   /** The person's one-time code was set, used or cancelled. */
   codeChanged: [person: Person];
+  roomJoined: [person: Person, room: string];
   roomLeft: [person: Person, room: string];
   /** A person has read a room up to this message, perhaps not for the first time. */
   roomRead: [person: Person, last: MessageId];

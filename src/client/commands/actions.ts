@@ -42,6 +42,8 @@ export type WindowCommand =
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
   /** Saves a message's attachment. Index 0 means the selected or latest attachment. An empty path means the downloads folder. */
   | { readonly type: 'save'; readonly index: number; readonly path: string }
+  /** Saves a message for later. `when` is as the user typed it. */
+  | { readonly type: 'later'; readonly index: number; readonly when: string }
   /** Jumps to a message in the history. `place` is as the user typed it. */
   | { readonly type: 'goto'; readonly place: string }
   /** Opens a link posted in the current room. `back` is 1 for the latest link, 2 for the one before it, and so on. */

@@ -139,6 +139,17 @@ export const MESSAGING: readonly CommandEntry[] = [
     onMessage: { title: 'Mark unread', key: 'u' },
   },
   {
+    name: 'later',
+    usage: '[#INDEX] [WHEN|off]',
+    onlyInWindow: 'programs send the command later, with a time in milliseconds',
+    help: 'save a message in your inbox, now or at a time such as 2h, tomorrow or monday 14:00',
+    action: (typed) => {
+      const [, index = '0', when = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
+      return window({ type: 'later', index: Number(index), when });
+    },
+    onMessage: { title: 'Save for later', key: 't', start: ({ index }) => `/later #${index} ` },
+  },
+  {
     name: 'upload',
     usage: 'PATH',
     onlyInWindow: 'use synod post --file PATH',

@@ -8,6 +8,7 @@ import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings
 import { fold, isConversation } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
+import { ATTENDED_MS } from '../../config/client-limits';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
@@ -96,6 +97,9 @@ class Headless {
   /** Whether there is no more input. */
   private leaving = false;
   private closing = false;
+  /** When the user last entered a line, and the last direct messages that were printed while they were away. */
+  private inputMs: number;
+  private readonly printed = new Map<string | number, number>();
   /** An exit status set by a signal, a timeout or an output error. It overrides the session's own status. */
   private forcedStatus: number | undefined;
   private readonly exitStatus = deferred<number>();
@@ -105,6 +109,7 @@ class Headless {
     const { room, nick, output, readsAllRooms } = options;
     this.currentRoom = new CurrentRoom(room);
     this.nick = nick;
+    this.inputMs = options.machine.clock.monotonicMs();
     this.output = new Output(output, (error) => this.onOutputError(error));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
     this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready: () => this.output.drained });
@@ -131,6 +136,8 @@ class Headless {
   }
 
   private onLine(text: string, line: number): void {
+    this.inputMs = this.options.machine.clock.monotonicMs();
+    this.markPrintedRead();
     if (this.leaving || text.trim() === '') return;
     const { action, id } = this.read(text, line);
     const origin = { id, line };
@@ -247,7 +254,13 @@ class Headless {
     }
     const messages = event.type === 'history' ? event.messages : event.type === 'message' ? [event] : [];
     const last = messages.findLast(({ type, room }) => type === 'message' && isConversation(room));
-    if (last) this.client.markRead(last.room, last.index);
+    if (last) this.printed.set(last.roomId ?? last.room, last.index);
+    if (this.options.machine.clock.monotonicMs() - this.inputMs < ATTENDED_MS) this.markPrintedRead();
+  }
+
+  private markPrintedRead(): void {
+    for (const [room, index] of this.printed) this.client.markRead(room, index);
+    this.printed.clear();
   }
 
   private noteState(event: ClientEvent): void {

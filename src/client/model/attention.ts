@@ -5,11 +5,11 @@ import { type Level, usualLevel } from '../../chat/notifications/notification-le
 import { countUnread } from '../../chat/rooms/sidebar-row';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
-import type { AnswerEvent, ClientEvent, InboxEvent, TypingEvent } from '../session/events';
+import type { AnswerEvent, ClientEvent, InboxEvent, ListedMessage, MessageEvent, TypingEvent } from '../session/events';
 import { answerLines } from '../text/events';
 import { type Author, nameOf } from '../text/names';
 import { concerns, isIgnored } from '../text/relevance';
-import { noEffects, queryFor, sendCommand, type Updated } from './effects';
+import { andThen, noEffects, queryFor, sendCommand, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room-model';
@@ -53,7 +53,13 @@ export function formatUnread({ name, unreadSet }: RoomModel): string {
 // ---- The inbox ----------------------------------------------------------------------------------------------------
 
 /** A direct conversation or followed thread with unread messages, or a message that notifies the user. */
-export type InboxItem = InboxEvent['conversations' | 'messages' | 'threads'][number];
+export type InboxItem = InboxEvent['conversations' | 'later' | 'threads'][number];
+
+/** The number on the inbox: mentions, direct messages, and what is saved for later and due. */
+export function inboxCount(model: ChatModel): number {
+  const due = model.reminders.filter(({ due }) => due).length;
+  return roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, due);
+}
 
 /** The minimum interval between two queries for an open inbox. */
 const INBOX_INTERVAL_MS = 1000;
@@ -78,6 +84,7 @@ function outdatesInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent)
     return Boolean(cause.notifies || model.inbox?.messages.some(({ index }) => index === cause.target));
   const summaryOf = (one: ChatModel) =>
     String(roomsOf(one).map((room) => [room.name, room.level, room.isKicked, countsOf(room).mentions]));
+  if (model.reminders !== before.reminders) return true;
   if (cause?.type === 'status' || model.followed !== before.followed || model.settings !== before.settings) return true;
   return model.rooms !== before.rooms && summaryOf(model) !== summaryOf(before);
 }
@@ -88,7 +95,7 @@ export function onInboxResponse(before: ChatModel, event: ClientEvent): ChatMode
   return event.type === 'inbox' ? onInbox(model, event) : model;
 }
 
-export function onInbox(model: ChatModel, { conversations, messages: found, threads }: InboxEvent): ChatModel {
+export function onInbox(model: ChatModel, { conversations, messages: found, threads, later }: InboxEvent): ChatModel {
   // The servers' read markers may lag behind the local read position.
   const messages = found.map((one) => {
     const { unread, ...message } = one;
@@ -101,12 +108,13 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
     const unread = room ? countsOf(room).unread - countsOf(room).replies : one.unread;
     return unread > 0 ? { ...one, unread } : [];
   });
+  const isOnlyHere = ({ position }: MessageEvent) => !later.some((one) => one.position === position);
   // A thread that an ignored person began is listed by its replies instead.
   const shown = threads.filter(({ root }) => !isIgnored(model.settings.ignored, root));
-  return { ...model, inbox: { conversations: waiting, messages, threads: shown } };
+  return { ...model, inbox: { conversations: waiting, messages: messages.filter(isOnlyHere), threads: shown, later } };
 }
 
-/** The rows of the inbox: unread direct conversations and threads, then mentions from newest to oldest. */
+/** The rows of the inbox: unread direct conversations and threads, saved messages, then mentions from newest to oldest. */
 export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
   if (!inbox) return [];
   // The replies of a thread share one row, so that a long thread does not bury the mentions.
@@ -116,12 +124,24 @@ export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
     const thread = `${root ?? target} ${room}`;
     return !listed.has(thread) && listed.add(thread);
   });
-  return [...inbox.conversations, ...inbox.threads, ...messages];
+  return [...inbox.conversations, ...inbox.threads, ...inbox.later, ...messages];
+}
+
+/** Settles a new mention. A message that is saved for later stays until it is marked as done. */
+export function settleItem(model: ChatModel, { room, index, unread, remindAt }: ListedMessage): Updated {
+  return { model, effects: unread && remindAt === undefined ? [sendCommand({ type: 'settle', room, index })] : [] };
+}
+
+export function markDone(model: ChatModel, message: ListedMessage): Updated {
+  const { room, index, remindAt } = message;
+  if (remindAt === undefined) return settleItem(model, message);
+  return { model, effects: [sendCommand({ type: 'later', room, index, at: 0, on: false })] };
 }
 
 /** Jumps to the conversation or message that the user selected in the inbox or another list. */
 export function openItem(model: ChatModel, item: InboxItem): Updated {
-  if ('position' in item) return goToPlace(model, linkTo(item.room, item.position, model.nick));
+  if ('position' in item)
+    return andThen(settleItem(model, item), (next) => goToPlace(next, linkTo(item.room, item.position, model.nick)));
   if ('root' in item) return noEffects({ ...model, wantedThread: { room: item.room, index: item.root.index } });
   return noEffects(showRoom(openRoom(model, item.room), item.room));
 }

@@ -11,6 +11,7 @@ import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
 import { withRoomId } from '../session/posts';
 import type { Query } from '../session/queries';
+import type { Note } from '../text/notifications';
 import type { ChatModel } from './model';
 import { idOrName, recipientsOf } from './rooms';
 
@@ -37,8 +38,14 @@ type SessionEffect =
 type ViewEffect =
   /** Store a changed preference, and pass the result to `onPreferenceSet`. */
   | { readonly type: 'set-preference'; readonly key: string; readonly text: string }
-  /** Sound the bell or show a notification. `title` and `text` are single lines, and sanitized. */
-  | { readonly type: 'notify'; readonly how: Preferences['notify']; readonly title: string; readonly text: string }
+  /** Sound the bell or show a notification. `title` and `text` are single lines, and sanitized. A reminder has a `note`. */
+  | {
+      readonly type: 'notify';
+      readonly how: Preferences['notify'];
+      readonly title: string;
+      readonly text: string;
+      readonly note?: Note;
+    }
   /** Copy a text to the clipboard, and show a confirmation. */
   | { readonly type: 'copy'; readonly text: string }
   /** Show the search results, or the current room's pinned messages. */
@@ -63,6 +70,7 @@ export type Purpose =
   | { readonly type: 'recipient'; readonly key: number; readonly at: number }
   | { readonly type: 'inbox' }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
+  | { readonly type: 'reminder'; readonly at: number }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
 

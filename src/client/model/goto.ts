@@ -9,7 +9,7 @@ import { JOIN_FIRST } from '../commands/actions';
 import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/history-location';
 import type { ClientEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
-import { noEffects, type PurposeOf, queryFor, sendQuery, type Updated } from './effects';
+import { type Effect, noEffects, type PurposeOf, queryFor, sendCommand, sendQuery, type Updated } from './effects';
 import { addPage } from './fetch-messages';
 import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel, Destination } from './model';
@@ -200,7 +200,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const entry = entries.at(at);
   const highlighted = entry?.type === 'message' ? entry.index : undefined;
   const scrolled = { below: entries.length - 1 - at, hidden: 0, notices: [] };
-  const effects = [{ type: 'reveal', room: name, index: highlighted ?? 0 } as const];
+  const effects: Effect[] = [{ type: 'reveal', room: name, index: highlighted ?? 0 }];
   if (model.destination?.isOpening) return { model: replaceRoom(model, room, { ...room, scrolled }), effects };
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled, opensAtUnread: false });
   // Stay in the current room if the user switched to it during the jump. Otherwise their typing could go to the wrong room.
@@ -209,6 +209,9 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
     return noEffects({ ...model, wantedThread: { room: name, index: highlighted } });
   if (!isWanted)
     return { model: notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`), effects };
+  // A notification, a link or a search result opens a mention just as the inbox does.
+  if (highlighted && room.unreadSet.mentions.includes(highlighted))
+    effects.push(sendCommand({ type: 'settle', room: name, index: highlighted }));
   const remark = model.destination?.remark;
   return { model: remark ? notice(showRoom(moved, key), remark) : showRoom(moved, key), effects };
 }

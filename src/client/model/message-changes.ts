@@ -84,6 +84,11 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
     search: search && withMessages(search, withoutDeleted(change)),
     inbox: inbox && {
       ...withMessages(inbox, withoutDeleted(change)),
+      later: changeList(inbox.later, withoutDeleted(change)),
+      conversations: inbox.conversations.map((one) => ({
+        ...one,
+        first: one.first && changeList([one.first], withoutDeleted(change))[0],
+      })),
       threads: inbox.threads.flatMap((one) => changeList([one.root], change).map((root) => ({ ...one, root }))),
     },
   };

@@ -30,6 +30,8 @@ export interface ChatModel {
   readonly settings: OwnSettings;
   /** The threads that the person follows. */
   readonly followed: readonly RowOf<'threads'>[];
+  /** The messages that the person keeps for later. */
+  readonly reminders: readonly RowOf<'reminders'>[];
   /** The names of the rooms whose members are subscribed to. */
   readonly watchedRooms?: readonly number[];
   /** The chat's name and icon, once a server has sent them. */
@@ -42,6 +44,8 @@ export interface ChatModel {
   readonly preferenceNames: readonly PreferenceName[];
   /** Whether the view has the input focus, as far as it can tell. */
   readonly focused: boolean;
+  /** When the user last pressed a key or used the pointer, milliseconds since the epoch. */
+  readonly inputAt: number;
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
   /** The list that the view shows. The model keeps it up to date. */
@@ -108,6 +112,8 @@ export interface ChatModel {
   readonly entered?:
     | { readonly typed: string; readonly room: number; readonly root: number | undefined; readonly id: string }
     | undefined;
+  /** What to show when the command with this ID is acknowledged. */
+  readonly onAck?: { readonly id: string; readonly notice: string };
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 
@@ -136,7 +142,7 @@ export interface ChatModel {
   /** Why names in the user's last message notified nobody, for a UI with its own place for notices. `room` is a key. */
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
-  readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
+  readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads' | 'later'> | undefined;
   /** The latest query for the open inbox, and whether anything has changed since. */
   readonly inboxQuery?: Readonly<{ time: number; isOutdated: boolean; isPending: boolean }> | undefined;
   /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */

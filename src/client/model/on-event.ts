@@ -31,6 +31,7 @@ import type { ChatModel } from './model';
 import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
 import { refreshPreview, showPreview } from './preview';
 import { forgetRecipients, onRecipient } from './recipients';
+import { onReminderMessage, onReminders } from './reminders';
 import { forgetLog } from './room';
 import type { RoomModel } from './room-model';
 import {
@@ -67,6 +68,8 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'sent':
     case 'ack':
     case 'cancelled': {
+      if (event.type === 'ack' && model.onAck && model.onAck.id === event.id)
+        return noEffects(notice(model, model.onAck.notice));
       const change = (room: RoomModel) => afterPostUpdate(room, event);
       return noEffects(changeOpenThread(changeRooms(model, change), change));
     }
@@ -85,6 +88,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'recipient-changed') return noEffects(onError(forgetRecipients(model, event), event));
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
+      if (event.what === 'reminders' && event.isNews) return onReminders(model, event);
       if (event.what === 'revisions') return refreshPreview(onAnswer(model, event), event);
       return noEffects(onAnswer(model, event));
     case 'sidebar-rows':
@@ -137,6 +141,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return onJumpResponse(model, purpose, event);
     case 'inbox':
       return noEffects(onInboxResponse(model, event));
+    case 'reminder':
+      return onReminderMessage(model, purpose, event);
     case 'search':
       return noEffects(onFound(model, purpose, event));
   }

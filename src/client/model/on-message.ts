@@ -26,6 +26,7 @@ import {
   followNick,
   hint,
   inDisplayOrder,
+  isAttended,
   nameRoom,
   notice,
   replaceRoom,
@@ -101,13 +102,10 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   );
 }
 
-function seesArrive(
-  { thread, focused, isThreadCovered }: ChatModel,
-  event: MessageEvent,
-  { seesEnd }: RoomViewer,
-): boolean {
+function seesArrive(model: ChatModel, event: MessageEvent, { seesEnd }: RoomViewer): boolean {
+  const { thread, isThreadCovered } = model;
   const isInThread = thread && thread.root === rootOf(event) && thread.id === event.roomId;
-  return (isInThread && focused && !isThreadCovered && !thread.scrolled) || (seesEnd && !event.threadOnly);
+  return (isInThread && isAttended(model) && !isThreadCovered && !thread.scrolled) || (seesEnd && !event.threadOnly);
 }
 
 /** Adds a notification of a message if one is due. None is, for example, if the user sees the message arrive. */

@@ -8,17 +8,7 @@ import { messageAt, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import { isJoined } from './room';
 import type { RoomModel, Scrolled } from './room-model';
-import {
-  changeCurrent,
-  changeRooms,
-  errorNotice,
-  isLooking,
-  isUpToDate,
-  roomAsCurrent,
-  roomOf,
-  roomsOf,
-  viewerOf,
-} from './rooms';
+import { changeCurrent, changeRooms, isLooking, isUpToDate, roomAsCurrent, roomOf, roomsOf, viewerOf } from './rooms';
 import { advanceRead, lastIndexOf, loadedThrough, markAllRead, updateUnread } from './unread';
 
 /**
@@ -72,8 +62,7 @@ export function jumpToLatest(model: ChatModel): Updated {
 export function markUnread(before: ChatModel, index: number): Updated {
   const model = roomAsCurrent(before);
   const message = messageAt(model.current, index);
-  if (!message || message.threadOnly)
-    return noEffects(errorNotice(model, 'only a message that is shown in the room can be marked unread'));
+  if (!message || message.threadOnly) return markReplyUnread(model, index);
   const { name, readThrough = index } = model.current;
   const read = Math.min(readThrough, index - 1);
   const next = changeCurrent(model, (room) => ({
@@ -85,7 +74,18 @@ export function markUnread(before: ChatModel, index: number): Updated {
   }));
   // The command only moves a marker back, so the servers must first know how far the user had read.
   const catchUp = sendCommand({ type: 'read', room: name, index: readThrough });
-  return { model: next, effects: [catchUp, sendCommand({ type: 'mark-unread', room: name, index: read + 1 })] };
+  return { model: next, effects: [catchUp, sendCommand({ type: 'mark-unread', room: name, index })] };
+}
+
+/** Marks a message that the room does not show as unread. If its thread is open, that reads nothing more until it is opened again. */
+function markReplyUnread(model: ChatModel, index: number): Updated {
+  const { thread, current, time } = model;
+  const mark = sendCommand({ type: 'mark-unread', room: current.name, index });
+  if (!thread || !messageAt(thread, index)) return { model, effects: [mark] };
+  const { root, readThrough = root } = thread;
+  const kept = { ...thread, isKeptUnread: true, divider: index - 1, marked: { index: readThrough, time } };
+  const catchUp = sendCommand({ type: 'read-thread', room: current.name, root, index: readThrough });
+  return { model: { ...model, thread: kept }, effects: [catchUp, mark] };
 }
 
 /** Marks all rooms, conversations and threads as read, up to the last message that this client knows of. */

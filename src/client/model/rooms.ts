@@ -2,6 +2,7 @@
 
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
 import type { Recipients, RoomRef, WhichRoom } from '../../chat/rooms/address';
+import { ATTENDED_MS } from '../../config/client-limits';
 import type { RoomEvent } from '../session/events';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, entryAt } from './messages';
@@ -225,8 +226,13 @@ export function notIn(model: ChatModel, name: string): string {
 }
 
 /** Whether the user can be assumed to see the messages: the UI is focused, not covered, and has finished connecting. */
-export function isLooking({ focused, covered, connecting }: ChatModel): boolean {
-  return focused && !covered && !connecting;
+export function isLooking(model: ChatModel): boolean {
+  return isAttended(model) && !model.covered && !model.connecting;
+}
+
+/** Whether somebody is at this window. A forgotten one keeps the focus, and must not mark anything as read. */
+export function isAttended({ focused, time, inputAt }: ChatModel): boolean {
+  return focused && Math.abs(time - inputAt) < ATTENDED_MS;
 }
 
 /** Whether messages arrive as they are posted. Otherwise they are missed ones, which are replayed after a reconnect. */

@@ -41,6 +41,7 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
   );
   const calls = [
     queryOf('threads'),
+    queryOf('reminders'),
     queryOf('erasures'),
     ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
   ];

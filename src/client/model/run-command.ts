@@ -18,6 +18,7 @@ import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-m
 import type { MessageEvent } from '../session/events';
 import { kindOf } from '../session/log-events';
 import type { Query } from '../session/queries';
+import { parseFutureTime } from '../text/dates';
 import { withEmoji } from '../text/emoji';
 import { eventText } from '../text/events';
 import { folded } from '../text/folding';
@@ -53,6 +54,7 @@ import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import { identifyRecipients } from './recipients';
+import { laterConfirmation } from './reminders';
 import type { RoomModel } from './room-model';
 import {
   changeCurrent,
@@ -266,6 +268,7 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 function post(model: ChatModel, command: ByName<Command>): Updated {
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
+  if (command.type === 'later') next = { ...next, onAck: { id, notice: laterConfirmation(command) } };
   // Taking part in a previewed room joins it.
   const room = command.type === 'say' || command.type === 'react' ? command.room : '';
   const join = findRoom(roomAsCurrent(model), room)?.preview
@@ -417,6 +420,15 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return jumpToLatest(model);
     case 'read-all':
       return markEverythingRead(model);
+    case 'later': {
+      const { index, when } = command;
+      const at = /^(now|off|)$/.test(when) ? 0 : parseFutureTime(when, model.time);
+      if (at === undefined)
+        return noEffects(
+          errorNotice(model, '/later needs a future time: 30m, 2h, 14:00, tomorrow, monday 8:30 or a date'),
+        );
+      return postAboutMessage(model, { type: 'later', room: model.current.name, index, at, on: when !== 'off' });
+    }
     case 'goto':
       return goToPlace(model, command.place);
     case 'found':

@@ -40,5 +40,6 @@ export function formatPauseEnd({ settings, time }: ChatModel): string {
   const { pausedUntil, quietHours } = settings;
   if (time < pausedUntil) return isSameDay(time, pausedUntil) ? clockOf(pausedUntil) : dateTimeOf(pausedUntil);
   if (!quietHours || !isPaused(settings, time)) return '';
-  return settings.timeZone === localTimeZone() ? quietHours.to : `${quietHours.to} ${settings.timeZone}`;
+  const { to, timeZone = settings.timeZone } = quietHours;
+  return timeZone === localTimeZone() ? to : `${to} ${timeZone}`;
 }

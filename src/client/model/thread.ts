@@ -37,7 +37,17 @@ import type { ChatModel } from './model';
 import { AT_END, hasScrolledToEnd, type VisibleMessages } from './read-markers';
 import { newRoom } from './room';
 import type { RoomModel, ThreadModel } from './room-model';
-import { errorNotice, findRoom, notIn, openRoom, replaceRoom, requestedRoom, roomAsCurrent, showRoom } from './rooms';
+import {
+  errorNotice,
+  findRoom,
+  isAttended,
+  notIn,
+  openRoom,
+  replaceRoom,
+  requestedRoom,
+  roomAsCurrent,
+  showRoom,
+} from './rooms';
 
 /** The command ID of a read marker. The user is not told if one is refused. */
 export const THREAD_MARKER = 'thread marker';
@@ -289,7 +299,7 @@ function lastSeen(before: ChatModel, model: ChatModel, visible: VisibleMessages)
   const { entries, readThrough = 0, marked, scrolled = AT_END } = thread;
   const at = findAfter(entries, Math.max(readThrough, marked.index));
   const firstUnread = entries.at(at ?? entries.length);
-  if (!isLoggedEntry(firstUnread) || !model.focused || model.isThreadCovered) return 0;
+  if (!isLoggedEntry(firstUnread) || !isAttended(model) || model.isThreadCovered || thread.isKeptUnread) return 0;
   const focused = threadAsCurrent(model);
   const wasLoaded = before.thread?.draftId === thread.draftId && before.thread.readThrough !== undefined;
   if (wasLoaded && hasScrolledToEnd(threadAsCurrent(before), focused)) return lastLoggedEntry(thread)?.index ?? 0;

@@ -134,8 +134,8 @@ export class ChatSession {
   }
 
   /** Posts a read marker without waiting for its outcome. */
-  markRead(room: WhichRoom, index: number): void {
-    this.marked = this.post({ type: 'read', room, index }).then(() => {});
+  markRead(room: WhichRoom, index: number, onlyDelivered?: true): void {
+    this.marked = this.post({ type: 'read', room, index, ...(onlyDelivered && { onlyDelivered }) }).then(() => {});
   }
 
   /** Ends the session. @param text an anonymous user's parting message to their rooms */

@@ -294,11 +294,19 @@ export interface ThreadEvent extends Reply {
 export interface InboxEvent extends Reply {
   readonly type: 'inbox';
   /** Direct conversations with unread messages. `capped`: counting stopped early, so there may be more. */
-  readonly conversations: readonly { readonly room: string; readonly unread: number; readonly capped?: true }[];
+  readonly conversations: readonly {
+    readonly room: string;
+    readonly unread: number;
+    readonly capped?: true;
+    /** The first unread message. Only the latest conversations have it. */
+    readonly first?: MessageEvent | undefined;
+  }[];
   /** The messages that notified the user, oldest first: the unread ones, and the latest that they have read. */
   readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
   /** Followed threads with unread replies, the most recently active first. */
   readonly threads: readonly { readonly room: string; readonly root: MessageEvent; readonly unread: number }[];
+  /** The messages that the user keeps for later. Those that are due are `unread`. `remindAt` is 0 if no time was chosen. */
+  readonly later: readonly (MessageEvent & { readonly unread?: true; readonly remindAt?: number })[];
 }
 
 /** Another person started or stopped typing in a room. The indicator expires after `TYPING_MS` unless it is refreshed. */
@@ -383,7 +391,7 @@ export interface SidebarEvent extends Reply {
 }
 
 /** A search result, a pinned message, or a message in the inbox. */
-export type ListedMessage = InboxEvent['messages'][number] & Partial<FoundMessage>;
+export type ListedMessage = InboxEvent['later'][number] & Partial<FoundMessage>;
 export type SearchResults = Omit<FoundEvent, 'type' | 'messages'> & { readonly messages: readonly ListedMessage[] };
 
 /** New rows of a sidebar that is watched. */

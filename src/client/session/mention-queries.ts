@@ -5,11 +5,12 @@ import { decodeDetails } from '../../chat/messages/event-kinds';
 import { fold } from '../../chat/names';
 import { findMentions } from '../../chat/notifications/mentions';
 import { type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
-import { withCounts } from '../../chat/rooms/sidebar-row';
+import type { WhichMessage } from '../../chat/rooms/address';
+import { type SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
 import { isSendableName } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
-import { type InboxEvent, idOf, type MessageEvent } from './events';
+import { idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
 import type { Sidebar } from './sidebar';
 
@@ -22,6 +23,12 @@ const WARNING_INTERVAL_MS = 5 * 60_000;
 const MAX_REMEMBERED = 1024;
 /** With this many queries pending, nobody is checked for absence, so that bulk posts cannot fill the session's queue. */
 const BUSY_QUERIES = 32;
+/** How many direct conversations of the inbox show a message. Each takes a query. */
+const MAX_PREVIEWS = 20;
+
+type InboxRows = { readonly sidebar: readonly SidebarRow[] } & {
+  readonly [What in 'notifications' | 'threads' | 'reminders']: RowsOf<What>;
+};
 
 export class Mentions {
   /** When the servers were last queried about a person's absence, keyed by room and nick. */
@@ -67,35 +74,45 @@ export class Mentions {
 
   /** Fetches the inbox, and emits it as an `inbox` event. */
   inbox(options: QueryOptions): void {
-    this.sidebar.fetch({ onlyConversations: true }, options, (rows) => {
-      // Replies are listed with their threads.
-      const conversations = rows
-        .map(withCounts)
-        .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
-        .map(({ room, unread, replies, capped }) => ({ room, unread: unread - replies, ...(capped && { capped }) }));
-      this.completeInbox(conversations, { origin: options.origin });
-    });
+    this.sidebar.fetch({ onlyConversations: true }, options, (sidebar) =>
+      this.list('notifications', options, (notifications) =>
+        this.list('threads', options, (threads) =>
+          this.list('reminders', options, (reminders) =>
+            this.completeInbox({ sidebar, notifications, threads, reminders }, options),
+          ),
+        ),
+      ),
+    );
   }
 
-  private completeInbox(conversations: InboxEvent['conversations'], options: QueryOptions): void {
-    this.list('notifications', options, (notifications) =>
-      this.list('threads', options, (followed) => {
-        const roots = followed
-          .filter(({ unread, muted }) => unread > 0 && !muted)
-          .map(({ room, root, unread }) => ({ room, index: root, unread }));
-        this.queries.fetchMessages([...notifications, ...roots], options, (find) => {
-          const messages = notifications.flatMap((row) => {
-            const message = find(row);
-            return !message || message.deleted ? [] : { ...message, ...(row.unread && { unread: true as const }) };
-          });
-          const threads = roots.flatMap((row) => {
-            const root = find(row);
-            return root ? { room: row.room, root, unread: row.unread } : [];
-          });
-          this.out.emit({ type: 'inbox', conversations, messages, threads, ...idOf(options.origin) });
-        });
-      }),
-    );
+  private completeInbox(rows: InboxRows, options: QueryOptions): void {
+    // Replies are listed with their threads.
+    const direct = rows.sidebar
+      .map(withCounts)
+      .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
+      .map((row) => ({ ...row, index: row.firstUnread }));
+    const previews = direct.toSorted((a, b) => b.latest - a.latest).slice(0, MAX_PREVIEWS);
+    const roots = rows.threads
+      .filter(({ unread, muted }) => unread > 0 && !muted)
+      .map(({ room, root, unread }) => ({ room, index: root, unread }));
+    this.queries.fetchMessages([...rows.notifications, ...roots, ...previews, ...rows.reminders], options, (find) => {
+      const listed = (row: WhichMessage, unread: boolean) => {
+        const message = find(row);
+        return !message || message.deleted ? [] : [{ ...message, ...(unread && { unread }) }];
+      };
+      const conversations = direct.map(({ room, index, unread, replies, capped }) => ({
+        room,
+        unread: unread - replies,
+        ...(capped ? { capped } : { first: find({ room, index }) }),
+      }));
+      const messages = rows.notifications.flatMap((row) => listed(row, row.unread));
+      const later = rows.reminders.flatMap((row) => listed(row, row.due).map((one) => ({ ...one, remindAt: row.at })));
+      const threads = roots.flatMap((row) => {
+        const root = find(row);
+        return root ? { room: row.room, root, unread: row.unread } : [];
+      });
+      this.out.emit({ type: 'inbox', conversations, messages, threads, later, ...idOf(options.origin) });
+    });
   }
 
   private list<What extends QueryKind>(what: What, { origin }: QueryOptions, then: (rows: RowsOf<What>) => void): void {

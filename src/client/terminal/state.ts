@@ -25,8 +25,6 @@ export interface WindowState {
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
   readonly foundAt: number;
-  /** The log positions of the inbox's messages that the user has opened. They stay unread until all before them is read. */
-  readonly opened: readonly number[];
   /** A frozen copy of the room, shown in the copy view (F3). Drawing new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
   /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */

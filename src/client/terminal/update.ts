@@ -61,7 +61,6 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     kills: EMPTY_KILL_RING,
     overlay: undefined,
     foundAt: 0,
-    opened: [],
     bareRoom: undefined,
     servers: undefined,
     quitWarned: false,
@@ -70,7 +69,9 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
 }
 
 export function update(before: WindowState, event: WindowEvent): WindowUpdated {
-  const now = 'time' in event ? { ...before, chat: { ...before.chat, time: event.time } } : before;
+  const { time } = 'time' in event ? event : before.chat;
+  const inputAt = INPUTS.has(event.type) || (event.type === 'focus' && event.focused) ? time : before.chat.inputAt;
+  const now = { ...before, chat: { ...before.chat, time, inputAt } };
   const updated = andThen(now.chat.thread ? handleWithThread(now, event) : handle(now, event), (handled) => {
     const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : keepSelection(before, handled);
@@ -86,6 +87,7 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   return updated;
 }
 
+const INPUTS: ReadonlySet<WindowEvent['type']> = new Set(['key', 'mouse', 'paste', 'draft-edited']);
 const LISTS = ['inbox', 'pins', 'search'] as const;
 
 /** Tells the model which timelines the user is not reading, so that they stay unread. That includes a room beside its thread. */

@@ -256,8 +256,15 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
   return answerLines(answer).filter((line) => !known.includes(line));
 }
 
+export function formatReminder({ unread, remindAt = 0 }: InboxEvent['later'][number]): string {
+  return unread ? 'saved for later' : `reminder on ${dateTimeOf(remindAt)}`;
+}
+
 /** Formats the inbox: unread direct conversations and threads, then the messages that notified the user. */
-export function inboxLines({ conversations, messages, threads }: InboxEvent, ignored: Ignored): readonly string[] {
+export function inboxLines(
+  { conversations, messages, threads, later }: InboxEvent,
+  ignored: Ignored,
+): readonly string[] {
   const waiting = conversations.filter(({ room }) => !ignoresAllIn(ignored, room));
   const rows = [
     ...waiting.map((one) => `${sanitizeLine(one.room)}: ${formatUnreadMessages(one)}`),
@@ -265,6 +272,7 @@ export function inboxLines({ conversations, messages, threads }: InboxEvent, ign
       ({ root, unread }) =>
         `${whereOf(root)} ${sanitizeLine(quotation(root.index, root, ignored))}: ${formatUnreadReplies(unread)} unread in the thread`,
     ),
+    ...later.map((one) => `${formatReminder(one)}: ${whereOf(one)} ${sanitizeLine(quotation(one.index, one))}`),
     ...withoutIgnored(ignored, messages).map(
       (message) =>
         `${message.unread ? 'unread: ' : ''}${dateTimeOf(message.time)} ${whereOf(message)} ${sanitizeLine(quotation(message.index, message))}`,

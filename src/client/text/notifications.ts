@@ -42,7 +42,7 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
 }
 
 /** Builds the notification for a message. @param reader the recipient's nick */
-export function noteOf(message: MessageEvent, reader: string): Note {
+export function noteOf(message: MessageEvent, reader: string, isReminder = false): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = message;
   const name = nameOf(undefined, message);
   const others = nicksIn(room).filter((one) => one !== nick);
@@ -53,7 +53,7 @@ export function noteOf(message: MessageEvent, reader: string): Note {
   const link = linkTo(room, position, reader);
   return {
     tag: tagOf(message),
-    title: clipped(name + place, TITLE_UNITS),
+    title: clipped(`${isReminder ? 'Reminder: ' : ''}${name}${place}`, TITLE_UNITS),
     body: sanitizeLine(excerpt.replace(/\s+/g, ' ')),
     time,
     room: clipped(room, TITLE_UNITS),

@@ -102,7 +102,7 @@ export class Connection implements Handler, Recipient {
   ) {
     this.sinceMs = gateway.machine.clock.monotonicMs();
     this.lastInputMs = this.sinceMs;
-    this.receipts = new Receipts((room, index) => this.session.markRead(room, index), gateway.random.next());
+    this.receipts = new Receipts((...marker) => this.session.markRead(...marker), gateway.random.next());
     gateway.connections.add(this);
   }
 

@@ -40,7 +40,7 @@ export class Delivery {
     for (const room of channels) connection.enterRoom(room, connection.session.state.time, false);
     for (const room of channels) await showRoom(connection, room);
     if (this.held.size > 0) await this.flushReadMarkers();
-    const markers = this.held.size > 0 ? await connection.session.query('markers') : [];
+    const markers = this.held.size > 0 ? await connection.session.query('markers', { orDelivered: true }) : [];
     // Joining a room sets a read marker, so without a marker every message is unread.
     for (const [room, events] of this.held)
       await this.replay(room, markers?.find((marker) => marker.room === room)?.index ?? 0, events);
@@ -195,6 +195,8 @@ export class Delivery {
     if (connection.capabilities.has('echo-message')) reply.only(lines);
     // A direct message to oneself is also delivered as an incoming message.
     if (this.isToSelf(message)) connection.write(...lines);
+    // Clients send notices by themselves.
+    if (!message.notice) connection.receipts.onUserWrote(message.roomId ?? message.room, message.index);
     this.onSent(message);
   }
 

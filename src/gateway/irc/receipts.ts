@@ -1,6 +1,7 @@
 /**
  * Tracks which messages a client has received, so that the rest can be replayed when it reconnects. A PONG confirms all messages
- * sent before its PING. Read markers are written to the log when the client leaves, and otherwise only periodically.
+ * sent before its PING. Markers are written to the log when the client leaves, and otherwise only periodically. A client may run
+ * unattended, so messages count as read only once the user has written in their room.
  *
  * A PING is sent together with a message if possible. A client that closes before reading a lone PING causes a TCP reset, after
  * which the gateway cannot tell what the client has read.
@@ -17,7 +18,7 @@ const PING_MS = 5000;
 const PING_PER_CLIENT_MS = 4;
 /** The PING delay for clients with CHATHISTORY. They fetch missed messages themselves, so confirmation is not urgent. */
 const PING_FETCHER_MS = 60_000;
-/** How long after a client confirms messages (with a PONG) they are marked as read in the log. The delay batches the writes. */
+/** How long after a client confirms messages (with a PONG) they are marked in the log. The delay batches the writes. */
 const MARK_MS = 60_000;
 /** The delay before writing read markers is at least this value times the number of clients, to limit writes to the log. */
 const MARK_PER_CLIENT_MS = 30;
@@ -28,22 +29,24 @@ type Indexes = Map<WhichRoom, number>;
 export class Receipts {
   /** False for an anonymous user. They do not outlive this gateway, so markers matter only once their connection has broken. */
   marksPeriodically = true;
-  /** Messages that the client has confirmed, but that are not yet marked as read in the log. */
+  /** Messages that the client has confirmed, but that are not yet marked in the log. */
   private readonly confirmed: Indexes = new Map();
   private confirmedSinceMs: number | undefined;
   /** Messages written to the socket that the client has not confirmed yet. */
   private readonly written: Indexes = new Map();
+  /** The user's own last messages, until they are marked. */
+  private readonly own: Indexes = new Map();
   private sinceMs: number | undefined;
   /** The token of a PING to send along with the next message. `tick` sets it. */
   private due: string | undefined;
   private pendingPing: { readonly token: string; readonly indexes: Indexes } | undefined;
 
   /**
-   * @param markRead called to mark a room as read up to this index
+   * @param markRead called to mark a room as read, or only as delivered, up to this index
    * @param jitter from 0 to 1, so that clients that received the same message do not all act at once
    */
   constructor(
-    private readonly markRead: (room: WhichRoom, index: number) => void,
+    private readonly markRead: (room: WhichRoom, index: number, onlyDelivered?: true) => void,
     private readonly jitter = 0,
   ) {}
 
@@ -57,10 +60,14 @@ export class Receipts {
     return this.due && this.requestReceipt(this.due);
   }
 
-  /** Treats the messages from before a join as read, so that they are not replayed as missed. */
+  /** Treats the messages from before a join as delivered, so that they are not replayed as missed. */
   onJoined(room: WhichRoom, index: number): void {
-    if (this.marksPeriodically) this.markRead(room, index);
+    if (this.marksPeriodically) this.markRead(room, index, true);
     else raise(this.confirmed, room, index);
+  }
+
+  onUserWrote(room: WhichRoom, index: number): void {
+    raise(this.own, room, index);
   }
 
   onWritten(room: WhichRoom, index: number): void {
@@ -100,7 +107,12 @@ export class Receipts {
   /** Writes read markers for the confirmed messages to the log. */
   mark(): void {
     this.confirmedSinceMs = undefined;
-    for (const [room, index] of this.confirmed) this.markRead(room, index);
+    for (const [room, index] of this.confirmed) {
+      const own = this.own.get(room) ?? 0;
+      if (own > 0) this.markRead(room, Math.min(own, index));
+      if (own < index) this.markRead(room, index, true);
+      if (own <= index) this.own.delete(room);
+    }
     this.confirmed.clear();
   }
 

@@ -19,7 +19,7 @@ export function webMessage(push: DuePush): PushMessage {
     isSafariEndpoint(push.endpoint) ? why === 'deleted' : why !== 'quietly';
   const close = push.ended.filter(needsDismissal).map(tagOf);
   const content: WebAppPush | undefined = message
-    ? noteOf(message, push.nick)
+    ? noteOf(message, push.nick, push.isReminder)
     : close.length > 0
       ? { close }
       : undefined;

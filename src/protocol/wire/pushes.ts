@@ -45,6 +45,7 @@ const DuePush = record({
   nick: text,
   message: WireRuns,
   ended: listOf(EndedNotification, MAX_NOTIFICATIONS),
+  isReminder: optional(flag),
 });
 export type DuePush = Of<typeof DuePush>;
 

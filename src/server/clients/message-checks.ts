@@ -14,6 +14,7 @@ import { Settings } from '../../chat/features/settings';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import type { ChatEvent, CheckedMessage } from '../../chat/messages/events';
 import { withoutErased } from '../../chat/messages/scrub';
+import { storedDetails } from '../../chat/notifications/notified';
 import { isExempt, payerOf } from '../../chat/quotas/budgets';
 import { addCount } from '../../lib/multimap';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -160,7 +161,9 @@ export class MessageChecks {
   }
 }
 
-function checkedOf({ room, index, position, round, seq, author, kind }: Omit<ChatEvent, 'text'>): CheckedMessage {
+function checkedOf(message: Omit<ChatEvent, 'text'>): CheckedMessage {
+  const { room, index, position, round, seq, author, kind, target } = message;
+  const { root = target, threadOnly } = storedDetails(message);
   // A system message, such as a recovery notice, gets no author, so that the person who caused it cannot delete it as their own.
   const isSystem = seq === 0 && round > 0;
   const isText = MESSAGE_KINDS.some((one) => one === kind);
@@ -171,5 +174,6 @@ function checkedOf({ room, index, position, round, seq, author, kind }: Omit<Cha
     author: isSystem ? 0 : author,
     isText,
     isDeleted: kind === 'deleted' || kind === 'lost',
+    threadRoot: threadOnly ? root : undefined,
   };
 }

@@ -9,12 +9,14 @@ import {
   type Subscriber,
   type Subscription,
 } from '../../chat/features/push';
+import { Reminders } from '../../chat/features/reminders';
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { levelOf } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import type { Person } from '../../chat/people/people';
 import type { ChatState } from '../../chat/state/state';
+import { personalKey } from '../../chat/state/table';
 import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
 
@@ -60,9 +62,11 @@ export function endedNotification(
   return { room: name, roomId: chat.roomsByKey.get(room)?.id, index, position, time, why };
 }
 
-/** Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. */
+/** Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. A reminder applies until it is removed. */
 export function isLost(chat: ChatState, key: PersonKey, notification: PushNotification): boolean {
   const person = chat.people.get(key) as Person;
+  if (notification.isReminder)
+    return !mayRead(chat, key, notification.room) || !chat.table(Reminders).get(personalKey(key, notification))?.isDue;
   return !mayBePushed(chat, person, notification) || levelOf(person, notification.room) === 'muted';
 }
 
@@ -82,10 +86,10 @@ function whyOver(
   { form, device }: Subscription,
   notification: PushNotification,
 ): EndedNotification['why'] | undefined {
-  const { time, isShown, isDeleted } = notification;
+  const { time, isShown, isDeleted, isReminder } = notification;
   const isGone = isLost(chat, key, notification);
-  // Idle windows and most IRC clients mark messages as read automatically, so also require user activity after the message.
-  const isRead = active.at >= time && hasRead(chat, chat.people.get(key) as Person, notification);
+  // A window still marks messages as read shortly after its user has left, so also require user activity after the message.
+  const isRead = !isReminder && active.at >= time && hasRead(chat, chat.people.get(key) as Person, notification);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + ASSUME_SEEN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';
   // The web app closes its own notifications, so the device on which the message was read needs no push.

@@ -243,10 +243,13 @@ export class PushRequests {
     const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
     if (!run || run.position > due.notification.position || !isPostedMessage(run) || run.kind === 'deleted')
       return { ...push, message: [], ended };
-    const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
+    const { isReminder, time } = due.notification;
+    // The time is part of a notification's ID, and a browser shows each ID only once.
+    const short = { ...run, ...(isReminder && { time }), texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
     // The gateway reports the position of the message as shown. A notification by an edit has a later one, so it ends with this push.
     return {
       ...push,
+      ...(isReminder && { isReminder }),
       message: [presentViewOf(short, person, chat)],
       ended: run.position < due.notification.position ? ended : [],
     };

@@ -175,7 +175,7 @@ const PAUSE_HOURS = { '1 hour': 1, '1 day': 24, '1 week': 7 * 24 };
 function Pause() {
   const { requests, model } = useDialogContext().chat;
   const pause = (hours: number) => () => requests.post({ type: 'pause', minutes: 60 * hours });
-  return model.time < model.settings.pausedUntil ? (
+  return formatPauseEnd(model) ? (
     <Entry title={`Paused until ${formatPauseEnd(model)}`}>
       <Button label="Resume" of="Notifications" action={pause(0)} />
     </Entry>
@@ -191,15 +191,13 @@ function Pause() {
 function QuietHours() {
   const { requests, model } = useDialogContext().chat;
   const { quietHours, timeZone } = model.settings;
-  const zone = timeZone || localTimeZone();
+  const zone = quietHours?.timeZone || timeZone || localTimeZone();
   const set = (from: string, to: string) => requests.post({ type: 'quiet-hours', from, to, timeZone: zone });
   return (
     <>
       <Switch
         title="Quiet hours"
-        detail={
-          quietHours ? `Each day, in the time zone ${zone}, as in your profile` : 'A daily pause, such as at night'
-        }
+        detail={quietHours ? `Each day, in the time zone ${zone}` : 'A daily pause, such as at night'}
         value={quietHours !== undefined}
         set={(on) => (on ? set('22:00', '07:00') : set('', ''))}
       />

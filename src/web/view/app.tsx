@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
-import { addOutsiders, formatTyping } from '../../client/model/attention';
+import { addOutsiders, formatTyping, inboxCount } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { jumpToLatest } from '../../client/model/read-markers';
@@ -32,7 +32,7 @@ import { closePanel } from './panel';
 import { PinsView } from './pins';
 import { JoinPrompt } from './room-intro';
 import { Search } from './search';
-import { goToNext, inboxCount, Sidebar } from './sidebar';
+import { goToNext, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
 
 const SignedOut = lazy(async () => (await import('../sign-in/signed-out')).SignedOut);

@@ -52,7 +52,7 @@ export function Bell({ chat }: { chat: Chat }) {
 export function bellChoices(chat: Chat): readonly Choice[] {
   const { model } = chat;
   const { name: room, level: present } = model.current;
-  const [isPaused, until] = [model.time < model.settings.pausedUntil, formatPauseEnd(model)];
+  const until = formatPauseEnd(model);
   const isStarred = isFavourite(model, model.current);
   const offer: Choice = { icon: 'alert', label: 'Turn on notifications in this browser', act: () => turnOn(chat) };
   return [
@@ -70,12 +70,8 @@ export function bellChoices(chat: Chat): readonly Choice[] {
     },
     {
       icon: 'moon',
-      label: isPaused
-        ? `Paused until ${until}. Resume`
-        : until
-          ? `Quiet hours until ${until}…`
-          : 'Pause notifications…',
-      act: () => (isPaused ? chat.post({ type: 'pause', minutes: 0 }) : chat.show('notifications')),
+      label: until ? `Paused until ${until}. Resume` : 'Pause notifications…',
+      act: () => (until ? chat.post({ type: 'pause', minutes: 0 }) : chat.show('notifications')),
     },
   ];
 }

@@ -1,7 +1,7 @@
 /** The room's header: its name, topic and buttons. */
 
 import { isConversation, isGroup } from '../../chat/names';
-import { countsOf } from '../../client/model/attention';
+import { countsOf, inboxCount } from '../../client/model/attention';
 import { formatMemberCount } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { chatName } from '../branding';
@@ -79,11 +79,11 @@ export function Header({ chat }: { chat: Chat }) {
 
 function SidebarButton({ chat }: { chat: Chat }) {
   const others = roomsOf(chat.model).filter(({ key }) => key !== chat.model.current.key);
-  const sum = (what: 'unread' | 'mentions') => others.reduce((all, room) => all + countsOf(room)[what], 0);
+  const unread = others.reduce((all, room) => all + countsOf(room).unread, 0);
   return (
     <button type="button" class="icon-button rooms" onClick={() => chat.navigation.open({ type: 'sidebar' })}>
       <Icon name="menu" label="Rooms" />
-      <Count unread={sum('unread')} mentions={sum('mentions')} />
+      <Count unread={unread} mentions={inboxCount(chat.model)} />
     </button>
   );
 }

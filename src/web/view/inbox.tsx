@@ -2,12 +2,16 @@
 
 import type { VNode } from 'preact';
 import { rootOf } from '../../chat/messages/replies';
-import { countsOf } from '../../client/model/attention';
+import { countsOf, markDone } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
 import { roomsOf } from '../../client/model/rooms';
-import type { InboxEvent, MessageEvent } from '../../client/session/events';
+import type { InboxEvent, ListedMessage, MessageEvent } from '../../client/session/events';
+import { clockOf } from '../../client/text/dates';
 import { formatUnreadMessages } from '../../client/text/events';
+import { plainOf } from '../../client/text/markdown';
+import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
+import { dayOf } from './day';
 import { focusRoom } from './focus';
 import { Icon } from './icon';
 import { Empty, MessageCard, Panel } from './panel';
@@ -16,10 +20,12 @@ import { RoomName } from './room-name';
 export function Inbox({ chat }: { chat: Chat }) {
   const { model } = chat;
   const rooms = roomsOf(model);
-  const { conversations = [], threads = [], messages: all = [] } = model.inbox ?? {};
+  const { conversations = [], threads = [], later = [], messages: all = [] } = model.inbox ?? {};
   const messages = all.toReversed();
   const unread = messages.filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
   const cardOf = (message: MessageEvent) => <MessageCard key={message.position} chat={chat} message={message} />;
+  const [due, upcoming] = [later.filter((one) => one.unread), later.filter((one) => !one.unread)];
+  const taskOf = (message: ListedMessage) => <Task key={message.position} chat={chat} message={message} />;
   const open = (room: string) => {
     chat.navigation.beforeJump(model.current.name);
     chat.open(room);
@@ -33,9 +39,9 @@ export function Inbox({ chat }: { chat: Chat }) {
   return (
     <Panel chat={chat} title="Inbox" action={markAll}>
       <div class="cards">
-        {model.inbox && conversations.length + threads.length + unread.length === 0 && (
+        {model.inbox && conversations.length + threads.length + unread.length + due.length === 0 && (
           <Empty icon="check" title="You are all caught up">
-            Mentions, direct messages and replies in the threads that you follow appear here.
+            Mentions, direct messages, replies in your threads, and messages that you save for later appear here.
           </Empty>
         )}
         <Section title="Direct messages">
@@ -44,19 +50,42 @@ export function Inbox({ chat }: { chat: Chat }) {
               <button type="button" class="card item" onClick={() => open(item.room)}>
                 <RoomName name={item.room} />
                 <small>{formatUnreadMessages(item)}</small>
+                {item.first && (
+                  <bdi class="truncated">{sanitizeLine(plainOf(item.first.text) || item.first.file?.name || '')}</bdi>
+                )}
               </button>
             </li>
           ))}
         </Section>
-        <Section title="Mentions">{unread.map(cardOf)}</Section>
+        <Section title="Mentions">{unread.map(taskOf)}</Section>
+        <Section title="Saved for later">{due.map(taskOf)}</Section>
         <Section title="Threads">
           {threads.map(({ root, unread }) => (
             <MessageCard key={root.position} chat={chat} message={root} newReplies={unread} />
           ))}
         </Section>
+        <Section title="Upcoming reminders">{upcoming.map(taskOf)}</Section>
         <Section title="Read">{messages.filter((one) => !one.unread).map(cardOf)}</Section>
       </div>
     </Panel>
+  );
+}
+
+/** A message that waits for the user, with the buttons that postpone or finish it. */
+function Task({ chat, message }: { chat: Chat; message: ListedMessage }) {
+  const { unread, remindAt = 0 } = message;
+  return (
+    <MessageCard chat={chat} message={message}>
+      <div class="task-actions">
+        <button type="button" class="action" onClick={() => chat.navigation.open({ type: 'later', message })}>
+          <Icon name="clock" />{' '}
+          {unread ? 'Remind me' : `${dayOf(remindAt, chat.model.time, 'short')}, ${clockOf(remindAt)}`}
+        </button>
+        <button type="button" class="action" onClick={() => chat.act((model) => markDone(model, message))}>
+          <Icon name="check" /> Done
+        </button>
+      </div>
+    </MessageCard>
   );
 }
 

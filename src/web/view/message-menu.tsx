@@ -115,8 +115,6 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   // The room's moderators may also delete other people's messages.
   const mayDelete = isOwn || current.people.some((one) => one.moderator && one.person === person);
   const mayPin = !current.row?.repliesOnly && !current.preview;
-  // The room's read marker does not cover the replies that stay in a thread.
-  const isInRoom = answeredBy(current, { target: message.index }) && !message.threadOnly;
   const post = (type: 'pin' | 'unpin' | 'mark-unread') => chat.post({ type, room: current.name, index: message.index });
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
   const copied = copiedOf(message.text);
@@ -127,7 +125,8 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
     add('thread', 'Open the thread', () => showThread(chat, message));
   if (exists && isOwn && !current.preview) add('edit', 'Edit', () => beginEdit(chat, message));
   if (exists && mayPin) add('pin', message.pinnedBy ? 'Unpin' : 'Pin', () => post(message.pinnedBy ? 'unpin' : 'pin'));
-  if (exists && isInRoom && !current.preview) add('unread', 'Mark unread', () => post('mark-unread'));
+  if (exists) add('clock', 'Save for later', () => chat.navigation.open({ type: 'later', message }));
+  if (exists && !current.preview) add('unread', 'Mark unread', () => post('mark-unread'));
   if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
   if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
   add('link', 'Copy link', () => chat.copy(link));

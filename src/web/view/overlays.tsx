@@ -13,6 +13,7 @@ import { Sidebar } from './sidebar';
 import { Switcher } from './switcher';
 
 const DialogView = lazy(async () => (await import('../dialogs/index')).DialogView);
+const Later = lazy(async () => (await import('./later')).Later);
 const Viewer = lazy(async () => (await import('./viewer')).Viewer);
 const EmojiPicker = lazy(async () => (await Promise.all([import('./emoji-picker'), loadEmojiNames()]))[0].EmojiPicker);
 
@@ -44,6 +45,8 @@ export function Overlays({ chat }: { chat: Chat }) {
       return <Viewer chat={chat} message={overlay.message} fallback={<ToastList chat={chat} />} />;
     case 'message-menu':
       return <MessageMenu chat={chat} message={overlay.message} near={overlay.near} />;
+    case 'later':
+      return <Later chat={chat} message={overlay.message} />;
     case 'delete':
       return <DeleteMessage chat={chat} message={overlay.message} />;
     case 'menu':

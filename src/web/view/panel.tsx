@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 import { formatUnreadReplies } from '../../chat/messages/replies';
-import { openItem } from '../../client/model/attention';
+import { openItem, settleItem } from '../../client/model/attention';
 import { findRoom } from '../../client/model/rooms';
 import type { ListedMessage } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
@@ -15,7 +15,7 @@ import type { Panel as PanelLayer } from '../navigation';
 import { screenSize } from '../screen';
 import { Avatar, Nick, Profiles } from './avatar';
 import { dayOf } from './day';
-import { focusRoom, focusSoon } from './focus';
+import { focusRoom, focusSoon, onArrows } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { showThread } from './message-menu';
 import { RoomName } from './room-name';
@@ -48,8 +48,10 @@ interface PanelProps {
 
 export function Panel({ chat, title, note, action, children }: PanelProps) {
   const isBeside = screenSize() === 'wide';
+  const onKeyDown = (event: KeyboardEvent) =>
+    (event.target as Element).matches('h2, .card') && onArrows(event, '.card');
   return (
-    <section class={`panel ${chat.navigation.panel}`} aria-label={title}>
+    <section class={`panel ${chat.navigation.panel}`} aria-label={title} onKeyDown={onKeyDown}>
       <div class="bar">
         {!isBeside && <IconButton icon="back" label="Back" onClick={() => closePanel(chat)} />}
         <h2 class="truncated" tabIndex={-1} aria-level={isBeside ? 2 : 1}>
@@ -78,14 +80,22 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
  * A message in a list, such as the search results. A click shows it in its room or thread.
  * @param props.newReplies set if the card stands for the message's thread
  */
-export function MessageCard(props: { chat: Chat; message: ListedMessage; newReplies?: number }) {
-  const { chat, message, newReplies } = props;
+export function MessageCard(props: {
+  chat: Chat;
+  message: ListedMessage;
+  newReplies?: number;
+  children?: ComponentChildren;
+}) {
+  const { chat, message, newReplies, children } = props;
   const { model, navigation } = chat;
   const room = findRoom(model, message.room);
   const named = withMentionNames(useContext(Profiles), message);
   const parts = plainOf(foundParts(named).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
-    if (room && (newReplies || message.threadOnly)) return showThread(chat, message, room.name);
+    if (room && (newReplies || message.threadOnly)) {
+      chat.act((now) => settleItem(now, message));
+      return showThread(chat, message, room.name);
+    }
     if (navigation.coversRoom) focusRoom();
     navigation.beforeJump(model.current.name);
     chat.act((now) => openItem(now, message));
@@ -105,7 +115,7 @@ export function MessageCard(props: { chat: Chat; message: ListedMessage; newRepl
               {formatUnreadReplies(newReplies)} new {newReplies === 1 ? 'reply' : 'replies'}
             </b>
           )}
-          {message.unread && <b class="count notifying">new</b>}
+          {message.unread && message.remindAt === undefined && <b class="count notifying">new</b>}
           {dayOf(message.time, model.time, 'short')}, {clockOf(message.time)}
         </small>
         <Avatar of={message} bot={message.bot} />
@@ -114,6 +124,7 @@ export function MessageCard(props: { chat: Chat; message: ListedMessage; newRepl
         </span>
         <bdi>{parts.map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
       </button>
+      {children}
     </li>
   );
 }

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isConversation } from '../../chat/names';
-import { countsOf } from '../../client/model/attention';
+import { countsOf, inboxCount } from '../../client/model/attention';
 import { firstLoggedEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room-model';
@@ -50,10 +50,6 @@ export function listedRooms(model: ChatModel): readonly RoomModel[] {
   const all = roomsOf(model).filter(({ name }) => name !== NO_ROOM);
   const rooms = all.filter(({ name }) => !isConversation(name)).sort((a, b) => COLLATOR.compare(a.name, b.name));
   return [...new Set([...rooms, ...all])].sort((a, b) => sectionOf(model, a) - sectionOf(model, b));
-}
-
-export function inboxCount(model: ChatModel): number {
-  return roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, 0);
 }
 
 /** Shows the next (1) or previous (-1) room of the sidebar. */

@@ -39,6 +39,7 @@ function withSecretEverywhere(): TestClient {
     .answer('search', { type: 'found', room: '', text: 's', before: 0, messages: [{ ...SECRET, matches: [] }] })
     .hear({
       type: 'inbox',
+      later: [],
       conversations: [],
       messages: [SECRET],
       threads: [{ room: 'lobby', root: SECRET, unread: 1 }],

@@ -131,7 +131,7 @@ export class TestClient extends Driver<Effect> {
   constructor(options: Partial<Opening> = {}) {
     super();
     const { model, effects } = opening({ nick: 'alice', room: 'lobby', greeting: [], ...options }, 0);
-    this.chat = model;
+    this.chat = { ...model, inputAt: TIME };
     this.record(effects);
   }
 

@@ -236,6 +236,7 @@ describe('a client that resumes a saved session', () => {
     expect(client.subscribed.map(({ args }) => args)).toEqual([
       {},
       {},
+      {},
       { room: idOfRoom('Lobby'), capped: true },
       { room: idOfRoom('dev'), capped: true },
     ]);

@@ -42,7 +42,8 @@ describe('in a client session,', () => {
     script.says({ type: 'sidebar', id: 1, rows: [], next: 0 });
     script.says({ type: 'answer', id: 2, what: 'notifications', rows: [{ room: 'lobby', index: 1, unread: true }] });
     script.says({ type: 'answer', id: 3, what: 'threads', rows: [] });
-    const effects = script.says({ type: 'place', id: 4, index: 0, position: 0 }).look();
+    script.says({ type: 'answer', id: 4, what: 'reminders', rows: [] });
+    const effects = script.says({ type: 'place', id: 5, index: 0, position: 0 }).look();
     expect([eventsIn(effects, 'error'), eventsIn(effects, 'inbox')]).toMatchObject([[{ code: 'bad-answer' }], []]);
   });
 

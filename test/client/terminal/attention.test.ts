@@ -86,6 +86,7 @@ describe('notifications, the inbox and typing indicators', () => {
     const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
     story.hear({
       type: 'inbox',
+      later: [],
       conversations: [{ room: '@carol', unread: 2 }],
       messages: [said('@here lunch'), said('alice: a secret', 3)].map((one) => ({ ...one, unread: true })),
       threads: [],
@@ -99,7 +100,10 @@ describe('notifications, the inbox and typing indicators', () => {
       'secret',
     );
     story.effects();
-    expect(story.press('down', 'return').effects()).toMatchObject([{ query: { type: 'place', position: 2 } }]);
+    expect(story.press('down', 'return').effects()).toMatchObject([
+      { command: { type: 'settle', index: 2 } },
+      { query: { type: 'place', position: 2 } },
+    ]);
   });
 
   test('typing notifications are throttled, and are not sent for commands', () => {

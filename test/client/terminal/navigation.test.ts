@@ -126,7 +126,7 @@ describe('a thread', () => {
     });
     const threads = [{ room: 'dev', root: ROOT, unread: 1 }];
     story
-      .hear(sidebar({ room: 'dev', read: 2 }), { type: 'inbox', conversations: [], messages: [], threads })
+      .hear(sidebar({ room: 'dev', read: 2 }), { type: 'inbox', later: [], conversations: [], messages: [], threads })
       .effects();
     expect(story.press('return').effects()).toMatchObject([
       { query: { type: 'thread' } },
@@ -173,14 +173,16 @@ test('the inbox lists a thread once, and Enter advances to the next unread item 
   const mentions = [3, 4].map((index) => message({ index, text: `@alice ${index}` }));
   const replies = [5, 6].map((index) => reply(index, { notifies: 'reply' }));
   const messages = [...mentions, ...replies].map((one) => ({ ...one, unread: true as const }));
-  const inbox = { type: 'inbox', conversations: [], messages, threads: [] } as const;
+  const inbox = { type: 'inbox', later: [], conversations: [], messages, threads: [] } as const;
   const story = Story.online()
     .happen({ type: 'focus', focused: false })
     .hear(ROOT, ...mentions)
     .type('draft');
   expect(text(story.hear({ ...inbox, threads: [{ room: 'lobby', root: ROOT, unread: 2 }] }))).not.toContain('reply ');
   expect(text(story.hear(inbox)).match(/reply \d/g)).toEqual(['reply 6']);
-  expect(posted(story.press('return').hear(inbox))).not.toContainEqual(expect.objectContaining({ type: 'say' }));
+  story.effects();
+  expect(posted(story.press('return'))).toEqual([{ type: 'settle', room: 'lobby', index: 6 }]);
+  story.hear({ ...inbox, messages: [...messages.slice(0, 2), ...replies] });
   expect(text(story)).toMatch(/^> new .*@alice 4$/m);
 });
 
@@ -189,4 +191,64 @@ test('a mention is highlighted only if it notifies a user', () => {
     message({ index: 2, text: '@carol @nobody', mentions: [{ person: 3, from: 0, to: 6 }] }),
   );
   expect(shown(story).conversation.at(-1)).toContain(`${ACCENT_STYLES.dark}@carol\u001b[0m @nobody`);
+});
+
+test('a reply that is marked unread stays so while its thread is open, and when that is closed', () => {
+  const commands = posted(inThread().enter('/unread #3').hear(reply(4)).press('escape'));
+  expect(commands.at(-1)).toEqual({ type: 'mark-unread', room: 'lobby', index: 3 });
+});
+
+test('a window that nobody has touched for a minute reads nothing and rings, until a key is pressed', () => {
+  const story = Story.online();
+  const time = story.chat.time + 60_000;
+  const types = () => story.effects().map(({ type }) => type);
+  story.effects();
+  story.hearAt(time, { ...ROOT, notifies: 'mention' });
+  expect([types().includes('notify'), story.chat.current.unreadSet.mentions]).toEqual([true, [2]]);
+  story.happen({ type: 'paste', text: 'back', time });
+  expect(story.chat.current.readThrough).toBe(2);
+});
+
+describe('a message that is saved for later', () => {
+  const row = { room: 'lobby', index: 2, at: 5 };
+  const reminders = (due: boolean): ClientEvent => ({
+    type: 'answer',
+    what: 'reminders',
+    args: {},
+    rows: [{ ...row, due }],
+    isNews: true,
+  });
+
+  test('gets the time that was typed, and a time that cannot be read is refused', () => {
+    const story = Story.online().hear(ROOT);
+    expect(posted(story.enter('/later 2h')).at(-1)).toEqual({
+      type: 'later',
+      ...row,
+      at: story.chat.time + 7_200_000,
+      on: true,
+    });
+    expect([posted(story.enter('/later soon')), text(story)]).toEqual([[], expect.stringContaining('a future time')]);
+  });
+
+  test('rings when it becomes due, but not in a window that is opened afterwards', () => {
+    const queries = (story: Story) =>
+      story.effects().flatMap((one) => (one.type === 'query' && one.purpose?.type === 'reminder' ? one : []));
+    expect(queries(Story.online().hear(reminders(true)))).toEqual([]);
+    const story = Story.online().hear(reminders(false), reminders(true), reminders(true));
+    for (const query of queries(story))
+      story.hear({ type: 'history', room: 'lobby', messages: [ROOT], more: false, ...idOf({ ...query, line: 0 }) });
+    expect(story.effects().filter(({ type }) => type === 'notify')).toMatchObject([
+      { title: 'Reminder: bob in #lobby', text: 'which day?' },
+    ]);
+  });
+
+  test('stays in the inbox when it is opened, and leaves it with Delete', () => {
+    const later = [{ ...ROOT, unread: true, remindAt: 0 }] as const;
+    const inbox = { type: 'inbox', later, conversations: [], messages: [], threads: [] } as const;
+    const story = Story.online().hear(ROOT, inbox);
+    story.effects();
+    expect(posted(story.press('return').hear(inbox).press('delete'))).toEqual([
+      { type: 'later', ...row, at: 0, on: false },
+    ]);
+  });
 });

@@ -429,6 +429,6 @@ test('the inbox shows capped unread counts with a plus sign', () => {
   const story = Story.online({ columns: 80, rows: 14 }).press('f4');
   const conversations = [{ room: '@bob', unread: 999, capped: true }] as const;
   const threads = [{ room: 'lobby', root: message({ index: 1 }), unread: 1000 }];
-  story.hear({ type: 'inbox', conversations, messages: [], threads });
+  story.hear({ type: 'inbox', later: [], conversations, messages: [], threads });
   expect(rows(story).join()).toMatch(/999\+ unread messages.*1000\+ replies/);
 });

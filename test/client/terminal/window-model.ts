@@ -26,7 +26,7 @@ export class Story extends Driver<WindowEffect> {
     // Joins are shown, so that the screens cover how room events are drawn.
     const preferences = { ...DEFAULT_PREFERENCES, joins: 'on' } as const;
     const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [], preferences }, size, 0);
-    this.state = model;
+    this.state = { ...model, chat: { ...model.chat, inputAt: TIME } };
     this.record(effects);
   }
 

@@ -26,7 +26,7 @@ test('the inbox does not quote an ignored person who began a thread', () => {
     time: 0,
   } as MessageEvent;
   const threads = [{ room: 'lobby', root, unread: 2 }];
-  expect(inboxLines({ type: 'inbox', conversations: [], messages: [], threads }, ignored).join()).toContain(
+  expect(inboxLines({ type: 'inbox', later: [], conversations: [], messages: [], threads }, ignored).join()).toContain(
     'message 7: 2 unread',
   );
 });

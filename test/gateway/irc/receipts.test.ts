@@ -73,5 +73,19 @@ test("an anonymous user's read markers are written only on request", () => {
   for (const nowMs of [0, 3_600_000]) receipts.tick(nowMs, () => 'token');
   expect([markRead.mock.calls, receipts.isIdle]).toEqual([[], true]);
   receipts.mark();
-  expect(markRead.mock.calls).toEqual([['lobby', 7]]);
+  expect(markRead.mock.calls).toEqual([['lobby', 7, true]]);
+});
+
+test('messages count as read only up to what the user has written in their room, and the rest as delivered', () => {
+  const mark = jest.fn();
+  const these = new Receipts(mark);
+  these.onUserWrote('lobby', 2);
+  for (const room of ['lobby', 'ops']) these.onWritten(room, 3);
+  these.settle();
+  these.mark();
+  expect(mark.mock.calls).toEqual([
+    ['lobby', 2],
+    ['lobby', 3, true],
+    ['ops', 3, true],
+  ]);
 });

@@ -11,7 +11,7 @@ import type { ChatModel } from '../../model/model';
 import { jumpToLatest, markEverythingRead } from '../../model/read-markers';
 import { notice } from '../../model/rooms';
 import { beginCommand, pick, run } from '../../model/run-command';
-import { isFavourite } from '../../model/settings';
+import { formatPauseEnd, isFavourite } from '../../model/settings';
 import { closeThread, inThread } from '../../model/thread';
 
 /** An entry of the switcher. */
@@ -58,7 +58,7 @@ export function generalActions(chat: ChatModel): readonly Choice[] {
     level === 'muted'
       ? choiceToRun('Unmute this room', post({ type: 'level', room, level: usualLevel(room) }))
       : choiceToRun('Mute this room', post({ type: 'level', room, level: 'muted' })),
-    chat.time < chat.settings.pausedUntil
+    formatPauseEnd(chat)
       ? choiceToRun('Resume notifications', post({ type: 'pause', minutes: 0 }))
       : choiceToRun('Pause notifications for an hour', post({ type: 'pause', minutes: 60 })),
   ];

@@ -3,7 +3,7 @@
 import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../../chat/messages/replies';
 import { counted, formatDuration } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
-import { type InboxItem, inboxItems, openItem } from '../../model/attention';
+import { type InboxItem, inboxItems, markDone, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { pinnedMessages } from '../../model/message-changes';
 import { continueSearch, foundItems } from '../../model/search';
@@ -11,7 +11,7 @@ import { closeThread } from '../../model/thread';
 import type { ClientEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOrDateOf } from '../../text/dates';
-import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
+import { botMark, formatFound, formatReminder, formatUnreadMessages, foundParts } from '../../text/events';
 import { namedLabel, nameOf, withMentionNames } from '../../text/names';
 import { plainQuotation } from '../../text/quotation';
 import { chordOf, type Key } from '../input/keys';
@@ -32,7 +32,7 @@ const LABEL_CELLS = 32;
 const KEY_HINTS = {
   help: 'Esc or F1 closes',
   cluster: 'Esc or F2 closes',
-  inbox: 'Up and Down select, Enter opens, Esc closes',
+  inbox: 'Enter opens, Delete marks as done, Esc closes',
   pins: 'Up and Down select, Enter opens, Esc closes',
   switcher: 'Up and Down select, Enter opens, Esc closes',
   search: 'Enter jumps to the message, /search returns here',
@@ -93,6 +93,8 @@ function onNavigationKey(state: WindowState, overlay: Overlay, key: Key): Window
   const isEnter = name === 'return' && (overlay.type === 'switcher' || !isCommand(focusOf(state.chat).draft));
   if (isEnter && 'at' in overlay)
     return openListed(state, overlay, overlay.at) ?? noEffects({ ...state, overlay: undefined });
+  const item = name === 'delete' && overlay.type === 'inbox' && inboxItems(state.chat)[overlay.at];
+  if (item && 'position' in item) return withChat(state, markDone(state.chat, item));
   const [page, all] = [pageOf(state), Number.POSITIVE_INFINITY];
   const by = { up: -1, down: 1, pageup: -page, pagedown: page, home: -all, end: all }[name];
   return by === undefined ? undefined : scrollOverlay(state, overlay, by);
@@ -107,23 +109,14 @@ export function openListed(before: WindowState, overlay: Overlay, at: number): W
   }
   const chat = closeThread(state.chat);
   const item = 'at' in overlay ? ITEMS[overlay.type](chat)[at] : undefined;
-  const opened = item && 'position' in item ? [...state.opened, item.position] : state.opened;
-  const noted = overlay.type === 'search' ? { foundAt: at } : { opened };
+  const noted = overlay.type === 'search' && { foundAt: at };
   return item && withChat({ ...state, ...noted }, openItem(chat, item));
 }
 
 /** Shows the inbox with its first new item selected, so that F4 and Enter visit one after the other. */
 export function openInbox(state: WindowState): WindowState {
-  const items = inboxItems(state.chat);
-  const opened = items.flatMap((item) =>
-    'position' in item && item.unread && !isNew(state, item) ? item.position : [],
-  );
-  const first = items.findIndex((item) => isNew(state, item));
-  return scrollOverlay({ ...state, opened }, { type: 'inbox', at: 0, top: 0 }, first).model;
-}
-
-function isNew({ opened }: WindowState, item: InboxItem): boolean {
-  return Boolean(item.unread) && !('position' in item && opened.includes(item.position));
+  const first = inboxItems(state.chat).findIndex((item) => item.unread && !('remindAt' in item));
+  return scrollOverlay(state, { type: 'inbox', at: 0, top: 0 }, first).model;
 }
 
 /** Keeps the same message selected in a list when items above it have come or gone. */
@@ -204,7 +197,7 @@ function switcherRows({ chat }: WindowState, switcher: Switcher, width: number):
 /** Renders the inbox with one row per item. New items are bold. */
 function inboxRows(state: WindowState, chosen: number, width: number): readonly string[] {
   const rows = inboxItems(state.chat).map((item, at) => {
-    const [style, mark] = isNew(state, item) ? [SGR.bold, 'new'] : ['', '   '];
+    const [style, mark] = item.unread ? [SGR.bold, 'remindAt' in item ? 'due' : 'new'] : ['', '   '];
     const room = padTo(printableLine(namedLabel(state.chat.profiles, item.room)), NAME_CELLS);
     const row = `${at === chosen ? '>' : ' '} ${mark} ${room} ${printableLine(formatItem(item, state))}`;
     return `${style}${truncate(row, width)}${SGR.reset}`;
@@ -213,10 +206,11 @@ function inboxRows(state: WindowState, chosen: number, width: number): readonly 
 }
 
 function formatItem(item: InboxItem, { chat }: WindowState): string {
+  if ('remindAt' in item) return `${formatReminder(item)}  ${plainQuotation(chat, item.index, item)}`;
   if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(chat, item.index, item)}`;
   if ('root' in item)
     return `${formatReplyCount(item.unread, MAX_UNREAD_REPLIES)} to ${plainQuotation({ profiles: chat.profiles, ...chat.settings }, item.root.index, item.root)}`;
-  return formatUnreadMessages(item);
+  return `${formatUnreadMessages(item)}${item.first ? `  ${plainQuotation(chat, item.first.index, item.first)}` : ''}`;
 }
 
 /** Renders one row for each search result or pin, with its matches highlighted, and their number below them. */

@@ -1,7 +1,7 @@
 /** Renders the banner and the status line, which report connection problems and missing messages. Pure. */
 
 import { counted } from '../../../lib/format';
-import { countsOf, formatTyping, formatUnread } from '../../model/attention';
+import { countsOf, formatTyping, formatUnread, inboxCount } from '../../model/attention';
 import type { List } from '../../model/list';
 import { isLoggedEntry, messagesBefore } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
@@ -96,7 +96,7 @@ function hintsFor(chat: ChatModel): readonly string[] {
       !scrolled &&
       chat.focused &&
       `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
-    roomsOf(chat).some((room) => countsOf(room).mentions > 0) && `F4 inbox | ${HINT}`,
+    inboxCount(chat) > 0 && `F4 inbox | ${HINT}`,
   ].filter((hint) => hint !== false);
 }
 

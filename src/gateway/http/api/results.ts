@@ -37,7 +37,7 @@ const COMMON = {
   displayName: optional(text),
 };
 
-const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][number], never> = {
+const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['later'][number], never> = {
   type: oneOf(['message']),
   ...COMMON,
   fullName: optional(text),
@@ -63,6 +63,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   pinnedBy: optional(text),
   matches: optional(listOf(listOf(count))),
   unread: optional(flag),
+  remindAt: optional(count),
 };
 
 const ROOM_EVENT: Describes<events.RoomEvent, 'before' | 'outside'> = {
@@ -79,7 +80,8 @@ const ROOM_EVENT: Describes<events.RoomEvent, 'before' | 'outside'> = {
 /** The schemas that `ref` can name. */
 export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
   Message: {
-    description: 'Only the results of a search have `matches`, and only those of the inbox have `unread`.',
+    description:
+      'Only the results of a search have `matches`, and only those of the inbox have `unread` and `remindAt`.',
     ...objectOf(MESSAGE),
   },
   RoomEvent: {
@@ -123,7 +125,10 @@ export const RESULTS = {
     indexed: optional(count),
   } satisfies Describes<events.FoundEvent>,
   inbox: {
-    conversations: listOf(record({ room: text, unread: count, capped: optional(flag) })),
+    conversations: listOf(
+      record({ room: text, unread: count, capped: optional(flag), first: optional(record(MESSAGE as Fields)) }),
+    ),
+    later: MESSAGES,
     messages: MESSAGES,
     threads: listOf(record({ room: text, root: record(MESSAGE as Fields), unread: count })),
   } satisfies Describes<events.InboxEvent>,

@@ -1,0 +1,40 @@
+/** Asks when a message should be in the user's inbox. */
+
+import type { MessageEvent } from '../../client/session/events';
+import { dateTimeOf, parseFutureTime } from '../../client/text/dates';
+import type { Chat } from '../chat';
+import { Modal } from './modal';
+
+const PRESETS = {
+  'Keep it in my inbox now': '',
+  'Remind me in an hour': '1h',
+  'Remind me tomorrow at 09:00': 'tomorrow',
+  'Remind me on Monday at 09:00': 'monday',
+};
+
+export function Later({ chat, message: { room, index } }: { chat: Chat; message: MessageEvent }) {
+  const choose = (when: string) => {
+    const at = when === '' ? 0 : parseFutureTime(when, chat.model.time);
+    if (at === undefined) return chat.toasts.add('Choose a time in the future.', true);
+    chat.navigation.close();
+    chat.post({ type: 'later', room, index, at, on: true });
+  };
+  const onSubmit = (event: SubmitEvent) => {
+    event.preventDefault();
+    choose(String(new FormData(event.target as HTMLFormElement).get('at')).replace('T', ' '));
+  };
+  const suggested = dateTimeOf(parseFutureTime('tomorrow', chat.model.time) ?? 0);
+  return (
+    <Modal chat={chat} class="prompt" title="Save for later">
+      {Object.entries(PRESETS).map(([label, when]) => (
+        <button key={label} type="button" onClick={() => choose(when)}>
+          {label}
+        </button>
+      ))}
+      <form class="choices" onSubmit={onSubmit}>
+        <input name="at" type="datetime-local" aria-label="Another time" required defaultValue={suggested} />
+        <button type="submit">Remind me then</button>
+      </form>
+    </Modal>
+  );
+}
