@@ -60,14 +60,14 @@ test('the directory is filtered by state and role, and a filter shows a member n
 
 test('an admin gets the time of the last backup, and each alert until it is resolved', () => {
   const world = chat();
+  world.timeMs = 5000;
   const health = () => runQuery(world.state, keyFor(ALICE), 'health');
   const alert = { type: 'announce', key: 'disks', after: 0, text: 'full' } as const;
   world.apply({ type: 'backed-up', round: 0 }, { ...alert, announced: [{ name: 'disk 1', isProblem: true }] });
   expect(health()).toEqual([{ lastBackup: 0, alerts: ['full'] }]);
-  world.apply({ type: 'backed-up', round: 3 }, { ...alert, after: world.state.monotonicTime || 1, announced: [] });
-  const { time } = world.state;
+  world.apply({ type: 'backed-up', round: 3 }, { ...alert, after: world.state.monotonicTime, announced: [] });
   world.sweep(1000);
-  expect(health()).toEqual([{ lastBackup: time, alerts: [] }]);
+  expect(health()).toEqual([{ lastBackup: 5000, alerts: [] }]);
 });
 
 test("a room with a guest is not told of a removal, not even by the notice about the person's webhook", () => {

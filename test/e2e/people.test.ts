@@ -208,7 +208,7 @@ test('a removed person has no access until the removal is undone', async () => {
   await back.end();
 });
 
-test('an admin mutes, kicks and assigns roles, and only admins can read the audit log', async () => {
+test('an admin silences, kicks and assigns roles, and only admins can read the audit log', async () => {
   const mallory = await newcomer('mallory');
   expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'missing-role' });
   await does(ann, '/silence mallory everywhere shouting');
@@ -225,7 +225,7 @@ test('an admin mutes, kicks and assigns roles, and only admins can read the audi
   const printed = await run(...audit);
   expect(printed).toContain('<ann> is the first admin');
   expect(printed.match(/(?<=<ann> ).*/g)?.slice(-3)).toEqual([
-    'muted mallory: shouting',
+    'silenced mallory: shouting',
     'kicked mallory from #lobby',
     'made mallory an admin',
   ]);

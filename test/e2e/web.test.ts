@@ -526,6 +526,7 @@ testPage(
       return page.locator('.to-end').isVisible();
     });
     await page.press('.to-end', 'Enter');
+    await press(page, 'Join room');
     await page.press('textarea', 'PageUp');
     await page.locator('.to-end').waitFor();
 
