@@ -150,8 +150,10 @@ export class Application implements Applied {
   }
 
   /** Adds an event about a person who sent no command for it, such as a kick. @param by the numeric ID of whoever acted */
-  addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
-    this.addEvent(room, withoutCommand(nick, by), happening);
+  addAbout(room: Room, { key, nick, number }: Person, happening: Happening, by = number): void {
+    // The text is a reason, such as that of a removal, which customers must not read.
+    const isWithheld = happening.text && this.hasGuests(room, key);
+    this.addEvent(room, withoutCommand(nick, by), isWithheld ? { ...happening, text: '' } : happening);
   }
 
   /** Adds the same event about a person to every room that they are in, in the order of joining. */
@@ -193,12 +195,10 @@ export class Application implements Applied {
 
   /** Removes a person from all their rooms. @param text the reason that others see */
   removeEverywhere(person: EditablePerson, text: string): void {
-    for (const room of Array.from(person.rooms.keys(), (key) => this.state.editRoom(key)))
-      this.addAbout(room, person, { kind: 'quit', text: this.hasGuests(room, person.key) ? '' : text });
+    this.addEverywhere(person, { kind: 'quit', text });
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
   }
 
-  /** Guests are outsiders, so their rooms are not told why somebody has left the chat or a bot has stopped. */
   hasGuests({ members }: Room, except = ''): boolean {
     return members.some((key) => key !== except && this.state.isGuest(key));
   }

@@ -158,12 +158,14 @@ class Scenario {
         model.markUnread(message);
         return this.send(READER, { type, room, index });
       case 'settle':
+        model.handle(message);
+        return this.send(READER, { type, room, index });
       case 'react':
         model.settle(message);
         return this.send(READER, { type, room, index, emoji: '👍', on: true });
       case 'later':
         message.isSaved = !message.isSaved;
-        if (message.isSaved) model.settle(message);
+        if (message.isSaved) model.handle(message);
         return this.send(READER, { type, room, index, at: 0, on: message.isSaved });
       case 'read-thread':
         model.readThread(root, index);
@@ -226,6 +228,17 @@ class Scenario {
     }
     expect(this.run.pushed).toEqual(['pay the rent']);
     expect(this.devices.map(({ model }) => inboxCount(model))).toEqual([1, 1]);
+  }
+
+  async addAfterMention(): Promise<void> {
+    const room = 'deal';
+    await this.send(PARTNER, { type: 'join', room });
+    for (const text of ['before', '@will look', ...'abcde'])
+      await this.send(PARTNER, { type: 'say', kind: 'message', room, text });
+    await this.send(PARTNER, { type: 'add-to-room', room, nick: 'will' });
+    await this.wait(30_000);
+    expect(this.devices.map((device) => device.counts(room))).toEqual(Array(2).fill({ unread: 6, mentions: 1 }));
+    expect(this.run.pushed).toEqual(['@ann added you to #deal']);
   }
 
   /** Restarts the server that was killed last, and kills one. */
@@ -308,6 +321,9 @@ function check(steps: readonly Step[]): Promise<void> {
     await scenario.compare();
   });
 }
+
+test('somebody who is added to a room is notified, and their open windows show it unread from their mention on', () =>
+  withScenario((scenario) => scenario.addAfterMention()));
 
 test('a reminder fires once and not early, although each server fails in turn', () =>
   withScenario((scenario) => scenario.remindDuringFailovers()));

@@ -60,7 +60,12 @@ export class ModelRoom {
       wasFollowed,
     };
     this.messages.push(message);
-    if (author === READER && parent && root) for (const answered of [parent, root]) this.settle(answered);
+    if (author === READER && parent && root) {
+      const asked = this.messages.filter(
+        (one) => one.root === root && one.threadOnly && one.isForReader && this.isNew(one),
+      );
+      for (const answered of [parent, root, ...asked]) this.settle(answered);
+    }
     return this.counts(message) && (notifies(message) || (this.level === 'all' && !message.threadOnly));
   }
 
@@ -85,6 +90,12 @@ export class ModelRoom {
       Object.assign(message, { isSettled: true, isLate: false, isMarked: false });
   }
 
+  /** The reader opens the message from the inbox, or saves it. */
+  handle(message: Message): void {
+    this.settle(message);
+    if (this.isDirect && !message.threadOnly) this.marker = Math.max(this.marker, message.index);
+  }
+
   markUnread(message: Message): void {
     if (message.root && message.threadOnly) {
       this.follow(message.root, true);
@@ -97,6 +108,10 @@ export class ModelRoom {
 
   private unmark(root: Message | undefined, through = this.messages.length): void {
     for (const message of this.messages.slice(0, through)) if (message.root === root) message.isMarked = false;
+  }
+
+  private isNew(message: Message): boolean {
+    return message.isLate || message.isMarked || (!message.isSettled && this.isUnread(message));
   }
 
   private isListed(message: Message): boolean {
@@ -123,9 +138,7 @@ export class ModelRoom {
       one.isMarked ? this.level !== 'muted' : this.counts(one) && isNewReply(one),
     );
     const unread = replies.length + all.filter((one) => !one.threadOnly && one.index > this.marker).length;
-    const inbox = all.filter(
-      (one) => this.isListed(one) && (one.isLate || one.isMarked || (!one.isSettled && this.isUnread(one))),
-    );
+    const inbox = all.filter((one) => this.isListed(one) && this.isNew(one));
     const threads: Record<number, number> = {};
     for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
     const red = inbox.filter((one) => (this.isDirect ? !replies.includes(one) : one.isForReader || !one.threadOnly));

@@ -81,3 +81,12 @@ test("a room with a guest is not told of a removal, not even by the notice about
   expect(inDev).toContain('The webhook pager has stopped working.');
   expect(inDev).not.toMatch(/removed|fired/);
 });
+
+test('a room with a guest is not told why somebody was silenced or removed from it', () => {
+  const world = chat();
+  world.join(ALICE, 'dev');
+  world.does(ALICE, GUEST);
+  const about = { who: 'bob', text: 'rude' };
+  const { events } = world.does(ALICE, { type: 'mute', ...about, on: true }, { type: 'kick', room: 'dev', ...about });
+  expect(events.filter(({ room }) => room === 'dev').map(({ text }) => text)).toEqual(['', '']);
+});

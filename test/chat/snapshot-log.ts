@@ -94,7 +94,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     arbitrary: fc.oneof(
       fc.record({ type: fc.constant('follow'), room, index: fc.nat(2), on: fc.boolean() }),
       fc.record({ type: fc.constant('read-thread'), room, root: fc.nat(2), index: fc.nat(4) }),
-      fc.record({ type: fc.constant('later'), room, index: fc.nat(2), at: fc.nat(1), on: fc.boolean() }),
+      fc.record({ type: fc.constant('later'), room, index: fc.nat(2), at: fc.constant(0), on: fc.boolean() }),
       fc.record({ type: fc.constantFrom('mark-unread', 'settle'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('close-conversation'), room: nick.map((name) => `@${name}`), index: fc.nat(2) }),
       fc.record({ type: fc.constant('keyword'), text, on: fc.boolean() }),

@@ -969,6 +969,16 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await badges('#launch3, #random1');
   await press(page, 'Mark all read');
   await badges('');
+
+  await openMenu(page.locator('.message').nth(-3));
+  await press(page, 'Save for later');
+  await sees(page, 'Remind me then', 'dialog');
+  await inspect(page, 'later');
+  await press(page, /Remind me on Monday/);
+  await press(page.getByRole('list', { name: 'Upcoming reminders' }).locator('.task-actions'), /09:00/);
+  await press(page, /without a reminder/);
+  await press(page.getByRole('list', { name: 'Saved for later' }), 'Done');
+  await sees(page, 'You are all caught up', '.inbox');
 });
 
 testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits and collapsed sections', async () => {
@@ -987,11 +997,11 @@ testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits an
   expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
   ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
   ann.post('2', 'for @bob', 'team-10');
-  await sees(page, 'More for you', 'nav');
+  await sees(page, 'Unread for you', 'nav');
   expect(await page.title()).toMatch(/^\(1\) #team-1 /);
   await inspect(page, 'sidebar');
-  await press(page, /More for you/);
-  await page.getByText('More for you').waitFor({ state: 'detached' });
+  await press(page, /Unread for you/);
+  await page.getByText('Unread for you').waitFor({ state: 'detached' });
   await press(page, 'Section Rooms');
   await sees(page, '1 unread', 'nav h2');
   expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');

@@ -176,7 +176,7 @@ test('somebody who is added to a room is told, and gets the messages that still 
   expect(story.unread(BOB)).toEqual([]);
   expect(story.does(ANN, { type: 'add-to-room', room: 'ops', nick: 'bob' }).unread(BOB)).toEqual([3]);
   expect(eventsOf(story.server.toldTo(BOB, 'deliver').flatMap(({ runs }) => runs)).at(-1)?.text).toBe(
-    'ann added you to #ops',
+    '@ann added you to #ops',
   );
   expect(story.does(BOB, { ...leave, room: 'ops' }, { type: 'join', room: 'ops' }).unread(BOB)).toEqual([]);
 });
@@ -187,4 +187,15 @@ test('a person saves a limited number of messages, also outside their rooms, and
   expect(story.server.toldTo(BOB, 'failed')).toMatchObject([{ message: expect.stringContaining('the most allowed') }]);
   story.does(ANN, { type: 'delete', room, index: 1 });
   expect([story.rows(BOB, 'reminders').length, story.rows(ANN, 'reminders')]).toEqual([MAX_REMINDERS - 1, []]);
+});
+
+test.each([1, 9e15])('a reminder at the time %d is refused', (at) => {
+  const story = new Story().does(ANN, say('to do')).does(BOB, { type: 'later', room, index: 1, at, on: true });
+  expect([story.server.toldTo(BOB, 'failed').length, story.rows(BOB, 'reminders')]).toEqual([1, []]);
+});
+
+test('a full name that begins with the username of somebody else does not get their mentions', () => {
+  const story = new Story().does(EVE, { type: 'set-profile', who: '', name: 'Eve', realName: 'Bob please' });
+  story.does(ANN, say('@Bob please sign'));
+  expect([story.unread(BOB), story.unread(EVE)]).toEqual([[1], []]);
 });

@@ -1,15 +1,27 @@
 /** What the servers write to people about their accounts. */
+
 import { type Application, roomOfKey } from '../application';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey, withoutCommand } from '../ids';
 import { shorten } from '../messages/text';
 import { ALERT_SENDER_NICK } from '../names';
+import type { MentionDetails } from '../notifications/notified';
 import { conversationKey } from '../rooms/rooms';
 
 /** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
-export function tell(application: Application, person: PersonKey, text: string, sender = 'sign-in'): void {
+export function tell(
+  application: Application,
+  person: PersonKey,
+  text: string,
+  sender = 'sign-in',
+  details: MentionDetails = {},
+): void {
   if (person === HOST_ADMIN) return;
   const key = conversationKey(person, person);
-  application.addEvent(roomOfKey(application.state, key, key), withoutCommand(sender), { kind: 'notice', text });
+  application.addEvent(roomOfKey(application.state, key, key), withoutCommand(sender), {
+    kind: 'notice',
+    text,
+    ...details,
+  });
 }
 
 /** Sends each admin a direct message, which they can read while they are one. */

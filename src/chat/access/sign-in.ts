@@ -32,7 +32,11 @@ export function issue(application: Application, source: Credential | undefined, 
   const row = state.addCredential({ ...madeWith(source), ...fields });
   if (source && !isJoining) {
     const [what, how] = [row, source].map((one) => labelOf(state, one));
-    tell(application, source.owner, `New ${what}, added with your ${how}. If that was not you, open /devices.`);
+    tell(
+      application,
+      source.owner,
+      `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`,
+    );
   }
   return row;
 }

@@ -4,15 +4,17 @@ import { pushTo } from '../../lib/multimap';
 import { count, countFrom, flag, listOf, type Of, record, text } from '../../lib/schema';
 import { checkedMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import type { Application } from '../application';
+import type { Application, Request } from '../application';
 import { aboutMessage, feature, listed, query, type Result, roomCommand } from '../feature';
-import { roomLabel } from '../names';
+import { DAY_MS } from '../limits';
+import type { CheckedMessage } from '../messages/events';
+import { isConversation, roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
 import { ONGOING, type Person } from '../people/people';
 import { evictFairly } from '../quotas/fair-share';
 import type { ChatState } from '../state/state';
 import { type MessageId, messageKey, personalKey, table } from '../state/table';
-import { changeMarker, markerOf, setMarker } from './read-markers';
+import { advanceMarker, changeMarker, markerOf, setMarker } from './read-markers';
 import { Settings } from './settings';
 import { MarkedReplies, markReplyUnread, readerOf, threadsOf, unreadReplies } from './threads';
 
@@ -29,7 +31,7 @@ const RECIPIENTS_PER_ROW = 32;
 export const WHOLE_ROOM = 0;
 /** How many messages of one author wait for outsiders to join their rooms, and for how long. */
 const MAX_OUTSIDE_MENTIONS = 16;
-const OUTSIDE_MENTION_MS = 7 * 24 * 3600 * 1000;
+const OUTSIDE_MENTION_MS = 7 * DAY_MS;
 
 const Item = record({
   room: text,
@@ -45,7 +47,7 @@ const Item = record({
   threadOnly: flag,
   /** The numbers of the people in whose inboxes the message is. */
   to: listOf(count, RECIPIENTS_PER_ROW),
-  /** Those of them whom an edit or their own join has added. Their marker may be past the message, so it is unread until they read the room again. */
+  /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
   late: listOf(count, RECIPIENTS_PER_ROW),
   /** For a reply that stays in its thread: those whom it names or answers. The other recipients only follow the thread. */
   addressed: listOf(count, RECIPIENTS_PER_ROW),
@@ -86,7 +88,7 @@ const OutsideMentions = table('outsideMentions', {
   },
   bounds: (limits) => ({ rows: MAX_OUTSIDE_MENTIONS * limits.people }),
   expiresAt: ({ expiresAt }) => expiresAt,
-  sweepDelayMs: () => OUTSIDE_MENTION_MS,
+  sweepDelayMs: () => DAY_MS,
   message: ({ item }) => item,
   deleteOn: { personForgotten: ['author'], personErased: ['author'] },
 });
@@ -101,16 +103,19 @@ export function setOutsiders(state: ChatState, message: Omit<Item, 'part' | 'lat
   mentions.deleteAll(mentions.find('author', item.author).slice(0, -MAX_OUTSIDE_MENTIONS));
 }
 
-function deliverOutsideMentions(state: ChatState, { number }: Person, room: string): void {
+function deliverOutsideMentions(state: ChatState, { key, number }: Person, room: string): void {
   const found = state.table(OutsideMentions).find('outsider', `${number} ${room}`);
-  for (const { item } of found.slice(-MAX_OUTSIDE_MENTIONS)) {
+  for (const { item, expiresAt } of found.slice(-MAX_OUTSIDE_MENTIONS)) {
     const parts = state
       .table(Inbox)
       .ofMessage(item)
       .map(({ part }) => part);
     const to = [number];
-    addRecipients(state, { ...item, to, late: to, addressed: to }, Math.max(-1, ...parts) + 1);
-    setOutsiders(state, { ...item, to: item.to.filter((one) => one !== number) });
+    addRecipients(state, { ...item, to, addressed: to }, Math.max(-1, ...parts) + 1);
+    state.table(OutsideMentions).put({ item: { ...item, to: item.to.filter((one) => one !== number) }, expiresAt });
+    // The room or the thread then opens at the mention.
+    if (item.threadOnly) markReplyUnread(state, number, item, item.index);
+    else setMarker(state, key, room, Math.min(item.index - 1, markerOf(state, key, room) ?? item.index));
   }
 }
 
@@ -243,20 +248,39 @@ export function settle(application: Application, person: Person, { room, index }
     settled.deleteAll(settled.find('person', number).slice(0, TRIM_STEP));
 }
 
+/** Like `settle`. A direct message is listed with its conversation, so that is read up to the message. */
+export function settleChecked({ application, state, person }: Request, message: CheckedMessage): undefined {
+  settle(application, person, message);
+  if (isConversation(message.room) && !message.threadRoot) advanceMarker(state, person.key, message);
+  application.onAttentionChanged(person.key, message.room);
+}
+
+/** Settles what a reply answers: its parent, its thread's root, and the replies there that address its author. */
+export function settleAnswered(application: Application, person: Person, parent: MessageId, root: number): void {
+  const inThread = ownItems(application.state, person, parent.room).filter(
+    (item) => item.root === root && item.addressed.includes(person.number) && !isRead(application.state, person, item),
+  );
+  for (const index of [parent.index, root, ...inThread.map((item) => item.index)])
+    settle(application, person, { ...parent, index });
+}
+
 function clearLate(state: ChatState, item: Item, person: number): void {
   if (item.late.includes(person)) state.table(Inbox).put({ ...item, late: item.late.filter((one) => one !== person) });
 }
 
 const settleCommand = roomCommand('settle', { index: countFrom(1) }, (request, { index }, room): Result => {
-  return changeMarker(request, room, index, (message) => settle(request.application, request.person, message));
-}).publish('mark one message of your inbox as read, and leave those around it unread');
+  const message = checkedMessage(request, room, index);
+  return 'code' in message ? message : settleChecked(request, message);
+}).publish('mark one message of your inbox as read; for a direct message, also those before it');
 
 const markUnread = roomCommand('mark-unread', { index: countFrom(1) }, (request, { index }, room): Result => {
   const { state, person, checked } = request;
   const found = checked.find((one) => one.room === room.key && one.index === index);
   if (found?.threadRoot) {
     const reply = checkedMessage(request, room, index);
-    return 'code' in reply ? reply : markReplyUnread(request, room, found.threadRoot, index);
+    if ('code' in reply) return reply;
+    request.application.onAttentionChanged(person.key, room.key);
+    return markReplyUnread(state, person.number, { room: room.key, root: found.threadRoot }, index);
   }
   return changeMarker(request, room, index, (message) => {
     state.table(Settled).delete(personalKey(person.number, message));
@@ -291,7 +315,7 @@ const notifications = query('notifications', {
 });
 
 export const inbox = feature({
-  commands: [settleCommand, aboutMessage(markUnread)],
+  commands: [aboutMessage(settleCommand), aboutMessage(markUnread)],
   queries: [notifications],
   tables: [Inbox, Settled, OutsideMentions],
   triggers: {

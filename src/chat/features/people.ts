@@ -140,6 +140,7 @@ export function expel(application: Application, person: EditablePerson, why: str
   lockOut(application, person, refusal);
   person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
   person.away = '';
+  person.awayUntil = undefined;
   person.consumers = [];
   application.removeEverywhere(person, why);
   state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');

@@ -95,7 +95,7 @@ class NameIndex {
 function formsOf({ name, realName }: StoredProfile): NameForms {
   const spellings = skeletonsOfName(name);
   const joinedBy = (separator: string) => spellings.map((words) => words.join(separator));
-  const simple = [name, realName].map(simplify).filter(Boolean);
+  const simple = [...new Set([name, realName].map(simplify))].filter(Boolean);
   return { simple, skeletons: joinedBy(''), asNicks: ['', '-', '_', '.'].flatMap(joinedBy) };
 }
 
@@ -111,7 +111,7 @@ export function updateProfile(
   const realName = clean(change.realName ?? before.realName);
   const name = clean(change.name ?? before.name) || realName;
   const [title, photo] = [cleanProfileText(change.title ?? before.title), change.photo ?? before.photo];
-  if (name || title || photo) profiles.put({ key, name, realName: realName === name ? '' : realName, title, photo });
+  if (name || title || photo) profiles.put({ key, name, realName, title, photo });
   else profiles.delete(key);
 }
 
@@ -202,7 +202,7 @@ export function profileRow(state: ChatState, person: Person): Profile {
     person: number,
     name,
     displayName: displayNameOf(nick, fullNameOf(state, person)),
-    realName: realName || undefined,
+    realName: (realName !== name && realName) || undefined,
     title,
     timeZone,
     photo,

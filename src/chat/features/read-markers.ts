@@ -89,7 +89,7 @@ export function setMarker(
 }
 
 /** Moves a marker forward, never back. */
-function advance(state: ChatState, key: PersonKey, { room, index }: MessageId, kind?: MarkerKind): void {
+export function advanceMarker(state: ChatState, key: PersonKey, { room, index }: MessageId, kind?: MarkerKind): void {
   if (index > (markerOf(state, key, room, kind) ?? 0)) setMarker(state, key, room, index, kind);
 }
 
@@ -107,8 +107,8 @@ export function changeMarker(request: Request, room: Room, index: number, change
 const read = roomCommand('read', { index: count, onlyDelivered: optional(flag) }, (request, sent, room): Result => {
   const { state, person } = request;
   return changeMarker(request, room, sent.index, (marker) => {
-    if (sent.onlyDelivered) return advance(state, person.key, marker, 'delivered');
-    advance(state, person.key, marker);
+    if (sent.onlyDelivered) return advanceMarker(state, person.key, marker, 'delivered');
+    advanceMarker(state, person.key, marker);
     state.trigger('roomRead', person, marker);
   });
 }).publish(
@@ -119,7 +119,7 @@ const closeConversation = roomCommand('close-conversation', { index: count }, (r
   const { state, person } = request;
   if (!isConversation(room.key)) return refuse('not-a-conversation');
   return changeMarker(request, room, sent.index, (marker) => {
-    advance(state, person.key, marker);
+    advanceMarker(state, person.key, marker);
     const { closed } = state.table(ConversationMarkers).of(marker.room);
     state.table(ConversationMarkers).merge({ room: marker.room, closed: withPair(closed, person.key, marker.index) });
   });

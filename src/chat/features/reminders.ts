@@ -9,12 +9,14 @@ import { mayRead } from '../access/visibility';
 import type { Application } from '../application';
 import { aboutMessage, command, feature, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
+import { DAY_MS } from '../limits';
 import { roomLabel } from '../names';
 import { isBot } from '../people/people';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { personalKey, table } from '../state/table';
-import { settle } from './inbox';
+import { refuseEndDate } from './guests';
+import { settleChecked } from './inbox';
 import { pushReminder } from './push';
 
 export const MAX_REMINDERS = 100;
@@ -36,7 +38,11 @@ type Reminder = Of<typeof Reminder>;
 export const Reminders = table('reminders', {
   row: Reminder,
   key: (reminder) => personalKey(reminder.person, reminder),
-  indexes: { person: ({ person }) => person, author: ({ author }) => author },
+  indexes: {
+    person: ({ person }) => person,
+    author: ({ author }) => author,
+    waitingDay: ({ at, isDue }) => (isDue ? undefined : at - (at % DAY_MS)),
+  },
   bounds: (limits) => ({ rows: MAX_REMINDERS * limits.people }),
   message: (reminder) => reminder,
   deleteOn: { personRemoved: ['person'], personForgotten: ['person'], personErased: ['person', 'author'] },
@@ -53,7 +59,7 @@ const later = command(
     const reminders = state.table(Reminders);
     const key = personalKey(person.key, { room: room.key, index });
     if (!on) return reminders.has(key) ? reminders.delete(key) : refuse('not-kept-for-later');
-    const message = checkedMessage(request, room, index);
+    const message = refuseEndDate(application, at) ?? checkedMessage(request, room, index);
     if ('code' in message) return message;
     const own = reminders.find('person', person.key);
     application.work.chargeScan(person.key, own.length);
@@ -63,14 +69,17 @@ const later = command(
       return refuse('own-list-full', MAX_REMINDERS, 'reminders');
     const { position, author } = message;
     reminders.put({ person: person.key, room: room.key, index, position, author, at, isDue: at === 0 });
-    settle(application, person, message);
+    settleChecked(request, message);
   },
 ).publish('keep a message in your inbox, or have it return there with a notification at a time; on: false removes it');
 
 /** @param time the log's wall-clock time */
 export function remindersToFire(state: ChatState, time: number): readonly Reminder[] {
-  const all = state.table(Reminders).rows();
-  return all.filter(({ at, isDue }) => !isDue && at <= time);
+  const reminders = state.table(Reminders);
+  return [...reminders.values('waitingDay')]
+    .flatMap((day) => (Number(day) <= time ? reminders.find('waitingDay', day) : []))
+    .filter(({ at }) => at <= time)
+    .sort((a, b) => a.at - b.at || a.position - b.position || (a.person < b.person ? -1 : 1));
 }
 
 export function fireReminders(application: Application): void {
@@ -97,7 +106,7 @@ const list = query('reminders', {
       .map(({ room, index, at, isDue }) => ({ room: state.nameFor(person, room), index, at, due: isDue })),
   format: (rows, _, dateOf) =>
     listed(
-      'kept for later',
+      'saved for later',
       rows,
       ({ room, index, at, due }) => `${roomLabel(room)}: message ${index}${due ? '' : `, ${dateOf(at, true)}`}`,
     ),

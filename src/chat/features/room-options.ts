@@ -161,8 +161,10 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
     return refuse('inviter-has-link', invited.nick, state.nickOf(invited.inviter));
   const add = (): undefined => {
     application.enter(state.editPerson(key), room, undefined, person.nick);
+    const mentions = [{ person: person.number, from: 0, to: person.nick.length + 1 }];
     // An invitee finds their rooms when they first sign in.
-    if (invited.until === 0) tell(application, key, `${person.nick} added you to #${room.name}`, ALERT_SENDER_NICK);
+    if (invited.until === 0)
+      tell(application, key, `@${person.nick} added you to #${room.name}`, ALERT_SENDER_NICK, { mentions });
   };
   if (invited.role === 'guest')
     return refuseGuestIn(state, person, room) ?? refuseAdding(state, person, invited, room) ?? add();

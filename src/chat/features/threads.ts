@@ -4,7 +4,6 @@ import { lowest } from '../../lib/binary-search';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import type { Request } from '../application';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
@@ -85,27 +84,15 @@ function markedBy(state: Tables, reader: Reader) {
 }
 
 /** Marks one reply as unread, and lets the person follow its thread. */
-export function markReplyUnread(
-  { application, state, person }: Request,
-  room: Room,
-  root: number,
-  index: number,
-): Result {
-  const { number } = person;
-  if (state.table(MarkedReplies).count('person', number) >= MAX_MARKED_REPLIES)
+export function markReplyUnread(state: ChatState, person: number, { room, root }: ThreadId, index: number): Result {
+  if (state.table(MarkedReplies).count('person', person) >= MAX_MARKED_REPLIES)
     return refuse('own-list-full', MAX_MARKED_REPLIES, 'markedReplies');
-  setFollowing(state, number, room, root, true);
-  state.table(MarkedReplies).put({ room: room.key, index, root, person: number });
-  application.onAttentionChanged(person.key, room.key);
+  setFollowing(state, person, { room, root }, true);
+  state.table(MarkedReplies).put({ room, index, root, person });
 }
 
-function setFollowing(
-  state: ChatState,
-  person: number,
-  { key: room, messages }: Room,
-  root: number,
-  on: boolean,
-): void {
+function setFollowing(state: ChatState, person: number, { room, root }: ThreadId, on: boolean): void {
+  const { messages } = state.roomsByKey.get(room) as Room;
   touchThread(state, { room, root });
   const known = readerOf(state, { room, root }, person);
   if (known && !on) state.table(MarkedReplies).deleteAll(markedBy(state, known));
@@ -186,7 +173,7 @@ const follow = roomCommand(
   (request, { index, on }, room): Result => {
     const { application, state, person, resolved } = request;
     if (index === 0 || index > room.messages) return noSuchMessage(request, room, index);
-    setFollowing(state, person.number, room, resolved[0]?.thread?.root ?? index, on);
+    setFollowing(state, person.number, { room: room.key, root: resolved[0]?.thread?.root ?? index }, on);
     application.onAttentionChanged(person.key, room.key);
   },
 ).publish('follow the thread of a message, whose earlier replies count as read; on: false unfollows it');

@@ -1,3 +1,5 @@
+/** The results of applying a batch: events, which a room's members see, and each command's outcome. Also helpers for runs of events. */
+
 import { count, flag, type Of, optional, record, text } from '../../lib/schema';
 import { type PersonKey, SessionId } from '../ids';
 import { Refusal } from '../refusals';

@@ -64,7 +64,9 @@ export function resolveMentions(
       if (holder && phrase.startsWith(withName)) return mention(holder, withName);
       const isExact = holder?.nick === nick;
       const [name, people] = longestName(phrase, nick.length + Number(isExact));
-      if (holder && (isExact || name.length <= nick.length)) {
+      // Only a name that everybody sees can override a username in another case. A full name could do so unnoticed.
+      const isShown = people.some(({ key }) => forms.get(key)?.simple[0] === simplify(name));
+      if (holder && (isExact || name.length <= nick.length || !isShown)) {
         if (people.some((one) => one !== holder)) missed?.set(name, people);
         return mention(holder, people.includes(holder) ? name : nick);
       }

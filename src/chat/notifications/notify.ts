@@ -3,7 +3,7 @@
 import { mayStartMessages } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import type { Application } from '../application';
-import { Inbox, setOutsiders, setRecipients, settle, WHOLE_ROOM } from '../features/inbox';
+import { Inbox, setOutsiders, setRecipients, settleAnswered, WHOLE_ROOM } from '../features/inbox';
 import { readerOf, readersOf, setReader, touchThread, updateReplies } from '../features/threads';
 import type { PersonKey } from '../ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../messages/event-kinds';
@@ -111,8 +111,7 @@ export function notify(application: Application, sender: Person, resolution: Res
     );
     if (!isConversation(room)) setOutsiders(state, { room, index, position, ...facts, to: [...new Set(outsiders)] });
   }
-  if (!edited && root > 0)
-    for (const answered of [target, root]) settle(application, sender, { room, index: answered });
+  if (!edited && root > 0) settleAnswered(application, sender, { room, index: target }, root);
 
   const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
   replaceDetails(application, {

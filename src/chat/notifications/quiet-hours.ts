@@ -1,8 +1,7 @@
 /** Whether a person's notifications are paused. The result depends on the time zone database, so the state machine must not use it. */
 
 import type { OwnSettings } from '../features/settings';
-
-const DAY_MS = 24 * 3600 * 1000;
+import { DAY_MS } from '../limits';
 
 /** Formatters are slow to create. The keys are the lower-case names of zones that exist, so there are a few hundred at most. */
 const clocks = new Map<string, Intl.DateTimeFormat>();

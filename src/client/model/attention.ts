@@ -14,6 +14,7 @@ import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room-model';
 import { changeRooms, errorNotice, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom } from './rooms';
+import { lastIndexOf } from './unread';
 
 /** Max people who are tracked as typing at the same time. */
 const MAX_TYPISTS = 32;
@@ -108,10 +109,10 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
     const unread = room ? countsOf(room).unread - countsOf(room).replies : one.unread;
     return unread > 0 ? { ...one, unread } : [];
   });
-  const isOnlyHere = ({ position }: MessageEvent) => !later.some((one) => one.position === position);
+  const isNotSaved = ({ position }: MessageEvent) => !later.some((one) => one.position === position);
   // A thread that an ignored person began is listed by its replies instead.
   const shown = threads.filter(({ root }) => !isIgnored(model.settings.ignored, root));
-  return { ...model, inbox: { conversations: waiting, messages: messages.filter(isOnlyHere), threads: shown, later } };
+  return { ...model, inbox: { conversations: waiting, messages: messages.filter(isNotSaved), threads: shown, later } };
 }
 
 /** The rows of the inbox: unread direct conversations and threads, saved messages, then mentions from newest to oldest. */
@@ -132,9 +133,18 @@ export function settleItem(model: ChatModel, { room, index, unread, remindAt }: 
   return { model, effects: unread && remindAt === undefined ? [sendCommand({ type: 'settle', room, index })] : [] };
 }
 
-export function markDone(model: ChatModel, message: ListedMessage): Updated {
-  const { room, index, remindAt } = message;
-  if (remindAt === undefined) return settleItem(model, message);
+export function markDone(model: ChatModel, item: InboxItem): Updated {
+  const { room } = item;
+  if (!('position' in item)) {
+    const open = findRoom(model, room);
+    const read =
+      'root' in item ? ({ type: 'read-thread', root: item.root.index } as const) : ({ type: 'read' } as const);
+    return open
+      ? { model, effects: [sendCommand({ ...read, room, index: lastIndexOf(open) })] }
+      : openItem(model, item);
+  }
+  const { index, remindAt } = item;
+  if (remindAt === undefined) return settleItem(model, item);
   return { model, effects: [sendCommand({ type: 'later', room, index, at: 0, on: false })] };
 }
 

@@ -87,7 +87,7 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
       later: changeList(inbox.later, withoutDeleted(change)),
       conversations: inbox.conversations.map((one) => ({
         ...one,
-        first: one.first && changeList([one.first], withoutDeleted(change))[0],
+        last: one.last && changeList([one.last], withoutDeleted(change))[0],
       })),
       threads: inbox.threads.flatMap((one) => changeList([one.root], change).map((root) => ({ ...one, root }))),
     },

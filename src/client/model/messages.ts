@@ -39,6 +39,8 @@ export function isHidden(
   if (isThreadOnly(entry)) return true;
   // Whoever writes in a private room must know who reads it. The user's own join confirms what they did.
   if (entry.type === 'room-event' && entry.event === 'join' && (isPrivate || entry.author === person)) return false;
+  if (entry.type === 'room-event' && entry.event === 'kick')
+    return joins === 'off' && entry.person !== person && entry.author !== person;
   if (entry.type === 'room-event' && joins === 'off' && ['join', 'leave', 'quit'].includes(entry.event)) return true;
   return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry);
 }

@@ -2,7 +2,7 @@
 
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import type { AnswerEvent, ClientEvent } from '../session/events';
-import { dateTimeOf } from '../text/dates';
+import { clockOf, formatDay } from '../text/dates';
 import { withMentionNames } from '../text/names';
 import { noteOf } from '../text/notifications';
 import { sanitizeLine } from '../text/sanitize';
@@ -37,5 +37,7 @@ export function onReminderMessage(model: ChatModel, { at }: PurposeOf<'reminder'
 /** What to tell the user once the servers have accepted a `later` command. */
 export function laterConfirmation({ at, on }: { readonly at: number; readonly on: boolean }): string {
   if (!on) return 'removed from your inbox';
-  return at === 0 ? 'saved in your inbox' : `you will be reminded on ${dateTimeOf(at)}`;
+  return at === 0
+    ? 'saved in your inbox'
+    : `saved in your inbox, with a reminder on ${formatDay(at)} at ${clockOf(at)}`;
 }

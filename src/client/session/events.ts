@@ -298,8 +298,8 @@ export interface InboxEvent extends Reply {
     readonly room: string;
     readonly unread: number;
     readonly capped?: true;
-    /** The first unread message. Only the latest conversations have it. */
-    readonly first?: MessageEvent | undefined;
+    /** The last unread message. Only the latest conversations have it. */
+    readonly last?: MessageEvent | undefined;
   }[];
   /** The messages that notified the user, oldest first: the unread ones, and the latest that they have read. */
   readonly messages: readonly (MessageEvent & { readonly unread?: true })[];

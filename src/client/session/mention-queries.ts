@@ -24,7 +24,7 @@ const MAX_REMEMBERED = 1024;
 /** With this many queries pending, nobody is checked for absence, so that bulk posts cannot fill the session's queue. */
 const BUSY_QUERIES = 32;
 /** How many direct conversations of the inbox show a message. Each takes a query. */
-const MAX_PREVIEWS = 20;
+const MAX_EXCERPTS = 20;
 
 type InboxRows = { readonly sidebar: readonly SidebarRow[] } & {
   readonly [What in 'notifications' | 'threads' | 'reminders']: RowsOf<What>;
@@ -88,14 +88,13 @@ export class Mentions {
   private completeInbox(rows: InboxRows, options: QueryOptions): void {
     // Replies are listed with their threads.
     const direct = rows.sidebar
-      .map(withCounts)
-      .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
-      .map((row) => ({ ...row, index: row.firstUnread }));
-    const previews = direct.toSorted((a, b) => b.latest - a.latest).slice(0, MAX_PREVIEWS);
+      .map((row) => ({ ...withCounts(row), index: (row.unreadSet.ranges.at(-1) ?? 1) - 1 }))
+      .filter(({ unread, replies, level }) => unread > replies && level !== 'muted');
+    const excerpts = direct.toSorted((a, b) => b.latest - a.latest).slice(0, MAX_EXCERPTS);
     const roots = rows.threads
       .filter(({ unread, muted }) => unread > 0 && !muted)
       .map(({ room, root, unread }) => ({ room, index: root, unread }));
-    this.queries.fetchMessages([...rows.notifications, ...roots, ...previews, ...rows.reminders], options, (find) => {
+    this.queries.fetchMessages([...rows.notifications, ...roots, ...excerpts, ...rows.reminders], options, (find) => {
       const listed = (row: WhichMessage, unread: boolean) => {
         const message = find(row);
         return !message || message.deleted ? [] : [{ ...message, ...(unread && { unread }) }];
@@ -103,7 +102,7 @@ export class Mentions {
       const conversations = direct.map(({ room, index, unread, replies, capped }) => ({
         room,
         unread: unread - replies,
-        ...(capped ? { capped } : { first: find({ room, index }) }),
+        ...(capped ? { capped } : { last: find({ room, index }) }),
       }));
       const messages = rows.notifications.flatMap((row) => listed(row, row.unread));
       const later = rows.reminders.flatMap((row) => listed(row, row.due).map((one) => ({ ...one, remindAt: row.at })));

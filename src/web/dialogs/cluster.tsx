@@ -35,17 +35,18 @@ export function useHealth() {
       .replace(/^./, (letter) => letter.toUpperCase()),
     detail: facts(`Last backup: ${backup}`, alerts.length > 0 && counted(alerts.length, 'open alert')),
   };
-  return { cluster, alerts, summary };
+  return { cluster, alerts, summary, hasBackup: lastBackup > 0 };
 }
 
 export function Servers() {
-  const { cluster, alerts, summary, refusal } = useHealth();
+  const { cluster, alerts, summary, refusal, hasBackup } = useHealth();
   if (!summary) return <Placeholder refusal={refusal} />;
   const { servers, server: connectedTo } = cluster;
   return (
     <>
       <DialogHeader {...summary} />
       <Group hint="Whoever runs the servers makes backups, with the command “synod backup”.">
+        {!hasBackup && <Entry picture={<Tile icon="alert" health="degraded" />} title="No backup has been made yet" />}
         {alerts.length === 0 && <p class="nothing">No alerts about hosts, disks or certificates.</p>}
         {alerts.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
@@ -65,7 +66,7 @@ export function Servers() {
               detail={
                 state === 'silent'
                   ? `No response for ${formatDuration(silentMs)}`
-                  : facts(lag === 0 ? 'Up to date' : `${counted(lag, 'round')} behind`, counted(clients, 'client'))
+                  : facts(lag === 0 ? 'Up to date' : `${counted(lag, 'round')} behind`, counted(clients, 'connection'))
               }
             />
           );

@@ -122,7 +122,7 @@ interface ButtonProps {
 
 export function Button({ label, of, action, confirmText, hasReason, details, look }: ButtonProps) {
   const reason = hasReason && (
-    <Field label="Reason (optional, and shown to them)" name="reason" autocapitalize="sentences" />
+    <Field label="Reason (optional; they and their colleagues can see it)" name="reason" autocapitalize="sentences" />
   );
   const { run, isBusy, note } = useAction(label, [details, reason]);
   return (

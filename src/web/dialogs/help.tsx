@@ -6,6 +6,7 @@ import { PEOPLE_FOR_ADMINS } from '../../client/commands/people';
 import { COMMANDS, helpOf } from '../../client/commands/table';
 import { CONTROL } from '../screen';
 import { Group } from './layout';
+import { useDialogContext } from './queries';
 
 const KEYS: readonly HelpRow[] = [
   [`${CONTROL} K`, 'Go to a room, a person or a setting'],
@@ -31,10 +32,11 @@ const FORMATTING: readonly HelpRow[] = [
 
 /** The names of the commands under each heading. A command that is not named here is listed under "Other commands". */
 const HEADINGS = {
-  'Message commands': 'msg me reply react thread pin unpin pins edit delete copy more retry cancel search goto open',
-  'Room commands': 'join create leave rooms names topic invite level',
+  'Message commands':
+    'msg me reply react thread pin unpin pins later edit delete copy more retry cancel search goto open',
+  'Room commands': 'join create leave rooms names topic invite level mute',
   'Profile and people commands': 'profile nick status devices set whois ignore people',
-  'Moderator commands': 'options op mute kick retain rename delete-room',
+  'Moderator commands': 'options op silence kick retain rename delete-room',
   'Bot, webhook and lock commands': 'bot webhook lock unlock locks',
 };
 /** Commands that need a terminal's screen or file system. */
@@ -52,6 +54,7 @@ function commandsUnder(heading: string): readonly HelpRow[] {
 }
 
 export function Help() {
+  const { profiles, nick } = useDialogContext().chat.model;
   return (
     <>
       <Section title="Keyboard shortcuts" rows={KEYS} Term="kbd" />
@@ -59,7 +62,9 @@ export function Help() {
       {[...Object.keys(HEADINGS), 'Other commands'].map((heading) => (
         <Section key={heading} title={heading} rows={commandsUnder(heading)} />
       ))}
-      <Section title="Admin commands" rows={[...PEOPLE_FOR_ADMINS, ...commandsUnder('Admin commands')]} />
+      {profiles?.of(nick)?.admin && (
+        <Section title="Admin commands" rows={[...PEOPLE_FOR_ADMINS, ...commandsUnder('Admin commands')]} />
+      )}
     </>
   );
 }

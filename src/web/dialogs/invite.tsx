@@ -107,6 +107,7 @@ export function LinkEffect(args: ArgsOf<'invitation-effect'>) {
   const answer = useSubscription(useDialogContext().chat, { what: 'invitation-effect', args });
   return (
     <p class="remark" aria-live="polite">
+      {args.guest && args.rooms?.[0] && `They will see only #${args.rooms.join(', #')}. `}
       {answer && sentence(answerLines(answer).join())}
     </p>
   );

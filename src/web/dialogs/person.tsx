@@ -168,7 +168,7 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
           </Entry>
         )}
         {!isSelf && !isRemoved && (
-          <Entry title="Remove from the chat" detail="Their messages are kept, and their username stays reserved">
+          <Entry title="Remove from the chat" detail="Their messages are kept, and you can restore the account later">
             <Button
               label="Remove"
               look="danger"
@@ -254,7 +254,10 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
           </Entry>
         )}
         {!isSelf && (
-          <Entry title="Erase all their messages" detail="Also removes them from the chat. This cannot be undone">
+          <Entry
+            title="Erase all their messages"
+            detail={`${isRemoved ? 'They already have no access' : 'Also removes them from the chat'}. Erasing cannot be undone`}
+          >
             <Button
               label="Erase"
               look="danger"

@@ -1,5 +1,6 @@
 /** The dialogs for the user's own profile and notification settings. */
 
+import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
 import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
 import type { RowOf } from '../../chat/queries';
 import { formatPauseEnd } from '../../client/model/settings';
@@ -11,7 +12,7 @@ import { canNotify } from '../view/bell';
 import { isGuest } from './catalog';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { formatPresence, roleOf } from './format';
-import { DialogHeader, DialogLink, Entry, Group, normalizeName } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, normalizeName, Summary } from './layout';
 import { PhotoEntry } from './pictures';
 import { useDialogContext } from './queries';
 
@@ -46,24 +47,33 @@ export function Profile() {
 export function Status() {
   const { requests, model } = useDialogContext().chat;
   const own = model.profiles?.of(model.person);
-  const set = (value: (name: string) => string) => {
+  const set = async (value: (name: string) => string): Promise<Outcome> => {
     const [day, time] = [value('day'), value('time')];
     const until = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
-    return requests.post({ type: 'away', text: value('status'), until });
+    const minutes = value('pause') ? Math.ceil(((until ?? Number.POSITIVE_INFINITY) - model.time) / 60_000) : 0;
+    if (minutes > MAX_PAUSE_MINUTES)
+      return { type: 'error', code: 'not-set', message: 'to pause notifications, choose a last day within 90 days' };
+    const outcome = await requests.post({ type: 'away', text: value('status'), until });
+    return outcome.type === 'ack' && minutes > 0 ? requests.post({ type: 'pause', minutes }) : outcome;
   };
   return (
     <Group hint="Whoever writes to you sees it, also while you are offline.">
       {own?.status ? (
-        <Entry title={formatStatus(own, model.time)}>
+        <Entry title={formatStatus(own, model.time)} detail="Your status is set">
           <Button label="Clear status" action={() => requests.post({ type: 'away', text: '' })} />
         </Entry>
       ) : (
         <Form label="Set status" action={set}>
-          <Field label="Your status" name="status" placeholder="On holiday" required autocapitalize="sentences" />
+          <Field label="Your status" name="status" defaultValue="On holiday" required autocapitalize="sentences" />
           <Field label="Last day (optional)" name="day" type="date" />
-          <Field label="Ends at (optional)" name="time" type="time" />
+          <Field label="Time of day (optional)" name="time" type="time" />
+          <label class="setting">
+            <Summary title="Pause notifications until then" />
+            <input type="checkbox" name="pause" />
+          </label>
         </Form>
       )}
+      {formatPauseEnd(model) && <Pause />}
     </Group>
   );
 }
@@ -88,7 +98,7 @@ export function ProfileForm({ profile }: { profile: RowOf<'profile'> }) {
           defaultValue={profile.realName ? profile.name : ''}
           {...input}
         />
-        <Field label="Title" name="title" defaultValue={profile.title} placeholder="Designer" {...input} />
+        <Field label="Title" name="title" defaultValue={profile.title} {...input} />
         <Field label="Time zone" name="zone" defaultValue={zone} list="zones" />
         <datalist id="zones">
           {Intl.supportedValuesOf('timeZone').map((one) => (

@@ -17,7 +17,7 @@ export function RoomField({ label, required, forGuest }: { label: string; requir
   );
   const preselected = rooms.find((room) => room === chat.model.current && !room.isPrivate && !forGuest);
   // The first option is the default. The key discards the selection if that room becomes private.
-  rooms.sort((a, b) => Number(b === preselected) - Number(a === preselected));
+  rooms.sort((a, b) => Number(b === preselected) - Number(a === preselected) || a.name.localeCompare(b.name));
   return (
     <label class="field">
       <span>{label}</span>

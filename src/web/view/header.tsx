@@ -30,7 +30,7 @@ export function Header({ chat }: { chat: Chat }) {
   const isNarrow = screenSize() === 'narrow';
   const actions: Choice[] = isRoom ? dialogChoices(chat, 'room') : [];
   if (name !== NO_ROOM) actions.unshift({ icon: 'pin', label: 'Pinned messages', act: () => showPanel(chat, 'pins') });
-  if (isConversation(name)) actions.push({ icon: 'leave', label: 'Close direct message', act: leave });
+  if (isConversation(name)) actions.push({ icon: 'close', label: 'Close direct message', act: leave });
   const bell = () => (preview ? [] : bellChoices(chat));
   const choices = () => [...(isRoom ? dialogChoices(chat, 'members') : []), ...actions, ...bell()];
   const showMenu = (event: Event) =>

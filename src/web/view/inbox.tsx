@@ -2,13 +2,14 @@
 
 import type { VNode } from 'preact';
 import { rootOf } from '../../chat/messages/replies';
+import { isConversation } from '../../chat/names';
 import { countsOf, markDone } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
-import { roomsOf } from '../../client/model/rooms';
 import type { InboxEvent, ListedMessage, MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { formatUnreadMessages } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
+import { withMentionNames } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { dayOf } from './day';
@@ -16,10 +17,14 @@ import { focusRoom } from './focus';
 import { Icon } from './icon';
 import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';
+import { Count, listedRooms } from './sidebar';
 
 export function Inbox({ chat }: { chat: Chat }) {
   const { model } = chat;
-  const rooms = roomsOf(model);
+  const rooms = listedRooms(model);
+  const unreadRooms = rooms.filter(
+    (room) => !isConversation(room.name) && countsOf(room).unread > countsOf(room).replies,
+  );
   const { conversations = [], threads = [], later = [], messages: all = [] } = model.inbox ?? {};
   const messages = all.toReversed();
   const unread = messages.filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
@@ -39,19 +44,24 @@ export function Inbox({ chat }: { chat: Chat }) {
   return (
     <Panel chat={chat} title="Inbox" action={markAll}>
       <div class="cards">
-        {model.inbox && conversations.length + threads.length + unread.length + due.length === 0 && (
-          <Empty icon="check" title="You are all caught up">
-            Mentions, direct messages, replies in your threads, and messages that you save for later appear here.
-          </Empty>
-        )}
+        {model.inbox &&
+          conversations.length + threads.length + unread.length + due.length + unreadRooms.length === 0 && (
+            <Empty icon="check" title="You are all caught up">
+              Mentions, direct messages, replies in your threads, and messages that you save for later appear here.
+            </Empty>
+          )}
         <Section title="Direct messages">
           {conversations.map((item) => (
             <li key={item.room}>
               <button type="button" class="card item" onClick={() => open(item.room)}>
                 <RoomName name={item.room} />
                 <small>{formatUnreadMessages(item)}</small>
-                {item.first && (
-                  <bdi class="truncated">{sanitizeLine(plainOf(item.first.text) || item.first.file?.name || '')}</bdi>
+                {item.last && (
+                  <bdi class="truncated">
+                    {sanitizeLine(
+                      plainOf(withMentionNames(model.profiles, item.last).text) || item.last.file?.name || '',
+                    )}
+                  </bdi>
                 )}
               </button>
             </li>
@@ -65,6 +75,16 @@ export function Inbox({ chat }: { chat: Chat }) {
           ))}
         </Section>
         <Section title="Upcoming reminders">{upcoming.map(taskOf)}</Section>
+        <Section title="Unread rooms">
+          {unreadRooms.map((room) => (
+            <li key={room.key}>
+              <button type="button" class="item" onClick={() => open(room.name)}>
+                <RoomName name={room.name} isPrivate={room.isPrivate} />
+                <Count unread={countsOf(room).unread} mentions={0} />
+              </button>
+            </li>
+          ))}
+        </Section>
         <Section title="Read">{messages.filter((one) => !one.unread).map(cardOf)}</Section>
       </div>
     </Panel>

@@ -3,10 +3,11 @@
 import type { MessageEvent } from '../../client/session/events';
 import { dateTimeOf, parseFutureTime } from '../../client/text/dates';
 import type { Chat } from '../chat';
+import { canNotify } from './bell';
 import { Modal } from './modal';
 
 const PRESETS = {
-  'Keep it in my inbox now': '',
+  'Save to my inbox, without a reminder': '',
   'Remind me in an hour': '1h',
   'Remind me tomorrow at 09:00': 'tomorrow',
   'Remind me on Monday at 09:00': 'monday',
@@ -35,6 +36,9 @@ export function Later({ chat, message: { room, index } }: { chat: Chat; message:
         <input name="at" type="datetime-local" aria-label="Another time" required defaultValue={suggested} />
         <button type="submit">Remind me then</button>
       </form>
+      {!canNotify(chat.model) && (
+        <small>Notifications are off in this browser, so look for reminders in your inbox.</small>
+      )}
     </Modal>
   );
 }

@@ -200,7 +200,7 @@ function Scroller({ children }: { children: ComponentChildren }) {
       class={`primary ${side}${isForUser(badge) ? ' danger' : ''}`}
       onClick={() => badge.scrollIntoView({ block: 'center' })}
     >
-      <Icon name={side} label={side} /> {isForUser(badge) ? 'More for you' : 'More unread'}
+      <Icon name={side} label={side} /> {isForUser(badge) ? 'Unread for you' : 'More unread'}
     </button>
   );
   return (

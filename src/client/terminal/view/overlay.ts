@@ -94,7 +94,7 @@ function onNavigationKey(state: WindowState, overlay: Overlay, key: Key): Window
   if (isEnter && 'at' in overlay)
     return openListed(state, overlay, overlay.at) ?? noEffects({ ...state, overlay: undefined });
   const item = name === 'delete' && overlay.type === 'inbox' && inboxItems(state.chat)[overlay.at];
-  if (item && 'position' in item) return withChat(state, markDone(state.chat, item));
+  if (item) return withChat(state, markDone(state.chat, item));
   const [page, all] = [pageOf(state), Number.POSITIVE_INFINITY];
   const by = { up: -1, down: 1, pageup: -page, pagedown: page, home: -all, end: all }[name];
   return by === undefined ? undefined : scrollOverlay(state, overlay, by);
@@ -210,7 +210,7 @@ function formatItem(item: InboxItem, { chat }: WindowState): string {
   if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(chat, item.index, item)}`;
   if ('root' in item)
     return `${formatReplyCount(item.unread, MAX_UNREAD_REPLIES)} to ${plainQuotation({ profiles: chat.profiles, ...chat.settings }, item.root.index, item.root)}`;
-  return `${formatUnreadMessages(item)}${item.first ? `  ${plainQuotation(chat, item.first.index, item.first)}` : ''}`;
+  return `${formatUnreadMessages(item)}${item.last ? `  ${plainQuotation(chat, item.last.index, item.last)}` : ''}`;
 }
 
 /** Renders one row for each search result or pin, with its matches highlighted, and their number below them. */

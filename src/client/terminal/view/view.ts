@@ -127,9 +127,10 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   return [...kept, ...Array.from({ length: above - kept.length }, () => ''), ...last];
 }
 
-/** The room's name, and how many rooms have mentions. */
+/** The room's name, and how many rooms with mentions and due reminders there are. */
 function windowTitleOf(chat: ChatModel): string {
-  const withMentions = roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length;
+  const withMentions =
+    roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length + chat.reminders.filter(({ due }) => due).length;
   const where = truncate(printableLine(namedLabel(chat.profiles, chat.current.name)), MAX_TITLE_CELLS);
   return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}${printableLine(chat.branding?.name || 'synod')}`;
 }

@@ -126,7 +126,7 @@ export const RESULTS = {
   } satisfies Describes<events.FoundEvent>,
   inbox: {
     conversations: listOf(
-      record({ room: text, unread: count, capped: optional(flag), first: optional(record(MESSAGE as Fields)) }),
+      record({ room: text, unread: count, capped: optional(flag), last: optional(record(MESSAGE as Fields)) }),
     ),
     later: MESSAGES,
     messages: MESSAGES,

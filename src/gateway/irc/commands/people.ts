@@ -122,6 +122,9 @@ function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): v
 
 async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {
   const text = plain(styled);
+  const [own] = (await connection.session.query('profile', { nick: connection.person })) ?? [];
+  // Bouncers send AWAY by themselves, which must not end a holiday.
+  if (own?.statusUntil) return reply.numeric(RPL.NOWAWAY, 'Your status stays until its end; change it in the app');
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return refuse(reply, outcome);
   connection.cache.setAway(connection.person, text);
