@@ -120,6 +120,8 @@ export const REFUSAL_TEXTS = {
   },
   'bad-text': {
     'at-sign-in-name': () => 'a name cannot contain @',
+    'name-like-whole-room': () =>
+      'a name cannot begin with the word channel, all, everyone, room or here, because mentioning it would notify a whole room',
     'bad-email': () => 'that is not an e-mail address; write it like maria@example.org',
     'bad-keyword': (max: number) => `a keyword is one word of at most ${max} characters`,
     'bad-lock-name': (name: string) => `${name} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { Profiles, profileRow } from '../../src/chat/features/profiles';
+import { Profiles, profileRow, updateProfile } from '../../src/chat/features/profiles';
 import { eventsOf } from '../../src/chat/messages/events';
 import { ANYTHING, parseQuery } from '../../src/chat/messages/search-query';
 import { resolveMentions } from '../../src/chat/notifications/named-mentions';
@@ -207,3 +207,16 @@ test('the rooms of a recovered person learn that they are not online yet', () =>
   expect(new Map(changed).has(keyFor(BOB))).toBe(true);
   expect(runQuery(world.state, keyFor(ALICE), 'names', { room: 'lobby' })?.[1]).toMatchObject({ online: false });
 });
+
+test.each(['Room Service', 'channel please', ' He\u200bre', 'All, Bob'])(
+  'the name %j would mention the whole room, so it is refused, and shown with the username if it was imported',
+  (name) => {
+    const world = World.withTwo();
+    world.does(BOB, set({ name: 'Allé' }), set({ name }), set({ realName: name }));
+    expect(rowOf(world.state, 'bob')).toMatchObject({ displayName: 'Allé', realName: undefined });
+    updateProfile(world.state, keyFor(BOB), { name });
+    world.does(BOB, set({ name, title: 'Cook' }));
+    expect(rowOf(world.state, 'bob')).toMatchObject({ displayName: expect.stringContaining('(@bob)'), title: 'Cook' });
+    expect(resolveMentions(world.state, keyFor(ALICE), '@channel please').everyone).toBe('channel');
+  },
+);

@@ -29,6 +29,7 @@ import {
   comparableName,
   displayNameOf,
   type FullName,
+  LIKE_WHOLE_ROOM,
   MAX_PROFILE_UNITS,
   simplify,
   skeletonsOfName,
@@ -126,6 +127,7 @@ export function fullNameOf(state: ChatState, { key, role }: Person): FullName | 
   const isDistinct =
     (role === 'member' || role === 'admin') &&
     skeletons.length > 0 &&
+    !LIKE_WHOLE_ROOM.test(state.table(Profiles).of(key).name) &&
     skeletons.every((one) => bySkeleton.get(one)?.size === 1) &&
     !asNicks.some((one) => state.nicks.hasOtherLike(one, key));
   return { fullName: state.table(Profiles).of(key).name, ambiguous: !isDistinct || undefined };
@@ -164,6 +166,10 @@ const setProfile = command(
     if ([name, realName, title].some((one = '') => one.length > MAX_PROFILE_UNITS))
       return refuse('profile-too-long', MAX_PROFILE_UNITS);
     if (AT_SIGN.test([name, realName].join())) return refuse('at-sign-in-name');
+    // A name from an import or an identity provider may stay.
+    const before = state.table(Profiles).of(found.key);
+    const isRefused = (one: string) => LIKE_WHOLE_ROOM.test(one) && one !== before.name && one !== before.realName;
+    if ([name ?? '', realName ?? ''].map(cleanProfileText).some(isRefused)) return refuse('name-like-whole-room');
     const settings = state.table(Settings);
     if (timeZone !== undefined && timeZone !== settings.of(found.key).timeZone) {
       const refusal = refuseTimeZone(timeZone, settings.of(found.key).quietHours !== undefined);

@@ -19,6 +19,9 @@ const HIDDEN =
 /** Matches the forms of `@`. A name cannot contain one, so that it cannot imitate the username that may be shown after it. */
 export const AT_SIGN = /[@\ufe6b\uff20]/;
 
+/** Matches a name such as "Room Service", which after an `@` would mention the whole room. The same in every Unicode version. */
+export const LIKE_WHOLE_ROOM = /^(?:channel|all|everyone|room|here)(?![-._]?[a-z\dÀ-ÖØ-öø-ɏḀ-ỿ]|[\u0300-\u036f])/i;
+
 /** What a server adds to a message or a join about its author. An `ambiguous` name must be shown with the nick. */
 export const FULL_NAME = { fullName: optional(text), ambiguous: optional(flag) };
 export type FullName = ValuesOf<typeof FULL_NAME>;

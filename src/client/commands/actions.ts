@@ -11,8 +11,11 @@ import type { Query } from '../session/queries';
 
 /** The result of parsing one line of input. */
 export type Action =
-  /** Post a command to the log. `toggles`: it mutes the current room, and unmutes it instead if it is known to be muted. */
-  | { readonly type: 'command'; readonly command: ByName<Command>; readonly toggles?: boolean }
+  /**
+   * Post a command to the log. `toggles`: it mutes the current room, and unmutes it instead if it is known to be muted.
+   * `mayEnd`: it is a status whose text may name its end (`withStatusEnd`).
+   */
+  | { readonly type: 'command'; readonly command: ByName<Command>; readonly toggles?: boolean; readonly mayEnd?: true }
   /** Post several commands, each of which succeeds or fails by itself. */
   | { readonly type: 'commands'; readonly commands: readonly ByName<Command>[] }
   /** Show a room or a conversation. A public room is not joined. */

@@ -1,12 +1,21 @@
 /** Slash commands for the settings that follow a person to all their devices. */
 import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
-import { endOfDay, localTimeZone } from '../text/dates';
-import { bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
+import { endOfDay, localTimeZone, parseFutureTime } from '../text/dates';
+import { type Action, bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import type { CommandEntry } from './entry';
 
 const SHOW = queryRows('own-settings');
 const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
-const STATUS_WITH_END = /^(.+) (?:for ([1-9]\d{0,3}) ?([mhd])(?:in|inute|our|ay)?s?|until (\d{4}-\d\d-\d\d))$/s;
+const STATUS_WITH_END = /^(.+) (?:for (\d+ ?[a-z]+)|until (?!\d+ ?[a-z])(.+))$/is;
+
+/** Splits the end off a typed status. A date is its last day. What is not understood stays in the text. */
+export function withStatusEnd(action: Action, now: number): Action {
+  if (action.type !== 'command' || action.command.type !== 'away' || !action.mayEnd) return action;
+  const [, text = '', duration = '', end = duration] = STATUS_WITH_END.exec(action.command.text) ?? [];
+  const until = endOfDay(end) ?? parseFutureTime(end, now);
+  if (until) return post({ type: 'away', text, until });
+  return /^\d{4}-\d\d-\d\d$/.test(end) ? needs('status', 'a day that exists') : action;
+}
 
 export const SETTINGS: readonly CommandEntry[] = [
   {
@@ -29,12 +38,10 @@ export const SETTINGS: readonly CommandEntry[] = [
     name: 'status',
     usage: '[TEXT]',
     help: 'set your status, or clear it; TEXT may end in "for 2h" or "until 2027-01-31"',
-    action: (typed) => {
-      const [, text = typed, number, unit = '', day] = STATUS_WITH_END.exec(typed) ?? [];
-      if (number) return post({ type: 'away', text, minutes: Number(number) * (MINUTES_IN[unit] ?? 0) });
-      if (!day) return post({ type: 'away', text: text === 'clear' ? '' : text });
-      return endOfDay(day) ? post({ type: 'away', text, until: endOfDay(day) }) : needs('status', 'a day that exists');
-    },
+    action: (text) =>
+      STATUS_WITH_END.test(text)
+        ? { type: 'command', command: { type: 'away', text }, mayEnd: true }
+        : post({ type: 'away', text: /^(clear|off)$/.test(text) ? '' : text }),
   },
   {
     name: 'favourite',

@@ -14,6 +14,7 @@ import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
 import { effectOf, reviewBefore } from '../commands/people';
+import { withStatusEnd } from '../commands/settings';
 import { type DisplayedMessages, withTargetMessage } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
@@ -181,11 +182,12 @@ class Headless {
   }
 
   private read(text: string, line: number): ReturnType<LineFormat['parse']> {
-    const { format, commands } = this.options;
+    const { format, commands, machine } = this.options;
     const { room } = this.currentRoom;
     if (commands || !text.startsWith('/')) {
       const { action, id } = format.parse(text, room);
-      return { id, action: withTargetMessage(action, commands ? text : '', this.messagesIn) };
+      const timed = withStatusEnd(action, machine.clock.wallMs());
+      return { id, action: withTargetMessage(timed, commands ? text : '', this.messagesIn) };
     }
     if (!this.hasHintedAtCommands && isCommand(text)) {
       this.hasHintedAtCommands = true;

@@ -173,6 +173,8 @@ export function addNewEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
 export function addEarlierEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
   const { entries, scrolled } = room;
   if (hasEntry(room, entry)) return room;
+  // If the user was already a member, live events can arrive before the history of this client's join.
+  if ((lastLoggedEntry(room)?.position ?? 0) > entry.position) return insertEntries(room, [entry]);
   let at = entries.length;
   while (at > 0 && !isLoggedEntry(entries.at(at - 1))) at -= 1;
   const isBelow = scrolled && at >= entries.length - scrolled.below;

@@ -56,6 +56,8 @@ export interface ChatModel {
   readonly destination?: Destination | undefined;
   /** Queued notices, for a UI that shows them outside the timeline. If undefined, notices go into the room's timeline. */
   readonly notices?: readonly NoticeEntry[];
+  /** Notices for a timeline, held back until it is known whether the room or its thread is shown. */
+  readonly heldNotices?: readonly NoticeEntry[];
   /** Whether notices leave out hints about commands, for a user who has only used buttons. */
   readonly hidesHints?: boolean;
   /** The open thread, which is in the current room. */

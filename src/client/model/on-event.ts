@@ -17,6 +17,7 @@ import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { whoOf } from '../text/names';
+import { sanitizeLine } from '../text/sanitize';
 import { onAbsent, onInbox, onInboxResponse, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { leaveRoom, rescueThreadDraft, setDraft } from './drafts';
@@ -24,6 +25,7 @@ import { addEcho, afterPostUpdate, failEcho } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
+import { notesAbout } from './input-notes';
 import { closeStaleRooms, onWelcome } from './joining';
 import { changeMessages, changesOf, onSingleMessage } from './message-changes';
 import { appendNotice } from './messages';
@@ -131,6 +133,9 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return onThreadResponse(model, purpose, event);
     case 'recipient':
       return noEffects(onRecipient(model, purpose, event));
+    case 'recipient-notes':
+      if (event.type !== 'answer' || event.what !== 'profile') return noEffects(model);
+      return noEffects(notice(model, ...notesAbout(model, event.rows[0]).map(sanitizeLine)));
     case 'preview':
       if (event.type === 'error') return noEffects(errorNotice(model, event.message, 'error'));
       if (event.type !== 'answer' || event.what !== 'rooms' || model.current.key !== purpose.key)

@@ -211,6 +211,7 @@ export function errorNotice(model: ChatModel, message: string, label = ''): Chat
 }
 
 export function withNotice(model: ChatModel, entry: NoticeEntry): ChatModel {
+  if (model.heldNotices) return { ...model, heldNotices: [...model.heldNotices, entry] };
   if (model.notices) return { ...model, notices: [...model.notices, entry] };
   return changeCurrent(model, (room) => appendNotice(room, entry, entry.text));
 }

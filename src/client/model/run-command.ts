@@ -1,7 +1,7 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
-import { MAX_LOADED_MEMBERS } from '../../chat/limits';
+import { MAX_IN_CONVERSATION, MAX_LOADED_MEMBERS } from '../../chat/limits';
 import type { ReplyFields } from '../../chat/messages/replies';
 import { utf8Length } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
@@ -13,6 +13,7 @@ import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
 import { effectOf, reviewBefore } from '../commands/people';
+import { withStatusEnd } from '../commands/settings';
 import type { MessageCommand } from '../commands/table';
 import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
@@ -24,7 +25,7 @@ import { eventText } from '../text/events';
 import { folded } from '../text/folding';
 import { linksIn } from '../text/links';
 import { copiedOf } from '../text/markdown';
-import { whoOf } from '../text/names';
+import { formatStatus, whoOf } from '../text/names';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, withoutFailed } from './echoes';
@@ -88,7 +89,7 @@ export function enter(model: ChatModel): Updated {
   const next = setDraft({ ...model, outsiders: undefined, unnotified: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
-  const last = (done.model.notices ?? done.model.current.entries).at(-1);
+  const last = (done.model.notices ?? done.model.heldNotices ?? done.model.current.entries).at(-1);
   const isRefused = last?.type === 'notice' && last.isError && last !== model.current.entries.at(-1);
   if (isRefused && done.model.current.draftId === model.current.draftId)
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
@@ -161,7 +162,7 @@ function warnIfOffline({ model, effects }: Updated, typed: string): ChatModel {
 /** Executes a parsed action. @param typed the input that the action was parsed from */
 export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   const { current, person } = model;
-  const action = withTargetMessage(requested, typed, () => ({
+  const action = withTargetMessage(withStatusEnd(requested, model.time), typed, () => ({
     picked: current.highlighted,
     isPosting: current.echoes.length > 0,
     last: () => targetMessageIndex(current),
@@ -172,12 +173,12 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
       if (action.toggles && roomAsCurrent(model).current.level === 'muted')
         return post(model, { type: 'level', room: current.name, level: usualLevel(current.name) });
       return andThen(runCommand(model, action.command), (next) =>
-        // A change of a profile or status causes no event, so show the result.
-        action.command.type === 'set-profile' || action.command.type === 'away'
+        // A change of a profile causes no event, so show the result.
+        action.command.type === 'set-profile'
           ? queryServer(next, {
               type: 'query',
               what: 'profile',
-              args: { nick: ('who' in action.command && action.command.who) || next.person || next.nick },
+              args: { nick: action.command.who || next.person || next.nick },
             })
           : noEffects(next),
       );
@@ -269,6 +270,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (command.type === 'later') next = { ...next, onAck: { id, notice: laterConfirmation(command) } };
+  if (command.type === 'away') next = { ...next, onAck: { id, notice: statusConfirmation(model, command) } };
   // Taking part in a previewed room joins it.
   const room = command.type === 'say' || command.type === 'react' ? command.room : '';
   const join = findRoom(roomAsCurrent(model), room)?.preview
@@ -291,7 +293,14 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
   const partner = name.slice(1);
   const where = `your message goes to ${partner}${hint(model, `: /msg ${partner} opens the direct message`)}`;
+  for (const nick of isConversation(name) ? nicksIn(name).slice(0, MAX_IN_CONVERSATION) : [])
+    effects.push(queryFor({ type: 'recipient-notes' }, queryOf('profile', { nick })));
   return andThen({ model: notice(echoed, where), effects }, (same) => identifyRecipients(same, name));
+}
+
+function statusConfirmation({ time }: ChatModel, { text, until }: Extract<Command, { type: 'away' }>): string {
+  if (until) return `your status: ${formatStatus({ status: text, statusUntil: until }, time)}`;
+  return text ? `your status: ${text} (no end is set; /status off clears it)` : 'your status is cleared';
 }
 
 /** The fields that make a post a reply, if it is written in a thread. */

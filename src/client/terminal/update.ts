@@ -102,11 +102,11 @@ function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
 
 /** Handles an event while a thread is open. Notices go to the thread, because its room may be hidden. */
 function handleWithThread(before: WindowState, event: WindowEvent): WindowUpdated {
-  return andThen(handle({ ...before, chat: { ...before.chat, notices: [] } }, event), (state) => {
-    const { notices = [], ...chat } = state.chat;
+  return andThen(handle({ ...before, chat: { ...before.chat, heldNotices: [] } }, event), (state) => {
+    const { heldNotices = [], ...chat } = state.chat;
     const isOpen = chat.thread?.key === chat.current.key;
     const shown = inThread(isOpen ? chat : closeThread(chat), (focused) =>
-      noEffects(notices.reduce(addNotice, focused)),
+      noEffects(heldNotices.reduce(addNotice, focused)),
     );
     return noEffects(revealReply(before.chat, { ...state, chat: shown.model }));
   });

@@ -30,14 +30,15 @@ export function endOfDay(day: string): number | undefined {
   return time > 0 && dateOf(time) === day ? time : undefined;
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
+const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
 /**
- * Parses `30m`, `2h`, `7d`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`) or both. A day alone means 09:00.
+ * Parses `30m`, `2h`, `3 weeks`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`) or both. A day alone means 09:00.
  * @returns milliseconds since the epoch; undefined if the text is invalid, or the time is not after `now`
  */
 export function parseFutureTime(typed: string, now: number): number | undefined {
-  const [, amount, unit = ''] = /^([1-9]\d{0,3}) ?([mhd])$/.exec(typed) ?? [];
+  const [, amount, unit = ''] =
+    /^([1-9]\d{0,3}) ?([mhdw])(?:(?:in|inute|our|r|ay|eek)s?)?$/.exec(typed.toLowerCase()) ?? [];
   if (amount) return now + Number(amount) * (UNIT_MS[unit] ?? 0);
   const [all, day = '', hour = 9, minute = 0] =
     /^(?:([\w-]+)(?: +|$))?(?:([01]?\d|2[0-3]):([0-5]\d))?$/.exec(typed.toLowerCase()) ?? [];

@@ -87,7 +87,7 @@ export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: str
 }
 
 /** A person's status with its end; '' if they have none. */
-export function formatStatus({ status = '', statusUntil: end }: Profile, now: number): string {
+export function formatStatus({ status = '', statusUntil: end }: Partial<Profile>, now: number): string {
   if (!end) return status;
   if (end === endOfDay(dateOf(end))) return `${status} (until ${formatDay(end)})`;
   return `${status} (until ${isSameDay(end, now) ? '' : `${formatDay(end)}, `}${clockOf(end)})`;

@@ -9,6 +9,7 @@ import { findRoom, notice } from '../../../src/client/model/rooms';
 import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, sidebar, TIME } from '../events';
+import { TestClient } from './driver';
 
 jest.mock('../../../src/chat/names', () => {
   const names = jest.requireActual('../../../src/chat/names');
@@ -101,4 +102,15 @@ test('a UI that hides hints gets notices without commands to type, and errors wi
   const model = { ...online(), notices: [], hidesHints: true };
   const texts = events.flatMap((event) => hear(model, event).model.notices?.map(({ text }) => text));
   expect(texts).toEqual(['you joined #ops', 'bob is offline', 'you are muted']);
+});
+
+test('the history of a join goes above a live event that overtook it, and a fetched page does not repeat it', () => {
+  const messages = [message({ index: 1, position: 5 }), message({ index: 2, position: 6 })];
+  const { chat } = new TestClient().hear(
+    { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 8, rooms: ['lobby'] },
+    roomEvent({ event: 'leave', nick: 'cat', index: 2, position: 9 }),
+    ...messages.map((one) => ({ ...one, earlier: true as const })),
+    { type: 'history', room: 'lobby', messages, more: false },
+  );
+  expect([...chat.current.entries].flatMap((one) => ('position' in one ? one.position : []))).toEqual([5, 6, 9]);
 });

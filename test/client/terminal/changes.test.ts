@@ -2,7 +2,7 @@
 
 import { openThread } from '../../../src/client/model/thread';
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
-import { message, OWN, roomEvent } from '../events';
+import { members, message, OWN, roomEvent } from '../events';
 import { rows, Story } from './window-model';
 
 const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
@@ -127,4 +127,12 @@ test('a message is redrawn after an edit in a scrolled window, and no other row 
   expect(expected).not.toEqual(rows(story));
   story.hear(change('edit', 30, 'new'));
   expect(rows(story)).toEqual(expected);
+});
+
+test('an open thread shows the question about @channel, and that a name notified nobody', () => {
+  const story = withMessages().hear(members(Array.from({ length: 25 }, (_, at) => `n${at}`)));
+  story.change(openThread(story.chat, 'lobby', 2).model).enter('@channel and @zed');
+  const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;
+  story.hear({ type: 'answer', what: 'absent', args: { room: 'lobby', nicks: ['zed'] }, rows: [row] });
+  expect(rows(story).join()).toMatch(/Notify 24 people.*@zed notified nobody/);
 });
