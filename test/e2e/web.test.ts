@@ -975,8 +975,9 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await sees(page, 'Remind me then', 'dialog');
   await inspect(page, 'later');
   await press(page, /Remind me on Monday/);
-  await press(page.getByRole('list', { name: 'Upcoming reminders' }).locator('.task-actions'), /09:00/);
+  await press(page.getByRole('list', { name: 'Saved for later' }).locator('.task-actions'), /09:00/);
   await press(page, /without a reminder/);
+  await sees(page, 'Remind me', '[aria-label="Saved for later"]');
   await press(page.getByRole('list', { name: 'Saved for later' }), 'Done');
   await sees(page, 'You are all caught up', '.inbox');
 });

@@ -36,8 +36,8 @@ export function onReminderMessage(model: ChatModel, { at }: PurposeOf<'reminder'
 
 /** What to tell the user once the servers have accepted a `later` command. */
 export function laterConfirmation({ at, on }: { readonly at: number; readonly on: boolean }): string {
-  if (!on) return 'removed from your inbox';
+  if (!on) return 'Removed from your inbox';
   return at === 0
-    ? 'saved in your inbox'
-    : `saved in your inbox, with a reminder on ${formatDay(at)} at ${clockOf(at)}`;
+    ? 'Saved in your inbox'
+    : `Saved in your inbox, with a reminder on ${formatDay(at)} at ${clockOf(at)}`;
 }

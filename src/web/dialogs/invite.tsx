@@ -6,7 +6,7 @@ import { findRoom } from '../../client/model/rooms';
 import { endOfDay } from '../../client/text/dates';
 import { answerLines } from '../../client/text/events';
 import { sentence } from '../notice-text';
-import { Button, Field, Form } from './controls';
+import { Button, Field, Form, type Outcome } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';
 import { DialogLink, Entry, Group, List, normalizeName, Placeholder, Summary } from './layout';
@@ -31,7 +31,13 @@ export function Invite() {
       chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);
     return invited;
   };
-  const inviteByName = async (name: string, room: string, until?: number) => {
+  const inviteByName = async (name: string, room: string, until?: number): Promise<Outcome> => {
+    if (/.@/.test(name))
+      return {
+        type: 'error',
+        code: 'bad-nick',
+        message: 'Enter their name, not an e-mail address. You send them the link yourself',
+      };
     const who = usernameOf(name);
     const invited = await invite(who, room, until);
     if (invited.type !== 'error' && name.includes(' ')) await requests.post({ type: 'set-profile', who, name });
@@ -42,7 +48,7 @@ export function Invite() {
       <Group
         hint={
           asGuest
-            ? 'You get a link to send them. They can read the whole history of the room, which must be one that you are in.'
+            ? 'You get a link to send them. The room must be one that you are in.'
             : 'You get a link and a QR code. They only need a browser, and can change their username later.'
         }
       >
@@ -107,7 +113,7 @@ export function LinkEffect(args: ArgsOf<'invitation-effect'>) {
   const answer = useSubscription(useDialogContext().chat, { what: 'invitation-effect', args });
   return (
     <p class="remark" aria-live="polite">
-      {args.guest && args.rooms?.[0] && `They will see only #${args.rooms.join(', #')}. `}
+      {args.guest && args.rooms?.[0] && `They will see only #${args.rooms.join(', #')}, with its whole history. `}
       {answer && sentence(answerLines(answer).join())}
     </p>
   );

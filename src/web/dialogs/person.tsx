@@ -42,6 +42,15 @@ export function Person({ who }: { who: number }) {
           </button>
         )}
       </DialogHeader>
+      {account && (
+        <Group>
+          <DialogLink
+            to={{ person: who, isAccount: true }}
+            title="Manage account"
+            detail="Change their role, or remove them from the chat"
+          />
+        </Group>
+      )}
       {person && (
         <Group>
           {localTime && <Entry title="Local time" detail={`${localTime} (${zone})`} />}
@@ -57,15 +66,6 @@ export function Person({ who }: { who: number }) {
         </Group>
       )}
       {person && !isGuest(chat) && <InRoom person={person} isSelf={isSelf} />}
-      {account && (
-        <Group>
-          <DialogLink
-            to={{ person: who, isAccount: true }}
-            title="Manage account"
-            detail="Change their role, or remove them from the chat"
-          />
-        </Group>
-      )}
     </>
   );
 }

@@ -50,7 +50,7 @@ export function Status() {
   const set = async (value: (name: string) => string): Promise<Outcome> => {
     const [day, time] = [value('day'), value('time')];
     const until = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
-    const minutes = value('pause') ? Math.ceil(((until ?? Number.POSITIVE_INFINITY) - model.time) / 60_000) : 0;
+    const minutes = value('pause') ? Math.floor(((until ?? Number.POSITIVE_INFINITY) - model.time) / 60_000) : 0;
     if (minutes > MAX_PAUSE_MINUTES)
       return { type: 'error', code: 'not-set', message: 'to pause notifications, choose a last day within 90 days' };
     const outcome = await requests.post({ type: 'away', text: value('status'), until });
@@ -63,10 +63,10 @@ export function Status() {
           <Button label="Clear status" action={() => requests.post({ type: 'away', text: '' })} />
         </Entry>
       ) : (
-        <Form label="Set status" action={set}>
+        <Form label="Set status" look="primary" action={set}>
           <Field label="Your status" name="status" defaultValue="On holiday" required autocapitalize="sentences" />
           <Field label="Last day (optional)" name="day" type="date" />
-          <Field label="Time of day (optional)" name="time" type="time" />
+          <Field label="Time (optional)" name="time" type="time" />
           <label class="setting">
             <Summary title="Pause notifications until then" />
             <input type="checkbox" name="pause" />

@@ -23,7 +23,7 @@ function textsFor({ what, nick }: InvitedEvent, person: string): readonly [strin
       ];
     case 'invite-person':
     case 'invite-guest':
-      return [`Invitation for ${person}`, 'Link', week];
+      return [`Invitation for ${person}${what === 'invite-guest' ? ', as a guest' : ''}`, 'Link', week];
     case 'add-join-link':
       return [
         'Join link',

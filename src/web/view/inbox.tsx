@@ -28,8 +28,6 @@ export function Inbox({ chat }: { chat: Chat }) {
   const { conversations = [], threads = [], later = [], messages: all = [] } = model.inbox ?? {};
   const messages = all.toReversed();
   const unread = messages.filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
-  const cardOf = (message: MessageEvent) => <MessageCard key={message.position} chat={chat} message={message} />;
-  const [due, upcoming] = [later.filter((one) => one.unread), later.filter((one) => !one.unread)];
   const taskOf = (message: ListedMessage) => <Task key={message.position} chat={chat} message={message} />;
   const open = (room: string) => {
     chat.navigation.beforeJump(model.current.name);
@@ -45,7 +43,7 @@ export function Inbox({ chat }: { chat: Chat }) {
     <Panel chat={chat} title="Inbox" action={markAll}>
       <div class="cards">
         {model.inbox &&
-          conversations.length + threads.length + unread.length + due.length + unreadRooms.length === 0 && (
+          conversations.length + threads.length + unread.length + later.length + unreadRooms.length === 0 && (
             <Empty icon="check" title="You are all caught up">
               Mentions, direct messages, replies in your threads, and messages that you save for later appear here.
             </Empty>
@@ -68,13 +66,12 @@ export function Inbox({ chat }: { chat: Chat }) {
           ))}
         </Section>
         <Section title="Mentions">{unread.map(taskOf)}</Section>
-        <Section title="Saved for later">{due.map(taskOf)}</Section>
+        <Section title="Saved for later">{later.map(taskOf)}</Section>
         <Section title="Threads">
           {threads.map(({ root, unread }) => (
             <MessageCard key={root.position} chat={chat} message={root} newReplies={unread} />
           ))}
         </Section>
-        <Section title="Upcoming reminders">{upcoming.map(taskOf)}</Section>
         <Section title="Unread rooms">
           {unreadRooms.map((room) => (
             <li key={room.key}>
@@ -85,25 +82,27 @@ export function Inbox({ chat }: { chat: Chat }) {
             </li>
           ))}
         </Section>
-        <Section title="Read">{messages.filter((one) => !one.unread).map(cardOf)}</Section>
+        <Section title="Read">{messages.filter((one) => !one.unread).map(taskOf)}</Section>
       </div>
     </Panel>
   );
 }
 
-/** A message that waits for the user, with the buttons that postpone or finish it. */
+/** A message of the inbox, with the buttons that postpone or finish it. */
 function Task({ chat, message }: { chat: Chat; message: ListedMessage }) {
-  const { unread, remindAt = 0 } = message;
+  const { unread, remindAt } = message;
   return (
     <MessageCard chat={chat} message={message}>
       <div class="task-actions">
         <button type="button" class="action" onClick={() => chat.navigation.open({ type: 'later', message })}>
           <Icon name="clock" />{' '}
-          {unread ? 'Remind me' : `${dayOf(remindAt, chat.model.time, 'short')}, ${clockOf(remindAt)}`}
+          {unread || !remindAt ? 'Remind me' : `${dayOf(remindAt, chat.model.time, 'short')}, ${clockOf(remindAt)}`}
         </button>
-        <button type="button" class="action" onClick={() => chat.act((model) => markDone(model, message))}>
-          <Icon name="check" /> Done
-        </button>
+        {(unread || remindAt !== undefined) && (
+          <button type="button" class="action" onClick={() => chat.act((model) => markDone(model, message))}>
+            <Icon name="check" /> Done
+          </button>
+        )}
       </div>
     </MessageCard>
   );
