@@ -56,6 +56,8 @@ export const MIN_FILE_BYTES = 128 * 1024;
 export const MAX_TOUCH_SESSIONS = 4096;
 
 export const DAY_MS = 24 * 3600 * 1000;
+/** The longest pause of notifications. */
+export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 
 /** The largest allowance. With this many invitees, a member still cannot fill any table that people share. */
 export const MAX_INVITATIONS = 5;

@@ -7,6 +7,7 @@ import { count, flag, listOf, type Of, record, text, textTo, typed } from '../..
 import { tellAdmins } from '../access/notices';
 import type { Application } from '../application';
 import { feature, query } from '../feature';
+import { shorten } from '../messages/text';
 import type { ChatState } from '../state/state';
 import { singleRow, table } from '../state/table';
 
@@ -38,7 +39,11 @@ export const LastBackup = singleRow('lastBackup', record({ round: count, at: cou
 });
 
 /** Members can cause no rows: only servers add them, one for each host or subject. */
-export const Alerts = table('alerts', { row: Alert, key: ({ key }) => key, bounds: () => ({ rows: 0 }) });
+export const Alerts = table('alerts', {
+  row: Alert,
+  key: ({ key }) => key,
+  bounds: (limits) => ({ rows: 0, text: limits.textBytes }),
+});
 
 export function recordBackup(state: ChatState, round: number): void {
   const last = state.table(LastBackup);
@@ -53,7 +58,13 @@ export function applyAnnounce(application: Application, entry: Announce): void {
   table.deleteAll(table.rows().filter((one) => one.announced.length === 0 && now - one.changedAt >= FORGET_MS));
   const { incidents = 0, changedAt = 0, announced: before = [] } = table.get(key) ?? {};
   const begun = before.length === 0 ? 1 : 0;
-  table.put({ key, announced, text, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
+  table.put({
+    key,
+    announced,
+    text: shorten(text, state.limits.textBytes),
+    incidents: incidents + begun,
+    changedAt: Math.max(now, changedAt + 1),
+  });
   tellAdmins(application, text);
 }
 

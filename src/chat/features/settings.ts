@@ -21,6 +21,7 @@ import { visibleAuthor, visiblePerson } from '../access/visibility';
 import type { Request } from '../application';
 import { command, type DateOf, feature, query, type Result, roomCommand } from '../feature';
 import { PersonKey } from '../ids';
+import { MAX_PAUSE_MINUTES } from '../limits';
 import { refuseNote } from '../messages/text';
 import { fold, isConversation, roomLabel } from '../names';
 import { KeywordIndex } from '../notifications/keywords';
@@ -35,7 +36,6 @@ export const MAX_KEYWORDS = 20;
 /** The longest keyword, in UTF-16 units. */
 export const MAX_KEYWORD_UNITS = 64;
 export const MAX_IGNORED = 200;
-export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 
 const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
 export const TimeZone = textTo(64);

@@ -1,6 +1,6 @@
 /** The dialogs for the user's own profile and notification settings. */
 
-import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
+import { MAX_PAUSE_MINUTES } from '../../chat/limits';
 import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
 import type { RowOf } from '../../chat/queries';
 import { formatPauseEnd } from '../../client/model/settings';

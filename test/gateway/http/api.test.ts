@@ -187,6 +187,8 @@ describe('a webhook', () => {
       const answer = send();
       await gateway.fire(HOLD_MS);
       expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unconfirmed' });
+      // The clock stands still, so the lost command is resent only after a reconnect.
+      gateway.setCut(true);
       gateway.setCut(false);
       expect((await send()).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert']);
