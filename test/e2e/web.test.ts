@@ -672,7 +672,7 @@ testPage(
     await sees(page, '3 things', '.message:focus');
     await keyboard.type('/help\n');
     await sees(page, '/join ROOM', 'dialog section:has(h3:text-is("Room commands"))');
-    await sees(page, '/audit', 'dialog section:has(h3:text-is("Admin commands"))');
+    expect(await shown(page, 'dialog h3')).not.toContain('Admin commands');
     await sees(page, 'Ctrl K', 'dialog kbd');
     expect(await shown(page, 'dialog dt')).not.toContain('/clear');
     await inspect(page, 'help');
@@ -998,11 +998,11 @@ testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits an
   expect(await shown(page, 'nav li bdi')).toBe(['lobby', ...rooms].join('\n'));
   ann.post('1', 'see #lobby, #unjoined, #team, `#lobby` and synod://lobby/1', 'team-9');
   ann.post('2', 'for @bob', 'team-10');
-  await sees(page, 'Unread for you', 'nav');
+  await sees(page, 'Unread for you', '.scroller > button');
   expect(await page.title()).toMatch(/^\(1\) #team-1 /);
   await inspect(page, 'sidebar');
   await press(page, /Unread for you/);
-  await page.getByText('Unread for you').waitFor({ state: 'detached' });
+  await page.getByText(/Unread for you/).waitFor({ state: 'detached' });
   await press(page, 'Section Rooms');
   await sees(page, '1 unread', 'nav h2');
   expect(await shown(page, 'nav li bdi')).toBe('team-1\nteam-10');
