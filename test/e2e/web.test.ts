@@ -968,6 +968,7 @@ testPage('a user returns to 300 messages, and finds and answers their mentions w
   await press(page, 'Mark unread');
   await badges('#launch3, #random1');
   await press(page, 'Mark all read');
+  await press(page, /^All rooms/);
   await badges('');
 
   await openMenu(page.locator('.message').nth(-3));

@@ -58,21 +58,26 @@ export function Status() {
   };
   return (
     <Group hint="Whoever writes to you sees it, also while you are offline.">
-      {own?.status ? (
+      {own?.status && (
         <Entry title={formatStatus(own, model.time)} detail="Your status is set">
           <Button label="Clear status" action={() => requests.post({ type: 'away', text: '' })} />
         </Entry>
-      ) : (
-        <Form label="Set status" look="primary" action={set}>
-          <Field label="Your status" name="status" defaultValue="On holiday" required autocapitalize="sentences" />
-          <Field label="Last day (optional)" name="day" type="date" />
-          <Field label="Time (optional)" name="time" type="time" />
-          <label class="setting">
-            <Summary title="Pause notifications until then" />
-            <input type="checkbox" name="pause" />
-          </label>
-        </Form>
       )}
+      <Form label="Set status" look="primary" action={set}>
+        <Field
+          label="Your status"
+          name="status"
+          defaultValue={own?.status || 'On holiday'}
+          required
+          autocapitalize="sentences"
+        />
+        <Field label="Last day (optional)" name="day" type="date" />
+        <Field label="Time (optional)" name="time" type="time" />
+        <label class="setting">
+          <Summary title="Pause notifications until then" />
+          <input type="checkbox" name="pause" />
+        </label>
+      </Form>
       {formatPauseEnd(model) && <Pause />}
     </Group>
   );

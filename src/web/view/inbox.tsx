@@ -15,6 +15,7 @@ import type { Chat } from '../chat';
 import { dayOf } from './day';
 import { focusRoom } from './focus';
 import { Icon } from './icon';
+import { boundsOf, type Choice } from './menu';
 import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';
 import { Count, listedRooms } from './sidebar';
@@ -34,8 +35,15 @@ export function Inbox({ chat }: { chat: Chat }) {
     chat.open(room);
     focusRoom();
   };
+  const everything: Choice = {
+    icon: 'check',
+    label: 'All rooms, threads and direct messages',
+    act: () => chat.act(markEverythingRead),
+  };
+  const confirmMarkAll = (event: Event) =>
+    chat.navigation.open({ type: 'menu', title: 'Mark all read', near: boundsOf(event), choices: () => [everything] });
   const markAll = rooms.some((room) => countsOf(room).unread + countsOf(room).mentions > 0) && (
-    <button type="button" class="action" onClick={() => chat.act(markEverythingRead)}>
+    <button type="button" class="action" onClick={confirmMarkAll}>
       <Icon name="check" /> Mark all read
     </button>
   );
