@@ -1,7 +1,7 @@
 /** The bounds of inboxes and followed threads. */
 
 import type { Command } from '../../src/chat/commands';
-import { attentionIn, Inbox, MAX_INBOX, setRecipients } from '../../src/chat/features/inbox';
+import { attentionIn, Inbox, MAX_INBOX, Settled, setRecipients } from '../../src/chat/features/inbox';
 import { MAX_THREADS_OF_ONE, QUIET_MS, ThreadReaders, Threads, threadsOf } from '../../src/chat/features/threads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ReplacedText } from '../../src/chat/messages/erasure';
@@ -171,4 +171,18 @@ test('a message that mentions 70 people counts once for each, even after one of 
   expect(mentions()).toEqual([0, ...Array(69).fill(1)]);
   world.state.trigger('messageDeleted', { room: 'lobby', index: 1 });
   expect(mentions()).toEqual(Array(70).fill(0));
+});
+
+test('a reply settles mentions in the order of the log, even if trimming has reordered the index of recipients', () => {
+  const world = World.withTwo(FIRST_LIMITS);
+  post(world, ALICE, 'plan');
+  for (const text of ['@bob one', '@bob two']) post(world, ALICE, text, 1);
+  const inbox = world.state.table(Inbox);
+  // Dropping the recipients on both sides of Bob moves the row to the end of his index. A restart undoes that.
+  for (const row of inbox.rows().slice(0, 1)) {
+    inbox.put({ ...row, to: [98, ...row.to, 99] });
+    inbox.put(row);
+  }
+  post(world, BOB, 'done', 1);
+  expect(world.state.table(Settled).rows()).toMatchObject([{ index: 2 }, { index: 3 }]);
 });

@@ -260,6 +260,8 @@ export function settleAnswered(application: Application, person: Person, parent:
   const inThread = ownItems(application.state, person, parent.room).filter(
     (item) => item.root === root && item.addressed.includes(person.number) && !isRead(application.state, person, item),
   );
+  // The index's order can differ between servers, and the order of settling decides which rows are evicted.
+  inThread.sort((a, b) => a.index - b.index);
   for (const index of [parent.index, root, ...inThread.map((item) => item.index)])
     settle(application, person, { ...parent, index });
 }
