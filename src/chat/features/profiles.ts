@@ -46,7 +46,7 @@ import { refuseTimeZone, Settings, TimeZone } from './settings';
 const StoredProfile = record({
   key: PersonKey,
   name: textTo(MAX_PROFILE_UNITS),
-  /** The full name, if it differs from `name`, which is the one that is shown. */
+  /** The full name; '' if none was given. Screens show `name`. */
   realName: textTo(MAX_PROFILE_UNITS),
   title: textTo(MAX_PROFILE_UNITS),
   photo: textTo(64),
@@ -75,7 +75,7 @@ export const Profiles = table('profiles', {
 /** Applying a round must not use this index, as it depends on the Unicode version. */
 class NameIndex {
   readonly forms = new Map<PersonKey, NameForms>();
-  /** By each `simple` form without its spaces, which can be computed piece by piece. */
+  /** People by their `simple` names without spaces, so that a typed mention can be looked up after each further word. */
   readonly byName = new Map<string, Set<PersonKey>>();
   readonly bySkeleton = new Map<string, Set<PersonKey>>();
 

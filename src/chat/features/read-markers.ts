@@ -158,12 +158,12 @@ export function listOwnRooms(state: ChatState, key: PersonKey, max: number) {
     return { id, name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };
   };
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
-  const isNew = (room: string) => receivedThrough(state, key, room) < (state.roomsByKey.get(room)?.messages ?? 0);
+  const messagesIn = (room: string) => state.roomsByKey.get(room)?.messages ?? 0;
+  const isNew = (room: string) => receivedThrough(state, key, room) < messagesIn(room);
   const unread = state
     .conversations(key)
-    .filter((room) => mayRead(state, key, room))
+    .filter((room) => mayRead(state, key, room) && (markerOf(state, key, room) ?? 0) < messagesIn(room))
     .sort((a, b) => Number(isNew(a)) - Number(isNew(b)))
-    .map(stateOf)
-    .filter((room) => room.read < room.messages);
+    .map(stateOf);
   return [...rooms, ...unread.slice(-max)];
 }

@@ -29,7 +29,7 @@ const Reminder = record({
   index: count,
   position: count,
   author: count,
-  /** When it fires, in milliseconds since the epoch; 0 if it was due at once, without a notification. */
+  /** When to notify the person, in milliseconds since the epoch; 0 if they saved the message without a reminder. */
   at: count,
   isDue: flag,
 });

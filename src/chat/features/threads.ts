@@ -70,7 +70,7 @@ export const ThreadReaders = table('threadReaders', {
   },
 });
 
-/** The replies that people have marked as unread. A reader cannot move back instead, because `Thread.replies` forgets read ones. */
+/** The replies that people have marked as unread. Lowering `Reader.read` would not do: `Thread.replies` drops read ones. */
 export const MarkedReplies = table('markedReplies', {
   row: record({ room: text, index: count, root: count, person: count }),
   key: (reply) => personalKey(reply.person, reply),

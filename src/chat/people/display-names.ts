@@ -50,7 +50,7 @@ export function comparableName(name: string): string {
 }
 
 const SIMPLER: Record<string, string> = { ...PLAINER, ð: 'd', þ: 'th', ħ: 'h', '’': "'" };
-/** Accents, repeated spaces, and the optional space in a name such as 山田 太郎. */
+/** What comparisons of names ignore: accents, repeated spaces, and the optional space in a name such as 山田 太郎. */
 const IGNORED = new RegExp(String.raw`\p{M}| (?= )| (?<=${UNSPACED.source}\p{M}? )(?=${UNSPACED.source})`, 'gu');
 
 /** A text as a search for people compares it: without case and accents. Applying a round must not use it. */

@@ -20,6 +20,7 @@ import {
 import { type CommandEntry, jsonForm } from './entry';
 
 const MESSAGE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
+const INDEX_AND_REST = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s;
 
 export const MESSAGING: readonly CommandEntry[] = [
   {
@@ -144,7 +145,7 @@ export const MESSAGING: readonly CommandEntry[] = [
     onlyInWindow: 'programs send the command later, with a time in milliseconds',
     help: 'save a message in your inbox, now or at a time such as 2h, tomorrow or monday 14:00',
     action: (typed) => {
-      const [, index = '0', when = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
+      const [, index = '0', when = ''] = INDEX_AND_REST.exec(typed) ?? [];
       return window({ type: 'later', index: Number(index), when });
     },
     onMessage: { title: 'Save for later', key: 't', start: ({ index }) => `/later #${index} ` },
@@ -162,7 +163,7 @@ export const MESSAGING: readonly CommandEntry[] = [
     onlyInWindow: 'download the file from the link in its message',
     help: 'save the file of the selected message, or the last file; by default in your downloads folder',
     action: (typed) => {
-      const [, index = '0', path = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
+      const [, index = '0', path = ''] = INDEX_AND_REST.exec(typed) ?? [];
       return window({ type: 'save', index: Number(index), path });
     },
   },

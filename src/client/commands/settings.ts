@@ -8,7 +8,7 @@ const SHOW = queryRows('own-settings');
 const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
 const STATUS_WITH_END = /^(.+) (?:for (\d+ ?[a-z]+)|until (?!\d+ ?[a-z])(.+))$/is;
 
-/** Splits the end off a typed status. A date is its last day. What is not understood stays in the text. */
+/** Turns a trailing "for 2h" or "until 2027-01-31" into the expiry of a status. A date includes that whole day. */
 export function withStatusEnd(action: Action, now: number): Action {
   if (action.type !== 'command' || action.command.type !== 'away' || !action.mayEnd) return action;
   const [, text = '', duration = '', end = duration] = STATUS_WITH_END.exec(action.command.text) ?? [];

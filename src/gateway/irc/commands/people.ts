@@ -123,7 +123,7 @@ function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): v
 async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {
   const text = plain(styled);
   const [own] = (await connection.session.query('profile', { nick: connection.person })) ?? [];
-  // Bouncers send AWAY by themselves, which must not end a holiday.
+  // IRC bouncers send AWAY automatically, so it must not replace a status with an expiry, such as a holiday.
   if (own?.statusUntil) return reply.numeric(RPL.NOWAWAY, 'Your status stays until its end; change it in the app');
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return refuse(reply, outcome);
