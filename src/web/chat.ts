@@ -9,11 +9,10 @@ import { parseLink } from '../client/commands/history-location';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
 import { type Change, changesOf, isRemovedBy } from '../client/model/message-changes';
-import type { ChatModel } from '../client/model/model';
+import type { ChatModel, Notice } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
-import type { NoticeEntry } from '../client/model/room-model';
 import {
   errorNotice,
   findRoom,
@@ -133,7 +132,7 @@ export class Chat {
       textBytes: options.greeting.limits.textBytes,
     };
     const { model, effects } = opening(initial, systemClock.wallMs());
-    this.model = { ...model, notices: [] };
+    this.model = { ...model, hasButtons: true };
     // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
     const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
@@ -172,7 +171,7 @@ export class Chat {
       this.drafts.syncInputs();
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
     if (last && last.type === 'failed') this.announce(sentence(last.reason));
-    this.showNotices(model.notices ?? [], cause);
+    this.showNotices(model.notices, cause);
     for (const effect of effects) this.execute(effect, cause);
     this.redraw();
   }
@@ -208,17 +207,18 @@ export class Chat {
     this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
   }
 
-  /** Shows the model's notices as a toast. Lists and new invitation links or tokens get a dialog, so that they stay on screen. */
-  private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
+  /** Shows the model's notices as a toast. Lists, secrets and reports of lost messages get a dialog, so that they stay on screen. */
+  private showNotices(notices: readonly Notice[], cause: ClientEvent | undefined): void {
     const isAbsence = cause?.type === 'answer' && cause.what === 'absent';
     if (notices.length === 0) return;
     // Buttons and switches show a changed setting themselves.
     if (cause?.type === 'answer' && cause.what === 'own-settings' && cause.isNews && !this.drafts.hasTypedCommand)
       return;
     const lines = notices.flatMap((one) => one.text.split('\n'));
-    const isError = notices.some((one) => one.isError);
+    const isError = notices.some((one) => one.kind === 'error');
     const isList = lines.length > 1 && !isError && !isAbsence;
-    if (isList || cause?.type === 'invited') this.navigation.open({ type: 'text', text: lines.join('\n') });
+    if (isList || notices.some(({ kind }) => kind === 'secret' || kind === 'alarm'))
+      this.navigation.open({ type: 'text', text: lines.join('\n') });
     else this.toasts.add(lines.map(sentence).join('\n'), isError);
   }
 

@@ -144,7 +144,7 @@ testPage(
     await conversation.talk(4, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
     await conversation.talk(4, () => cluster.restartGateway('SIGKILL'));
     await conversation.expectComplete(() => cluster.history());
-    expect(await shown(pages.bob, '.toast, .outage, .failed')).toBe('');
+    expect(await shown(pages.bob, '.toast, dialog[open], .failed')).toBe('');
     const spoken = await pages.bob.locator('[role=log] p').allTextContents();
     expect([spoken.includes('win: line-win-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
   },

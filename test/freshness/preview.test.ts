@@ -63,7 +63,7 @@ test('a search result opens a preview, which stays current, closes when it is le
 
     bea.act((model) => enter(setDraft(model, 'hello', 5)));
     await until(() => isJoined(bea.model.current) && textAt(224) === 'hello');
-    expect(bea.model.notices?.map(({ text }) => text)).toEqual(['you can no longer read #studio']);
+    expect(bea.model.notices.map(({ text }) => text)).toEqual(['you can no longer read #studio']);
   } finally {
     for (const index of sim.cluster.indexes.values()) index.close();
   }

@@ -16,7 +16,11 @@ export class Window {
   readonly process: VirtualProcess;
   readonly client: Client;
   /** The effects of `opening` are left out, because joining a room would change the chat. */
-  model: ChatModel = { ...opening({ nick: '', room: NO_ROOM, greeting: [] }, 0).model, focused: false, notices: [] };
+  model: ChatModel = {
+    ...opening({ nick: '', room: NO_ROOM, greeting: [] }, 0).model,
+    focused: false,
+    hasButtons: true,
+  };
   private skippedMs = 0;
 
   constructor(

@@ -92,7 +92,7 @@ function outdatesInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent)
 
 export function onInboxResponse(before: ChatModel, event: ClientEvent): ChatModel {
   const model = { ...before, inboxQuery: before.inboxQuery && { ...before.inboxQuery, isPending: false } };
-  if (event.type === 'error') return errorNotice(model, event.message, 'error');
+  if (event.type === 'error') return errorNotice(model, event.message);
   return event.type === 'inbox' ? onInbox(model, event) : model;
 }
 
@@ -161,8 +161,8 @@ export function openItem(model: ChatModel, item: InboxItem): Updated {
 export function onAbsent(model: ChatModel, event: AnswerEvent<'absent'>): ChatModel {
   const outside = event.rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
   const next = { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
-  if (!model.notices) return notice(next, answerLines(event).join('\n'));
-  // A UI with its own place for notices names the outsiders in a banner, and keeps unclear names at the input.
+  if (!model.hasButtons) return notice(next, answerLines(event).join('\n'));
+  // The web app names the outsiders in a banner, and keeps unclear names at the input.
   const unclear = event.rows.filter(({ typed, room }) => typed && findRoom(model, room) === model.current);
   const rows = event.rows.filter((row) => !outside.includes(row) && !unclear.includes(row));
   const unnotified = { room: model.current.key, lines: answerLines({ ...event, rows: unclear }) };

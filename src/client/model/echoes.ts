@@ -7,7 +7,7 @@ import type { AckEvent, CancelledEvent, MessageEvent, SentEvent } from '../sessi
 import { marksOf } from '../session/log-events';
 import type { PostCommand } from '../session/posts';
 import type { Author } from '../text/names';
-import { appendNotice, entryAt, mapEntries, scrollToEnd } from './messages';
+import { appendEntry, entryAt, mapEntries, scrollToEnd } from './messages';
 import type { Echo, EchoState, FailedEntry, RoomEntry, RoomModel } from './room-model';
 
 /** Max failed posts that a room keeps for `/retry`. */
@@ -50,7 +50,7 @@ export function withoutEchoOf(
 export function failEcho(room: RoomModel, echo: Echo, reason: string, time: number): RoomModel {
   const { id, state, position, ...message } = echo;
   const entry: FailedEntry = { type: 'failed', ...message, reason, time };
-  const next = appendNotice(withoutEcho(room, id), entry, `${message.text}: ${reason}`);
+  const next = appendEntry(withoutEcho(room, id), entry);
   return { ...next, failed: [...room.failed, entry].slice(-MAX_FAILED) };
 }
 

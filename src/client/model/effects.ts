@@ -71,6 +71,7 @@ export type Purpose =
   | { readonly type: 'inbox' | 'recipient-notes' }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
   | { readonly type: 'reminder'; readonly at: number }
+  | { readonly type: 'review'; readonly typed: string; readonly advice: string }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };
 

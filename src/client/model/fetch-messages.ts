@@ -151,7 +151,7 @@ export function onFetched(model: ChatModel, { type, key }: PurposeOf<'earlier' |
     type === 'gap' ? { gapRequested: undefined } : { earlier: isNew ? 'none' : 'unrequested' };
   const next = replaceRoom(model, room, { ...room, ...reset });
   // A direct conversation does not exist on the server until its first message, so `no-such-room` is expected for it.
-  return noEffects(isNew && isConversation(room.name) ? next : errorNotice(next, event.message, 'error'));
+  return noEffects(isNew && isConversation(room.name) ? next : errorNotice(next, event.message));
 }
 
 /** Adds a page of history to its room, if that is still open. */

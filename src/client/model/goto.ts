@@ -80,7 +80,7 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
   const model = event.type === 'history' ? addPage(before, { ...event, room: purpose.room }) : before;
   const room = findRoom(model, purpose.room);
   // If the room is not open, its join has failed, and that error is shown already.
-  if (event.type === 'error') return noEffects(room ? errorNotice(model, event.message, 'error') : model);
+  if (event.type === 'error') return noEffects(room ? errorNotice(model, event.message) : model);
   if (purpose !== before.destination?.pending) return noEffects(model);
   // A duplicate answer must not scroll the view again.
   const next = changeDestination(model, { pending: undefined });
@@ -199,7 +199,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const { key, name, entries } = room;
   const entry = entries.at(at);
   const highlighted = entry?.type === 'message' ? entry.index : undefined;
-  const scrolled = { below: entries.length - 1 - at, hidden: 0, notices: [] };
+  const scrolled = { below: entries.length - 1 - at, hidden: 0 };
   const effects: Effect[] = [{ type: 'reveal', room: name, index: highlighted ?? 0 }];
   if (model.destination?.isOpening) return { model: replaceRoom(model, room, { ...room, scrolled }), effects };
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled, opensAtUnread: false });

@@ -1,6 +1,6 @@
 /**
  * A room's timeline: messages and events in log order, without duplicates but with gaps where some are not loaded, interleaved
- * with local notices. Entries are immutable, so a view can compare them by identity to see what to redraw. Pure.
+ * with failed posts. Entries are immutable, so a view can compare them by identity to see what to redraw. Pure.
  */
 
 import type { Preferences } from '../../config/preferences';
@@ -17,9 +17,6 @@ export const MAX_ENTRIES_SCROLLED = 20_000;
 
 /** The memory budget of a timeline, as an average number of UTF-16 units per entry. */
 const UNITS_PER_ENTRY = 4096;
-
-/** Max notices shown at the bottom of the screen while the user is scrolled up. */
-const MAX_NOTICES = 8;
 
 export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntry {
   return entry?.type === 'message' || entry?.type === 'room-event';
@@ -154,33 +151,11 @@ function maxEntries(entries: List<RoomEntry>, usual: number): number {
   return Math.min(count, usual);
 }
 
-/** Appends an entry that the user must see even while scrolled up. @param text the short form shown in that case */
-export function appendNotice(room: RoomModel, entry: RoomEntry, text: string): RoomModel {
-  const next = appendEntry(room, entry);
-  const { scrolled } = next;
-  if (!scrolled) return next;
-  return { ...next, scrolled: { ...scrolled, notices: [...scrolled.notices, text].slice(-MAX_NOTICES) } };
-}
-
 /** Adds a live message or event: at the end, unless a fetched page has already added later ones. */
 export function addNewEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
   if (hasEntry(room, entry)) return room;
   const last = lastLoggedEntry(room);
   return last && last.position > entry.position ? insertEntries(room, [entry]) : appendEntry(room, entry);
-}
-
-/** Adds a message posted before the user joined the room. It goes at the end of the timeline, but above any trailing notices. */
-export function addEarlierEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
-  const { entries, scrolled } = room;
-  if (hasEntry(room, entry)) return room;
-  // If the user was already a member, live events can arrive before the history of this client's join.
-  if ((lastLoggedEntry(room)?.position ?? 0) > entry.position) return insertEntries(room, [entry]);
-  let at = entries.length;
-  while (at > 0 && !isLoggedEntry(entries.at(at - 1))) at -= 1;
-  const isBelow = scrolled && at >= entries.length - scrolled.below;
-  const below = isBelow ? { ...scrolled, below: scrolled.below + 1 } : scrolled;
-  const longer = { ...room, entries: entries.replaced(at, at, [entry]), scrolled: below };
-  return dropOldest(longer, scrolled ? MAX_ENTRIES_SCROLLED : MAX_ENTRIES);
 }
 
 /** The loaded entry at a log position. Searches from the end, because it is usually a recent one. */
@@ -210,7 +185,7 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
   const oldest = firstLoggedEntry(entries);
   // The timeline may be very long, so only the range between the first and the last new event is merged.
   const isBehind = oldest && oldest.position < first.position;
-  // Older events than all loaded ones still go below the notices that preceded them.
+  // Older events than all loaded ones still go below the local entries that preceded them.
   const from = entries.seek((one) =>
     isLoggedEntry(one) ? one.position >= first.position : !isBehind && one.time >= first.time,
   );

@@ -11,7 +11,7 @@ import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { DiscontinuityEvent, InboxEvent, SearchResults, StatusEvent, UploadEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
 import type { Author } from '../text/names';
-import type { NoticeEntry, RoomModel, ThreadModel } from './room-model';
+import type { RoomModel, ThreadModel } from './room-model';
 
 export interface ChatModel {
   readonly nick: string;
@@ -54,10 +54,10 @@ export interface ChatModel {
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
   readonly destination?: Destination | undefined;
-  /** Queued notices, for a UI that shows them outside the timeline. If undefined, notices go into the room's timeline. */
-  readonly notices?: readonly NoticeEntry[];
-  /** Notices for a timeline, held back until it is known whether the room or its thread is shown. */
-  readonly heldNotices?: readonly NoticeEntry[];
+  /** Answers, hints and errors, oldest first. The view shows them outside the timeline, and removes them. */
+  readonly notices: readonly Notice[];
+  /** Whether the view has buttons at its input for `confirmation` and `outsiders`, so that they need no notice. */
+  readonly hasButtons?: boolean;
   /** Whether notices leave out hints about commands, for a user who has only used buttons. */
   readonly hidesHints?: boolean;
   /** The open thread, which is in the current room. */
@@ -141,7 +141,7 @@ export interface ChatModel {
   readonly levels: ReadonlyMap<string, Level>;
   /** The people whom the user's last message named, but who are not in its room. */
   readonly outsiders?: { readonly room: string; readonly people: RowsOf<'absent'> } | undefined;
-  /** Why names in the user's last message notified nobody, for a UI with its own place for notices. `room` is a key. */
+  /** Why names in the user's last message notified nobody, for a view that `hasButtons`. `room` is a key. */
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads' | 'later'> | undefined;
@@ -151,6 +151,13 @@ export interface ChatModel {
   readonly typists: readonly { readonly room: number | undefined; readonly who: Author; readonly time: number }[];
   /** The room and time of the user's latest typing notification. */
   readonly typed?: { readonly room: string; readonly time: number } | undefined;
+}
+
+export interface Notice {
+  /** `alarm`: messages were lost or doubled. `secret`: a link, token or code that cannot be shown again. */
+  readonly kind: 'info' | 'error' | 'alarm' | 'secret';
+  readonly text: string;
+  readonly time: number;
 }
 
 interface FirstConnection {

@@ -28,7 +28,6 @@ import { onJumpResponse } from './goto';
 import { notesAbout } from './input-notes';
 import { closeStaleRooms, onWelcome } from './joining';
 import { changeMessages, changesOf, onSingleMessage } from './message-changes';
-import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
 import { refreshPreview, showPreview } from './preview';
@@ -37,7 +36,7 @@ import { onReminderMessage, onReminders } from './reminders';
 import { forgetLog } from './room';
 import type { RoomModel } from './room-model';
 import {
-  changeCurrent,
+  addNotice,
   changeOpenThread,
   changeRooms,
   closeRoom,
@@ -98,11 +97,9 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
-      return noEffects(errorNotice({ ...model, alarm: event }, missingText(event), 'error'));
-    case 'outage': {
-      const entry = { type: 'outage', outage: event, time: model.time } as const;
-      return noEffects(changeCurrent(model, (room) => appendNotice(room, entry, outageText(event))));
-    }
+      return noEffects(errorNotice({ ...model, alarm: event }, missingText(event)));
+    case 'outage':
+      return noEffects(addNotice(model, event.lost + event.doubled > 0 ? 'alarm' : 'info', outageText(event)));
     case 'upload':
       return noEffects(onUpload(model, event));
     case 'inbox':
@@ -110,7 +107,7 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'typing':
       return noEffects(onTyping(model, event));
     case 'invited':
-      return noEffects(notice(model, ...invitationLines(event)));
+      return noEffects(addNotice(model, 'secret', invitationLines(event).join('\n')));
     case 'sidebar':
     case 'place':
     case 'found':
@@ -137,11 +134,16 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       if (event.type !== 'answer' || event.what !== 'profile') return noEffects(model);
       return noEffects(notice(model, ...notesAbout(model, event.rows[0]).map(sanitizeLine)));
     case 'preview':
-      if (event.type === 'error') return noEffects(errorNotice(model, event.message, 'error'));
+      if (event.type === 'error') return noEffects(errorNotice(model, event.message));
       if (event.type !== 'answer' || event.what !== 'rooms' || model.current.key !== purpose.key)
         return noEffects(model);
       if (event.rows[0]) return noEffects(showPreview(model, event.rows[0]));
       return { model, effects: [sendQuery({ type: 'query', what: 'similar', args: { room: purpose.room } })] };
+    case 'review': {
+      const listed = event.type === 'error' ? onError(model, event) : onAnswer(model, event as AnswerEvent);
+      if (model.confirmation?.typed !== purpose.typed) return noEffects(listed);
+      return noEffects(notice({ ...listed, confirmation: { ...model.confirmation, isWarned: true } }, purpose.advice));
+    }
     case 'jump':
       return onJumpResponse(model, purpose, event);
     case 'inbox':
@@ -199,7 +201,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
   // The initial room is shown before it is joined. Close it if the join fails, unless it has posts whose failure must be shown.
   if (id === FIRST_JOIN && JOIN_REFUSALS.includes(code) && findRoom(model, model.firstRoom)?.echoes.length === 0)
-    return errorNotice(leaveRoom(model, model.firstRoom), message, 'error');
+    return errorNotice(leaveRoom(model, model.firstRoom), message);
   if (id === THREAD_MARKER) return model;
   const request = model.confirmation;
   if (needsConfirmation(code) && request?.id === id) {
@@ -211,7 +213,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, event, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(restoreRefusedInput(model, id), message, 'error');
+  return failed ?? errorNotice(restoreRefusedInput(model, id), message);
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
@@ -243,8 +245,9 @@ function onPostError(model: ChatModel, { id, code }: ErrorEvent, reason: string)
     // A removed person keeps their nick, so the conversation can keep its name.
     const isNameKept = hasEnded && nicksIn(room.name).every((nick) => model.profiles?.of(nick)?.removed);
     const next = hasEnded && !isNameKept ? releaseName(model, failed) : replaceRoom(model, room, failed);
-    // If the post is in another room, also show an error in the current one, or the user would miss the failure.
-    return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
+    // If the post is off screen, also show an error, or the user would miss the failure.
+    const isInView = room === model.current && !room.scrolled && (room.root || !model.thread);
+    return isInView ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
   }
   return undefined;
 }

@@ -21,7 +21,6 @@ import type { ChatModel } from './model';
 import { afterMessage, afterRoomEvent, type RoomViewer } from './room';
 import type { RoomModel } from './room-model';
 import {
-  changeCurrent,
   closeRoom,
   followNick,
   hint,
@@ -170,11 +169,5 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
-  // The room that takes its place must not scroll to its first unread message, which would hide the notice.
-  const left = leaveRoom(model, room);
-  const shown =
-    hasUnread(left.current) && left.current.key !== model.current.key
-      ? changeCurrent(left, (next) => ({ ...next, opensAtUnread: false }))
-      : left;
-  return notice(shown, `${nick} deleted ${roomLabel(room)}`);
+  return notice(leaveRoom(model, room), `${nick} deleted ${roomLabel(room)}`);
 }

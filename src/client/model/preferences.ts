@@ -22,7 +22,7 @@ export function setPreference(model: ChatModel, key: string, value: string): Upd
 
 /** Applies the result of the view's attempt to store a preference. */
 export function onPreferenceSet(model: ChatModel, key: string, result: PreferenceResult): ChatModel {
-  if ('problem' in result) return errorNotice(model, result.problem, 'error');
+  if ('problem' in result) return errorNotice(model, result.problem);
   return notice({ ...model, preferences: result }, formatPreference(result, key));
 }
 

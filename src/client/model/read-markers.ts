@@ -17,7 +17,7 @@ import { advanceRead, lastIndexOf, loadedThrough, markAllRead, updateUnread } fr
  */
 export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly [number, number] | undefined;
 
-export const AT_END: Scrolled = { below: 0, hidden: 0, notices: [] };
+export const AT_END: Scrolled = { below: 0, hidden: 0 };
 
 /**
  * Marks messages as read up to the last visible one, unless that would skip an unread one. If the user has just turned to the

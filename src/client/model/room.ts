@@ -10,7 +10,6 @@ import { subjectOf, type Viewer } from '../text/relevance';
 import { withoutEchoOf } from './echoes';
 import { List } from './list';
 import {
-  addEarlierEntry,
   addNewEntry,
   dropNewest,
   dropOldest,
@@ -82,7 +81,7 @@ export function newRoom(name: string, draftId: number): RoomModel {
 export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
   const room = event.target ? { ...before, hasReplies: true } : before;
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
-  const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
+  const longer = addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
   // History from before the join does not count as seen, because the user was not in the room when it was posted.
   const isSeen = viewer.seesEnd && event.earlier !== true;

@@ -5,13 +5,14 @@ import type { Recipients, RoomRef, WhichRoom } from '../../chat/rooms/address';
 import { ATTENDED_MS } from '../../config/client-limits';
 import type { RoomEvent } from '../session/events';
 import { sanitizeWithTabs } from '../text/sanitize';
-import { appendNotice, entryAt } from './messages';
-import type { ChatModel } from './model';
+import { entryAt } from './messages';
+import type { ChatModel, Notice } from './model';
 import { newRoom, type RoomViewer, withoutOldDivider } from './room';
-import type { NoticeEntry, RoomModel } from './room-model';
+import type { RoomModel } from './room-model';
 
-/** The name of the placeholder room that is shown while the user is in no room. It holds only notices. */
+/** The name of the placeholder room that is shown while the user is in no room. */
 export const NO_ROOM = '';
+const MAX_NOTICES = 50;
 
 /** The open rooms, in display order. */
 export function roomsOf({ rooms }: ChatModel): readonly RoomModel[] {
@@ -199,21 +200,20 @@ export function showRoom(model: ChatModel, which: number | string): ChatModel {
   return { ...left, current: room, previous: key };
 }
 
-/** Shows notices to the user. They go into the current room's timeline, unless the view displays notices separately. */
-export function notice(model: ChatModel, ...texts: readonly string[]): ChatModel {
-  return texts.reduce((next, text) => withNotice(next, { type: 'notice', text, time: model.time }), model);
+export function notice(model: ChatModel, ...lines: readonly string[]): ChatModel {
+  return lines.length === 0 ? model : addNotice(model, 'info', lines.join('\n'));
 }
 
-/** Adds a notice that something was refused or has failed. Views make it stand out. @param label precedes it only in a timeline */
-export function errorNotice(model: ChatModel, message: string, label = ''): ChatModel {
-  const text = label && !model.notices ? `${label}: ${message}` : message;
-  return withNotice(model, { type: 'notice', text, time: model.time, isError: true });
+/** Adds a notice that something was refused or has failed. Views make it stand out. */
+export function errorNotice(model: ChatModel, message: string): ChatModel {
+  return addNotice(model, 'error', message);
 }
 
-export function withNotice(model: ChatModel, entry: NoticeEntry): ChatModel {
-  if (model.heldNotices) return { ...model, heldNotices: [...model.heldNotices, entry] };
-  if (model.notices) return { ...model, notices: [...model.notices, entry] };
-  return changeCurrent(model, (room) => appendNotice(room, entry, entry.text));
+/** Adds a notice, in place of an equal one. Each kind has its own limit, so that hints never evict an error or a secret. */
+export function addNotice(model: ChatModel, kind: Notice['kind'], text: string): ChatModel {
+  const evicted = model.notices.filter((one) => one.kind === kind).at(-MAX_NOTICES);
+  const kept = model.notices.filter((one) => one.text !== text && one !== evicted);
+  return { ...model, notices: [...kept, { kind, text, time: model.time }] };
 }
 
 /** The end of a notice that mentions a command to type; '' if the user gets no such hints. */

@@ -89,8 +89,8 @@ export function enter(model: ChatModel): Updated {
   const next = setDraft({ ...model, outsiders: undefined, unnotified: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
-  const last = (done.model.notices ?? done.model.heldNotices ?? done.model.current.entries).at(-1);
-  const isRefused = last?.type === 'notice' && last.isError && last !== model.current.entries.at(-1);
+  const last = done.model.notices.at(-1);
+  const isRefused = last?.kind === 'error' && last !== model.notices.at(-1);
   if (isRefused && done.model.current.draftId === model.current.draftId)
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
@@ -109,7 +109,7 @@ export function promptFirst(model: ChatModel, action: Action, typed = model.curr
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
   const next = { ...model, confirmation: { typed, room, id: '', isWarned: true, audience } };
   // The web app has a button for this at its input.
-  return audience && model.notices ? next : notice(next, prompt);
+  return audience && model.hasButtons ? next : notice(next, prompt);
 }
 
 /** The question to ask before a new guest, bot or webhook gets into a private room only because that is open; otherwise ''. */
@@ -328,12 +328,15 @@ function confirmFirst(
 
 /** Executes an action. If it would also end bots or other credentials, it first lists them, and runs when entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
-  const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
+  const review = model.confirmation?.typed === typed && model.confirmation.isWarned ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
-  const confirmation = { typed, room: model.current.name, id: '', isWarned: true };
+  const { queries, advice } = review;
   return {
-    model: notice({ ...model, confirmation }, review.advice),
-    effects: review.queries.map((query) => sendQuery(query)),
+    model: { ...model, confirmation: { typed, room: model.current.name, id: '', isWarned: false } },
+    // The advice refers to the lists, so it follows the last one.
+    effects: queries.map((query) =>
+      query === queries.at(-1) ? queryFor({ type: 'review', typed, advice }, query) : sendQuery(query),
+    ),
   };
 }
 

@@ -65,7 +65,7 @@ export function onRevisions(model: ChatModel, { args, rows }: AnswerEvent<'revis
 export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>, event: ClientEvent): ChatModel {
   const { search } = model;
   if (!search?.isRequested || text !== search.text || before !== search.before) return model;
-  if (event.type === 'error') return errorNotice({ ...model, search: undefined }, event.message, 'error');
+  if (event.type === 'error') return errorNotice({ ...model, search: undefined }, event.message);
   if (event.type !== 'found') return model;
   const newer = search.messages.filter(({ position }) => position >= before);
   const older = search.messages.filter(({ position }) => position < event.before);

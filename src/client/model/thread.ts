@@ -200,10 +200,10 @@ export function onThreadResponse(
 }
 
 function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel, { message }: ErrorEvent): ChatModel {
-  if (entries.length === 0) return errorNotice(closeThread(model), message, 'error');
+  if (entries.length === 0) return errorNotice(closeThread(model), message);
   const again = (state: string) => (state === 'none' ? 'none' : 'maybe');
   const failed = changeThread(model, { earlier: again(earlier), later: again(later), hasFailed: true });
-  return inThread(failed, (same) => noEffects(errorNotice(same, `could not load the replies: ${message}`))).model;
+  return errorNotice(failed, `could not load the replies: ${message}`);
 }
 
 function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, part: ThreadPart): Updated {
@@ -241,7 +241,7 @@ function firstScrolled(
   const at =
     findAfter(entries, highlighted ? highlighted - 1 : (divider ?? Number.POSITIVE_INFINITY)) ?? entries.length;
   const below = Math.max(0, entries.length - 1 - at - REPLIES_BELOW);
-  return below > 0 || moreAfter ? { below, hidden: 0, notices: [] } : undefined;
+  return below > 0 || moreAfter ? { below, hidden: 0 } : undefined;
 }
 
 function withoutNewest(thread: ThreadModel): ThreadModel {

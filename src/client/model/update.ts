@@ -108,6 +108,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
     covered: false,
     notifiedAt: 0,
     uploads: [],
+    notices: [],
     time,
     position: 0,
   };

@@ -82,20 +82,17 @@ function showFound(state: WindowState): WindowState {
 
 /** Makes a message of a room the first visible one. */
 function reveal(state: WindowState, name: string, index: number): WindowState {
-  const chat = changeRoom(state.chat, name, (room) => {
-    const { entries, scrolled: { notices = [] } = {} } = room;
-    // Compute the scroll position without the notices that were just appended, which must stay below the visible rows.
-    const earlier = { ...room, entries: entries.first(entries.length - notices.length) };
-    const scrolled = scrolledTo(earlier, findMessage(entries, index) ?? 0, paneOf(state));
-    return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };
-  });
+  const chat = changeRoom(state.chat, name, (room) => ({
+    ...room,
+    scrolled: scrolledTo(room, findMessage(room.entries, index) ?? 0, paneOf(state)),
+  }));
   return { ...state, chat };
 }
 
 /** Selects the previous or next message and scrolls it into view. Moving past the last message scrolls to the end. */
 export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   const { chat } = state;
-  const { entries, highlighted, scrolled = { below: 0, hidden: 0, notices: [] } } = chat.current;
+  const { entries, highlighted, scrolled = { below: 0, hidden: 0 } } = chat.current;
   const pane = paneOf(state);
   const canBePicked = (entry?: RoomEntry) =>
     entry === undefined || (entry.type === 'message' && !isHidden(entry, pane));

@@ -6,7 +6,8 @@ import type { ChatModel } from '../model/model';
 import type { RoomModel } from '../model/room-model';
 import { roomAsCurrent, roomsOf } from '../model/rooms';
 import { inThread } from '../model/thread';
-import type { ClusterEvent } from '../session/events';
+import type { AnswerEvent, ClusterEvent } from '../session/events';
+import type { Choice } from './input/actions';
 import { textOf } from './input/draft';
 import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
 
@@ -29,6 +30,10 @@ export interface WindowState {
   readonly bareRoom: RoomModel | undefined;
   /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */
   readonly servers: { readonly event: ClusterEvent; readonly time: number } | undefined;
+  /** The first visible row of the notices, once the user has scrolled them. */
+  readonly noticeTop?: number | undefined;
+  /** For how many ticks the user has seen the latest notice. */
+  readonly noticeTicks: number;
   /** True after a first Ctrl-C, so that a second one quits. */
   readonly quitWarned: boolean;
 }
@@ -89,6 +94,8 @@ export interface Switcher {
   readonly typed: string;
   /** Rooms, and people as `@nick`. Their order is fixed on opening, so that a new message cannot move the selection. */
   readonly names: readonly string[];
+  /** Set if the switcher offers only the rows of this answer. */
+  readonly listing?: { readonly answer: AnswerEvent; readonly title: string; readonly choices: readonly Choice[] };
   /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
-  readonly lookup: { readonly text: string | undefined; readonly pending: number };
+  readonly lookup: { readonly text?: string; readonly pending: number };
 }

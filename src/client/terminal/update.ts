@@ -3,36 +3,28 @@
  * model, and user input goes to `input/`. `view/` renders the resulting state as rows.
  */
 
-import { isConversation, nicksIn } from '../../chat/names';
-import { nameIn } from '../../chat/rooms/address';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
-import { andThen, noEffects, sendQuery } from '../model/effects';
+import { andThen, noEffects } from '../model/effects';
 import { answeredBy, changesOf } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
-import { withNotice as addNotice, notice, roomOf } from '../model/rooms';
-import { closeThread, inThread } from '../model/thread';
+import { notice, roomOf } from '../model/rooms';
 import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
-import { answerLines } from '../text/events';
 import { nameOf, whoOf } from '../text/names';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
 import { onMouse } from './input/on-mouse';
-import { onLookup } from './input/switcher';
+import { onListing, onLookup } from './input/switcher';
 import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
+import { dropOldNotices, isTimeoutRunning, revealNewNotice, tickNotices } from './notices';
 import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
-import { paneOf } from './view/layout';
 import { CLUSTER_PANE_ID, endClusterQuery, keepSelection, openInbox, queryCluster } from './view/overlay';
-import { noticeWidth } from './view/room-view';
 import { hasConnectionProblem } from './view/status';
-
-/** The ID of the query for the profiles that follow the answer to /names. Its errors are not shown. */
-const LISTED_PROFILES_ID = 'listed profiles';
 
 export type WindowEvent =
   | { readonly type: 'client'; readonly event: ClientEvent; readonly time: number }
@@ -61,6 +53,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     kills: EMPTY_KILL_RING,
     overlay: undefined,
     foundAt: 0,
+    noticeTicks: 0,
     bareRoom: undefined,
     servers: undefined,
     quitWarned: false,
@@ -72,7 +65,10 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   const { time } = 'time' in event ? event : before.chat;
   const inputAt = INPUTS.has(event.type) || (event.type === 'focus' && event.focused) ? time : before.chat.inputAt;
   const now = { ...before, chat: { ...before.chat, time, inputAt } };
-  const updated = andThen(now.chat.thread ? handleWithThread(now, event) : handle(now, event), (handled) => {
+  const updated = andThen(handle(now, event), (changed) => {
+    const hasMoved = INPUTS.has(event.type) && changed.chat.current.key !== before.chat.current.key;
+    const tidied = hasMoved ? { ...changed, chat: dropOldNotices(before.chat, changed.chat) } : changed;
+    const handled = revealReply(before.chat, tidied);
     const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : keepSelection(before, handled);
     const chat = withCoverage(state);
@@ -84,7 +80,7 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
     return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
   });
   if (event.type === 'key') prefetchNames({ ...updated.model.chat, current: focusOf(updated.model.chat) });
-  return updated;
+  return { ...updated, model: revealNewNotice(before.chat, updated.model) };
 }
 
 const INPUTS: ReadonlySet<WindowEvent['type']> = new Set(['key', 'mouse', 'paste', 'draft-edited']);
@@ -100,20 +96,10 @@ function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
     : { ...chat, covered, isThreadCovered, list };
 }
 
-/** Handles an event while a thread is open. Notices go to the thread, because its room may be hidden. */
-function handleWithThread(before: WindowState, event: WindowEvent): WindowUpdated {
-  return andThen(handle({ ...before, chat: { ...before.chat, heldNotices: [] } }, event), (state) => {
-    const { heldNotices = [], ...chat } = state.chat;
-    const isOpen = chat.thread?.key === chat.current.key;
-    const shown = inThread(isOpen ? chat : closeThread(chat), (focused) =>
-      noEffects(heldNotices.reduce(addNotice, focused)),
-    );
-    return noEffects(revealReply(before.chat, { ...state, chat: shown.model }));
-  });
-}
-
 /** Whether time alone can change the screen. An idle window gets no ticks, so that it is not redrawn every second. */
-export function needsTick({ chat, overlay }: WindowState): boolean {
+export function needsTick(state: WindowState): boolean {
+  const { chat, overlay } = state;
+  if (isTimeoutRunning(state)) return true;
   // The read markers of a thread are rate-limited, so the last one may be waiting.
   if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
   return (
@@ -125,7 +111,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   const { chat } = state;
   switch (event.type) {
     case 'client':
-      return onLookup(state, event.event) ?? onClientEvent(state, event.event);
+      return onLookup(state, event.event) ?? onListing(state, event.event) ?? onClientEvent(state, event.event);
     case 'key':
       return onKey(state, event.key);
     case 'mouse':
@@ -139,7 +125,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
     case 'resize':
       return noEffects({ ...state, size: event.size });
     case 'tick':
-      return queryCluster(state);
+      return queryCluster(tickNotices(state));
     case 'focus':
       return withChat(state, onFocus(chat, event.focused));
     case 'preference-set':
@@ -154,39 +140,22 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   const { chat } = state;
   if (event.type === 'cluster') {
     if (event.id !== CLUSTER_PANE_ID)
-      return withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
+      return withNotice(state, clusterLines(event, state.size.columns - '-- '.length).join('\n'));
     return noEffects(endClusterQuery({ ...state, servers: { event, time: chat.time } }, event));
-  }
-  if (event.type === 'error' && event.id === LISTED_PROFILES_ID) return noEffects(state);
-  if (event.type === 'answer' && event.what === 'profiles' && event.id === LISTED_PROFILES_ID) {
-    const rows = event.rows
-      .filter(({ name, title, guest }) => name || title || guest)
-      .map((row) => (row.guest ? { ...row, nick: `${row.nick} (guest)` } : row));
-    return rows.length > 0 ? withNotice(state, answerLines({ ...event, rows }).join('\n')) : noEffects(state);
   }
   const { model, effects } = onEvent(chat, event);
   if (event.type === 'inbox' && !('purpose' in event)) return noEffects(openInbox({ ...state, chat: model }));
   const hint = keyHint(model, event);
   return withChat(forgetDeleted(endClusterQuery(state, event), model, event), {
     model: hint ? notice(model, hint) : model,
-    effects: [...effects, ...queryListedProfiles(chat, event)],
+    effects,
   });
-}
-
-/** Asks for the profiles of the people whom `/names` prints. The members that the window fetches for itself need none. */
-function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
-  if (event.type !== 'answer' || event.what !== 'names' || event.isNews || !chat.profiles) return [];
-  const room = nameIn(event.args.room);
-  const args = isConversation(room) ? { nicks: nicksIn(room) } : { room };
-  return [sendQuery({ type: 'query', what: 'profiles', args }, LISTED_PROFILES_ID)];
 }
 
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
 function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   if (event.type === 'answer' && event.what === 'absent' && chat.outsiders)
     return `Alt-V adds ${chat.outsiders.people.map((one) => nameOf(chat.profiles, { ...one, ...whoOf(one) })).join(', ')}`;
-  if (event.type === 'invited' && (event.link ?? event.token))
-    return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
   return undefined;
 }
 

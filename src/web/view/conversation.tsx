@@ -217,7 +217,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
       if (draftId !== this.room.draftId) return noEffects(model);
       let below = 0;
       while (below < entries.length - 1 && keyOf(entries.at(-1 - below) as RoomEntry) !== lastKey) below += 1;
-      const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenEntries());
+      const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0 }, 3 * screenEntries());
       return andThen(moved, (next) => fetchNearGap(changeCurrent(next, (room) => ({ ...room, highlighted }))));
     });
   }

@@ -10,7 +10,7 @@ import type { DisplayedMessage, Echo, FailedEntry, PastEntry, RoomEntry } from '
 import { changeCurrent } from '../../client/model/rooms';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf, formatDay } from '../../client/text/dates';
-import { eventText, outageText } from '../../client/text/events';
+import { eventText } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf } from '../../client/text/markdown';
 import { nameOf, withEventNames } from '../../client/text/names';
@@ -152,8 +152,7 @@ function Failed({ chat, pane, entry }: { chat: Chat; pane: Pane; entry: FailedEn
 function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
   const profiles = useContext(Profiles);
   const event = entry.type === 'room-event' ? withEventNames(profiles, entry) : entry;
-  const text =
-    event.type === 'room-event' ? eventText(event) : event.type === 'notice' ? event.text : outageText(event.outage);
+  const text = event.type === 'room-event' ? eventText(event) : event.text;
   const nick = event.type === 'room-event' && text.startsWith(event.nick) ? event.nick : '';
   return (
     <p class={`room-entry event-row ${entry.type}`}>

@@ -5,7 +5,7 @@ import { andThen, type Updated } from '../../../src/client/model/effects';
 import { findMessage, replaceMessage } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
-import { findRoom, notice } from '../../../src/client/model/rooms';
+import { findRoom } from '../../../src/client/model/rooms';
 import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, sidebar, TIME } from '../events';
@@ -66,15 +66,15 @@ describe('an incoming message costs two lookups by ID and one room update', () =
 describe('a message', () => {
   const edit = (message: MessageEvent) => ({ ...message, text: 'edited' });
 
-  test('is found by its index, among notices, joins and gaps', () => {
-    const joined = hear(notice(online(), 'a notice'), roomEvent({ room: 'Lobby', index: 1, position: 2 })).model;
+  test('is found by its index, among joins and gaps', () => {
+    const joined = hear(online(), roomEvent({ room: 'Lobby', index: 1, position: 2 })).model;
     const { entries } = hear(joined, message({ room: 'Lobby', index: 5 })).model.current;
     expect([0, 1, 2, 4, 5, 6].map((index) => findMessage(entries, index))).toEqual([
       undefined,
       0,
       undefined,
       undefined,
-      3,
+      2,
       undefined,
     ]);
   });
@@ -88,7 +88,7 @@ describe('a message', () => {
   });
 });
 
-test('a UI that hides hints gets notices without commands to type, and errors without a label', () => {
+test('a UI that hides hints gets notices without commands to type', () => {
   const absent = { room: 'Lobby', away: '', private: false };
   const rows = [
     { ...absent, name: 'carol', person: 3, why: 'outside' },
@@ -99,8 +99,8 @@ test('a UI that hides hints gets notices without commands to type, and errors wi
     { type: 'answer', what: 'absent', args: { room: 'Lobby', nicks: ['carol', 'bob'] }, rows },
     { type: 'error', code: 'muted', message: 'you are muted' },
   ];
-  const model = { ...online(), notices: [], hidesHints: true };
-  const texts = events.flatMap((event) => hear(model, event).model.notices?.map(({ text }) => text));
+  const model = { ...online(), notices: [], hasButtons: true, hidesHints: true };
+  const texts = events.flatMap((event) => hear(model, event).model.notices.map(({ text }) => text));
   expect(texts).toEqual(['you joined #ops', 'bob is offline', 'you are muted']);
 });
 

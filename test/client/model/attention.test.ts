@@ -21,7 +21,7 @@ describe('mentions:', () => {
 
   test('the web app keeps the question about @channel and an unknown name for its input, without a toast', () => {
     const crowd = members(Array.from({ length: 25 }, (_, at) => `n${at}`));
-    const client = TestClient.online().hear(crowd).change({ notices: [] }).enter('@channel and @zed');
+    const client = TestClient.online().hear(crowd).change({ hasButtons: true }).enter('@channel and @zed');
     const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;
     expect(client.chat.confirmation?.audience).toBe('24 people');
     client.enter().hear({ type: 'answer', what: 'absent', args: { room: 'lobby', nicks: ['zed'] }, rows: [row] });

@@ -45,7 +45,7 @@ describe('a /retain that deletes messages', () => {
 test('an error that is unrelated to any post is shown in the current room', () => {
   const client = TestClient.online().enter('/topic x').hear({ type: 'error', code: 'x', message: 'no', id: '1' });
   client.hear({ type: 'error', code: 'x', message: 'neither' });
-  expect(client.notices).toEqual(['error: no', 'error: neither']);
+  expect(client.notices).toEqual(['no', 'neither']);
 });
 
 describe('quitting', () => {
@@ -102,6 +102,7 @@ test.each([
       { query: { what: 'owned-bots', args: { owner: 'bob' } } },
       ...('command' in effect ? [{ query: { what: 'join-links' } }] : []),
     ]);
+    client.answer('review', { type: 'answer', what: 'join-links', args: {}, rows: [] });
     expect(client.notices.join('\n')).toContain('enter it again to confirm');
     expect(client.enter(typed).effects()).toMatchObject([effect]);
   },
@@ -111,6 +112,10 @@ test('/devices stolen first lists what it would end, and runs when entered again
   const [client, typed] = [TestClient.online(), '/devices stolen my phone since 2026-11-24 keep 4, 7'];
   const args = { device: 'my phone', since: new Date(2026, 10, 24).getTime(), keep: [4, 7] };
   expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'made-with', args } }]);
+  // Nothing can be confirmed before the list has arrived.
+  expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'made-with' } }]);
+  client.answer('review', { type: 'answer', what: 'made-with', args, rows: [] });
+  expect(client.notices).toEqual(['what would end: none', expect.stringContaining('enter it again to confirm')]);
   expect(client.enter(typed).effects()).toMatchObject([{ command: { ...args, stolen: true } }]);
 });
 

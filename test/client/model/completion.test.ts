@@ -137,7 +137,7 @@ describe('in completion, rooms that are not open', () => {
     const client = among().type('/join o').act(complete).type('ther');
     client.hear(answer);
     expect(typed(client)).toBe('/join other|');
-    expect([...(client.rooms[0]?.entries ?? [])].filter(({ type }) => type === 'notice')).toEqual([]);
+    expect(client.notices).toEqual([]);
   });
 });
 

@@ -53,6 +53,11 @@ export abstract class Driver<Wanted> {
     return this.chat.current.name;
   }
 
+  /** The texts of the notices, oldest first. */
+  get notices(): readonly string[] {
+    return this.chat.notices.map(({ text }) => text);
+  }
+
   prefer(change: Partial<ChatModel['preferences']>): this {
     this.change({ preferences: { ...this.chat.preferences, ...change } });
     return this;
@@ -138,11 +143,6 @@ export class TestClient extends Driver<Effect> {
   /** Online and in the lobby. */
   static online(): TestClient {
     return new TestClient().connect();
-  }
-
-  /** The texts of the notices in the current room, oldest first. */
-  get notices(): readonly string[] {
-    return [...this.chat.current.entries].flatMap((entry) => (entry.type === 'notice' ? entry.text : []));
   }
 
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent, time = TIME): this {

@@ -61,17 +61,13 @@ describe('/goto', () => {
     const client = TestClient.online();
     client.effects();
     client.enter(`/goto ${typed}`);
-    const last = client.chat.current.entries.at(-1);
-    expect(last?.type === 'notice' && last.text).toMatch(expected);
+    expect(client.notices.at(-1)).toMatch(expected);
     expect(client.effects()).toEqual([]);
   });
 
   const found = (index: number, position = index) =>
     ({ type: 'place', room: 'lobby', time: 0, index, position }) as const;
-  const told = (client: TestClient) => {
-    const last = client.chat.current.entries.at(-1);
-    return last?.type === 'notice' ? last.text : '';
-  };
+  const told = (client: TestClient) => client.notices.at(-1);
 
   test('says when a room has no message at or before a position', () => {
     const client = TestClient.online().enter('/goto 1').answer('jump', found(0));
@@ -87,7 +83,7 @@ describe('/goto', () => {
     const client = TestClient.online().enter('/goto synod://%20bad/5');
     client.hear({ type: 'error', code: 'bad-room', message: 'no name' });
     client.answer('jump', { type: 'error', code: 'no-such-room', message: 'there is none' });
-    expect(told(client)).toBe('error: no name');
+    expect(told(client)).toBe('no name');
   });
 
   test('fetches another history page if the first one lacks the target message', () => {
@@ -124,6 +120,6 @@ describe('/goto', () => {
   test("closes the client's initial room and shows the error if joining it is refused", () => {
     const client = new TestClient();
     client.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: FIRST_JOIN });
-    expect([client.rooms.map(({ name }) => name), told(client)]).toEqual([[''], 'error: it is private']);
+    expect([client.rooms.map(({ name }) => name), told(client)]).toEqual([[], 'it is private']);
   });
 });

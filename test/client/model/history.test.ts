@@ -66,7 +66,7 @@ describe('earlier messages', () => {
     const client = late().pageUp();
     client.answer('earlier', { type: 'error', code: 'too-many-queries', message: 'no' });
     expect(room(client).earlier).toBe('unrequested');
-    expect(client.notices).toEqual(['error: no']);
+    expect(client.notices).toEqual(['no']);
     client.effects();
     expect(client.pageUp().effects()).toEqual([requested]);
   });
@@ -109,7 +109,7 @@ test('fetched messages are inserted in order, whatever is loaded already', () =>
       for (const [indexes, noticed] of pages) {
         const page = [...indexes].sort((a, b) => a - b).map((index) => message({ index, position: index }));
         for (const index of indexes) all.add(index);
-        const scrolled = { below: Math.min(below, Math.max(0, room.entries.length - 1)), hidden: 0, notices: [] };
+        const scrolled = { below: Math.min(below, Math.max(0, room.entries.length - 1)), hidden: 0 };
         const lastInSight = room.entries.at(room.entries.length - 1 - scrolled.below);
         room = insertEntries({ ...room, scrolled }, page);
         expect(room.entries.at(room.entries.length - 1 - (room.scrolled?.below ?? 0))).toBe(lastInSight);

@@ -219,7 +219,7 @@ describe('the topic', () => {
       args: { room: 'lobby' },
       rows: [{ name: 'lobby', topic, members: 2, private: false }],
     }) as const;
-  const lastWords = (client: TestClient) => [...room(client).entries].at(-1);
+  const lastWords = (client: TestClient) => client.chat.notices.at(-1);
 
   test('is printed on request, with who set it and when, if that message is loaded', () => {
     const client = TestClient.online().hear(
@@ -227,7 +227,7 @@ describe('the topic', () => {
       answer('The log'),
     );
     expect(lastWords(client)).toMatchObject({
-      type: 'notice',
+      kind: 'info',
       text: 'the topic of #lobby: The log, set by bob on 2026-11-23 at 09:10',
     });
     expect(lastWords(TestClient.online().hear(answer('')))).toMatchObject({ text: '#lobby has no topic' });

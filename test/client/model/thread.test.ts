@@ -74,7 +74,7 @@ class Scene {
   close = () => this.apply((model) => noEffects(closeThread(model)));
   inside = (change: (model: ChatModel) => Updated) => this.apply((model) => inThread(model, change));
   enter = (text: string) => this.inside((model) => enter(setDraft(model, text, 0)));
-  scroll = (below: number) => this.inside((model) => scrollTo(model, { below, hidden: 0, notices: [] }, 0));
+  scroll = (below: number) => this.inside((model) => scrollTo(model, { below, hidden: 0 }, 0));
 }
 
 test('a thread opens at the first unread reply, is read as far as it was seen, and pages in both directions', () => {

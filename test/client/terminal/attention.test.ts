@@ -24,11 +24,11 @@ describe('a message', () => {
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
     expect(rows(story).slice(-5)).toEqual([
-      '09:10        bob: see this (https://a.example)',
-      '                ┊ ▎ 09:10 ✓ eve: hi',
-      '                ┊ • one',
-      '                │ if a:',
-      '                │     b  = 1',
+      '09:10              bob: see this (https://a.example)',
+      '                      ┊ ▎ 09:10 ✓ eve: hi',
+      '                      ┊ • one',
+      '                      │ if a:',
+      '                      │     b  = 1',
     ]);
     expect(shown(story).conversation.at(-5)).toContain(`${SGR.bold}see${SGR.reset}`);
   });
@@ -47,10 +47,10 @@ describe('a message', () => {
   test('that is long is folded until Alt-M', () => {
     const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
     expect(rows(story).slice(-2)).toEqual([
-      '                ┊ frame 9',
-      '                ┊ 40 more lines: Alt-M shows all',
+      '                      ┊ frame 9',
+      '                      ┊ 40 more lines: Alt-M shows all',
     ]);
-    expect(rows(story.press('M-m')).at(-1)).toBe('                ┊ frame 49');
+    expect(rows(story.press('M-m')).at(-1)).toBe('                      ┊ frame 49');
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });
 });
@@ -59,7 +59,7 @@ describe('the input', () => {
   test('keeps a command that the client or the server refuses, and shows the error in red', () => {
     const story = Story.online().enter('/frobnicate a long thought');
     expect(story.chat.current.draft).toBe('/frobnicate a long thought');
-    expect(shown(story).conversation.join()).toContain(`${SGR.red}09:10 !! there is no command`);
+    expect(shown(story).input.join()).toContain(`${SGR.red}!! there is no command`);
     story.enter('/topic a long topic').hear({ type: 'error', code: 'missing-role', message: 'no', id: '1' });
     expect(story.chat.current.draft).toBe('/topic a long topic');
   });

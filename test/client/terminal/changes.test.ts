@@ -3,7 +3,7 @@
 import { openThread } from '../../../src/client/model/thread';
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { members, message, OWN, roomEvent } from '../events';
-import { rows, Story } from './window-model';
+import { inputRows, rows, Story } from './window-model';
 
 const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
 const change = (event: 'edit' | 'delete', target: number, text = '') =>
@@ -29,7 +29,10 @@ test('a reply quotes its parent, and the parent shows a reply count', () => {
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
   expect(rows(story)).toEqual(
-    expect.arrayContaining(['                └ 1 reply · 09:10 · bob', '                ┌ bob: a question']),
+    expect.arrayContaining([
+      '                      └ 1 reply · 09:10 · bob',
+      '                      ┌ bob: a question',
+    ]),
   );
 });
 
@@ -45,8 +48,8 @@ test('the parent of a reply is fetched once if it is not loaded, and follows lat
     more: true,
     messages: [message({ index: 7, text: 'long ago' })],
   });
-  expect(rows(story)).toContain('                ┌ bob: long ago');
-  expect(rows(story.hear(change('delete', 7)))).toContain('                ┌ bob: (deleted)');
+  expect(rows(story)).toContain('                      ┌ bob: long ago');
+  expect(rows(story.hear(change('delete', 7)))).toContain('                      ┌ bob: (deleted)');
 });
 
 test.each([
@@ -56,7 +59,7 @@ test.each([
 ])("the input %s edits the user's last message, which is then marked as edited", (_, act, text) => {
   const story = act(withMessages());
   expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
-  expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10      alice: better (edited)');
+  expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10            alice: better (edited)');
 });
 
 test.each(['/delete', '/edit better', 's/teh/the/'])(
@@ -64,7 +67,7 @@ test.each(['/delete', '/edit better', 's/teh/the/'])(
   (typed) => {
     const story = withMessages().enter('teh next').enter(typed);
     expect(sent(story).map(({ type }) => type)).toEqual(['say']);
-    expect(rows(story).join(' ')).toContain('still being sent');
+    expect(inputRows(story).join(' ')).toContain('still being sent');
   },
 );
 
@@ -97,7 +100,7 @@ test('the selected search result stays selected when one above it is deleted', (
 
 test('deleting a message shows the notice "Message deleted"', () => {
   const story = withMessages().hear({ ...change('delete', 2), session: OWN });
-  expect(rows(story).at(-1)).toMatch(/-- Message deleted$/);
+  expect(inputRows(story)[0]).toMatch(/-- Message deleted$/);
 });
 
 test.each(['lobby', 'other'])("an erased person's messages show as deleted when the event arrives in #%s", (room) => {
@@ -105,9 +108,9 @@ test.each(['lobby', 'other'])("an erased person's messages show as deleted when 
     roomEvent({ event: 'erased', room, person: 1, position: 100, index: 4 } as RoomEvent),
   );
   expect(rows(story).slice(-3)).toEqual([
-    '09:10        bob: a question',
-    '09:10      alice: (deleted)',
-    '09:10        bob: other',
+    '09:10              bob: a question',
+    '09:10            alice: (deleted)',
+    '09:10              bob: other',
   ]);
 });
 
@@ -134,5 +137,5 @@ test('an open thread shows the question about @channel, and that a name notified
   story.change(openThread(story.chat, 'lobby', 2).model).enter('@channel and @zed');
   const row = { name: '', person: 0, typed: 'zed', room: 'lobby', why: 'unknown', away: '', private: false } as const;
   story.hear({ type: 'answer', what: 'absent', args: { room: 'lobby', nicks: ['zed'] }, rows: [row] });
-  expect(rows(story).join()).toMatch(/Notify 24 people.*@zed notified nobody/);
+  expect(inputRows(story).join()).toMatch(/Notify 24 people.*@zed notified nobody/);
 });

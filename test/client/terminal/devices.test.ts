@@ -5,7 +5,7 @@ import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
 import { idOfRoom } from '../rows';
-import { bare, rows, Story } from './window-model';
+import { bare, inputRows, rows, Story } from './window-model';
 
 const names = (story: Story) => story.rooms.map(({ name }) => name);
 const messages = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
@@ -40,13 +40,13 @@ describe('a new window', () => {
     story.hear(...messages('lobby', 4, 5, { earlier: true }), again);
     expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
     expect(rows(story).slice(-4)).toEqual([
-      '09:10        bob: 3',
+      '09:10              bob: 3',
       ' -- new --',
-      '09:10        bob: 4',
-      '09:10        bob: 5',
+      '09:10              bob: 4',
+      '09:10              bob: 5',
     ]);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 5 });
-    expect(rows(story.press('M-3')).slice(-6, -4)).toEqual([' -- new --', '09:10        bob: 1']);
+    expect(rows(story.press('M-3')).slice(-6, -4)).toEqual([' -- new --', '09:10              bob: 1']);
   });
 });
 
@@ -70,10 +70,10 @@ describe('a direct conversation', () => {
     expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
     expect(story.current).toBe('@rob');
     const said = [
-      '09:10        bob: 1',
-      '09:10        bob: 2',
-      '09:10          -- bob is now called rob',
-      '09:10        rob: hello',
+      '09:10              bob: 1',
+      '09:10              bob: 2',
+      '09:10                -- bob is now called rob',
+      '09:10              rob: hello',
     ];
     expect(rows(story).slice(-4)).toEqual(said);
     expect(story.press('return').effects()).toContainEqual(
@@ -102,7 +102,7 @@ test('/devices lists devices, adds and removes them', () => {
     { command: { type: 'remove-device', device: 'old laptop' } },
   ]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
-    expect(rows(Story.online().enter(typed)).at(-3)).toMatch(/!! \/devices takes add, recovery/);
+    expect(inputRows(Story.online().enter(typed))[0]).toMatch(/!! \/devices takes add, recovery/);
   }
   const [since, lastUse] = [23, 24].map((day) => new Date(2026, 10, day).getTime()) as [number, number];
   const devices = [
@@ -126,14 +126,16 @@ test('/devices lists devices, adds and removes them', () => {
     rows: devices,
   });
   expect(rows(story).slice(-2)).toEqual([
-    '09:10 -- your devices',
-    '           laptop: last used 2026-11-24, added 2026-11-23, ID 1',
+    ' Your devices: Up and Down select, Enter opens, Esc closes',
+    '> laptop: last used 2026-11-24, added 2026-11-23, ID 1',
   ]);
+  expect(story.press('return').effects()).toEqual([]);
+  expect(inputRows(story)).toContain('   /devices remove 1 signs it out');
   const waiting = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'status',
     state: 'waiting',
     server: 0,
     reason: '',
   });
-  expect(rows(waiting.enter('/devices add')).at(-1)).toBe('09:10 -- /devices will run when you are reconnected');
+  expect(inputRows(waiting.enter('/devices add'))[0]).toBe('-- /devices will run when you are reconnected');
 });

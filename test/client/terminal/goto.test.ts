@@ -3,7 +3,7 @@
 import type { RoomModel } from '../../../src/client/model/room-model';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, TIME } from '../events';
-import { rows, Story } from './window-model';
+import { inputRows, rows, Story } from './window-model';
 
 function messages(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
   return Array.from({ length: to - from + 1 }, (_, at) => {
@@ -30,7 +30,12 @@ describe('the divider before new messages', () => {
       .hear(...messages(5, 6))
       .press('M-1');
     expect(rows(story).slice(-4)).toEqual(
-      ['09:10        bob: line 4', ' -- new --', '09:10        bob: line 5', '09:10        bob: line 6'].slice(-4),
+      [
+        '09:10              bob: line 4',
+        ' -- new --',
+        '09:10              bob: line 5',
+        '09:10              bob: line 6',
+      ].slice(-4),
     );
     story.hear(message({ index: 7 }));
     expect(rows(story).filter((row) => row === ' -- new --')).toHaveLength(1);
@@ -50,7 +55,7 @@ describe('the divider before new messages', () => {
     const story = two()
       .hear(message({ room: '@bob', index: 1, text: 'psst' }))
       .press('M-3');
-    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10        bob: psst']);
+    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10              bob: psst']);
   });
 
   test('Alt-N goes to it, and to the end when nothing is unread', () => {
@@ -58,9 +63,12 @@ describe('the divider before new messages', () => {
       .press('M-2')
       .hear(...messages(5, 90))
       .press('M-1', 'M-end', 'M-n');
-    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10      ▸ bob: line 5']);
+    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10            ▸ bob: line 5']);
     story.press('M-2', 'M-1', 'M-n');
-    expect(rows(story).slice(-2)).toEqual(['09:10        bob: line 90', '09:10 -- you have read everything here']);
+    expect([rows(story).at(-1), ...story.notices]).toEqual([
+      '09:10              bob: line 90',
+      'you have read everything here',
+    ]);
   });
 });
 
@@ -81,7 +89,7 @@ test('after 300 notices, a room still detects missing messages and is not report
   const words = Story.online().hear(...messages(2, 5));
   for (let at = 0; at < 300; at += 1) words.happen({ type: 'notice', text: `word ${at}`, time: TIME });
   words.enter('/goto 1').answer('jump', { type: 'place', room: 'lobby', time: 0, index: 0, position: 0 });
-  expect(rows(words).join('\n')).not.toContain('#lobby has no messages yet');
+  expect(inputRows(words).join('\n')).not.toContain('#lobby has no messages yet');
 });
 
 describe('a gap in the loaded messages', () => {
@@ -95,7 +103,7 @@ describe('a gap in the loaded messages', () => {
         purpose: expect.objectContaining({ type: 'gap' }),
       },
     ]);
-    expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10        bob: line 10']);
+    expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10              bob: line 10']);
     story.answer('gap', { type: 'history', room: 'lobby', messages: messages(5, 9), more: true });
     expect(indexes(story)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(story.effects()).toEqual([]);
@@ -201,7 +209,7 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(2, 90))
       .enter('/goto #30');
-    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 30');
+    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 30');
     expect(story.effects()).toEqual([]);
   });
 
@@ -209,9 +217,9 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(2, 9))
       .enter('/goto #7');
-    expect(rows(story)).toContain('09:10      ▸ bob: line 7');
+    expect(rows(story)).toContain('09:10            ▸ bob: line 7');
     story.enter('hello');
-    expect(rows(story)).toContain('09:10        bob: line 7');
+    expect(rows(story)).toContain('09:10              bob: line 7');
   });
 
   test('fetches a message that is not loaded with those around it, and shows it between gaps', () => {
@@ -227,7 +235,7 @@ describe('/goto', () => {
       },
     ]);
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(260, 359), more: true });
-    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 300');
+    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 300');
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
     expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
@@ -249,40 +257,37 @@ describe('/goto', () => {
       },
     ]);
     story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 40, position: 1040 });
-    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 40');
+    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 40');
     story.enter('/goto 09:00');
     expect(story.effects()).toMatchObject([{ query: { type: 'place', room: 'lobby' }, purpose: { type: 'jump' } }]);
-    expect(rows(place(story, 20))[0]).toBe('09:10      ▸ bob: line 20');
+    expect(rows(place(story, 20))[0]).toBe('09:10            ▸ bob: line 20');
   });
 
   test('reports a target that is invalid, does not exist or cannot be fetched', () => {
     const story = Story.online().enter('/goto 09:00');
-    expect(rows(place(story, 0)).at(-1)).toBe('09:10 -- #lobby has no messages since then');
-    expect(rows(story.enter('/goto nowhere')).join(' ')).toMatch(
+    expect(told(place(story, 0))).toBe('#lobby has no messages since then');
+    expect(inputRows(story.enter('/goto nowhere')).join(' ')).toMatch(
       /nowhere is not a message or a time to go to: use a[ ┊]+position/,
     );
     story.enter('/goto #7').answer('jump', { type: 'history', room: 'lobby', messages: [], more: false });
-    expect(rows(story).slice(-2).join(' ')).toMatch(/-- #lobby has no message #7 yet: the last[ ┊]+one is #1$/);
+    expect(told(story)).toMatch(/^#lobby has no message #7 yet: the last[ ┊]+one is #1$/);
     story.enter('/goto 5').answer('jump', { type: 'error', code: 'x', message: 'not now' });
-    expect(rows(story).at(-1)).toBe('09:10 !! error: not now');
+    expect(inputRows(story)).toContain('!! not now');
   });
 
   const found = (index: number, position = index) =>
     ({ type: 'place', room: 'lobby', time: 0, index, position }) as const;
-  const told = (story: Story) => {
-    const last = story.chat.current.entries.at(-1);
-    return last?.type === 'notice' ? last.text : '';
-  };
+  const told = (story: Story) => story.notices.at(-1) ?? '';
 
   test('shows the message before a position that is not in the room, and says so', () => {
     const story = Story.online().hear(...messages(2, 90));
     story.enter('/goto 99999').answer('jump', found(90));
     expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
     story.enter('/goto 30').answer('jump', found(30));
-    expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
+    expect(story.notices).toEqual([]);
     story.enter('/goto 31').answer('jump', found(30));
-    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 30');
-    expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
+    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 30');
+    expect(inputRows(story)[0]).toMatch(/-- position 31 is not in #lobby/);
   });
 
   test('goes only to the latest target if several lookups are pending', () => {
@@ -296,7 +301,7 @@ describe('/goto', () => {
     story.answer('jump', { type: 'history', room: 'lobby', more: true, messages: messages(30, 129) }, 2);
     expect(told(story)).toBe('');
     story.answer('jump', { type: 'history', room: 'lobby', more: true, messages: messages(4960, 5059) });
-    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5000');
+    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 5000');
   });
 
   test('does not move again when the same answer comes twice', () => {
@@ -321,8 +326,8 @@ describe('/goto', () => {
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(40, 64), more: false });
-    expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10      ▸ bob: line 40']);
-    expect(rows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
+    expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10            ▸ bob: line 40']);
+    expect(inputRows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
   });
 
   test("looks up and shows the oldest remaining message if the target's whole page was deleted", () => {
@@ -341,8 +346,8 @@ describe('/goto', () => {
     ]);
     story.answer('jump', { type: 'place', room: 'lobby', time: 0, index: 1793 });
     story.answer('jump', { type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false });
-    expect(rows(story)[1]).toBe('09:10      ▸ bob: line 1793');
-    expect(rows(story).join(' ')).toMatch(
+    expect(rows(story)[1]).toBe('09:10            ▸ bob: line 1793');
+    expect(inputRows(story).join(' ')).toMatch(
       /message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/,
     );
   });
@@ -362,7 +367,7 @@ describe('/goto', () => {
     story.answer('earlier', { type: 'history', room: 'dev', messages: messages(4, 60, { room: 'dev' }), more: true });
     story.answer('jump', { type: 'place', room: 'dev', time: 0, index: 5, position: 7 });
     expect(story.current).toBe('dev');
-    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5');
+    expect(rows(story)[0]).toBe('09:10            ▸ bob: line 5');
   });
 
   test('/since jumps to the divider before new messages', () => {
@@ -371,7 +376,7 @@ describe('/goto', () => {
       .hear(...messages(5, 90))
       .press('M-1', 'M-end')
       .enter('/since');
-    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10      ▸ bob: line 5']);
+    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10            ▸ bob: line 5']);
   });
 });
 
@@ -383,8 +388,9 @@ test('a user who switches rooms while /goto is pending stays in the new room', (
     .type('secr');
   story.answer('jump', { type: 'history', room: 'lobby', messages: messages(260, 359), more: true });
   expect(story.current).toBe('dev');
-  expect(rows(story).slice(-2).join('')).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
-  expect(rows(story.press('M-1'))[0]).toBe('09:10      ▸ bob: line 300');
+  expect(story.notices.at(-1)).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
+  // The pane has gained the row of the notice.
+  expect(rows(story.press('M-1'))[1]).toBe('09:10            ▸ bob: line 300');
 });
 
 test('at the limit of loaded messages, the history page that was just fetched is kept', () => {
@@ -409,7 +415,7 @@ describe('direct conversations', () => {
     expect(story.effects()).toContainEqual(requested);
     story.answer('earlier', { type: 'history', room: '@bob', messages: messages(1, 3, { room: '@bob' }), more: false });
     expect(story.press('M-1', 'M-2').effects()).not.toContainEqual(requested);
-    expect(rows(story).at(-1)).toBe('09:10        bob: line 3');
+    expect(rows(story).at(-1)).toBe('09:10              bob: line 3');
     const away = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' }).enter('/query bob');
     expect(away.effects()).not.toContainEqual(requested);
     expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(requested);

@@ -26,6 +26,7 @@ interface TextSite {
   readonly own?: (row: number, column: number) => boolean;
   /** Whether the text is in the input, where it moves the cursor. */
   readonly isTyped?: true;
+  readonly isNotice?: true;
 }
 
 const inTitle = (row: number) => row === 0;
@@ -69,11 +70,20 @@ const PLACES: Readonly<Record<string, TextSite>> = {
       story.hear({ type: 'status', state: 'waiting', server: 0, reason });
     },
   },
-  'an error': { isSaid: true, tell: (story, text) => story.hear({ type: 'error', code: 'x', message: text }) },
-  'a query result': {
+  'a file name': {
     isSaid: true,
+    tell: (story, name) => story.hear(message({ text: name, index: 3, file: { id: 'f', name, bytes: 1, type: '' } })),
+  },
+  'an error': { isNotice: true, tell: (story, text) => story.hear({ type: 'error', code: 'x', message: text }) },
+  'a query result': {
+    own: (row) => row === 2,
     tell: (story, name) =>
-      story.hear({ type: 'answer', what: 'rooms', args: {}, rows: [{ name, topic: '', members: 2, private: false }] }),
+      story.hear({
+        type: 'answer',
+        what: 'rooms',
+        args: {},
+        rows: [{ name, topic: name, members: 2, private: false }],
+      }),
   },
   'a search result': {
     own: (row, column) => row === 2 && column >= CONVERSATION.from,
@@ -140,7 +150,10 @@ interface Calm {
 /** One reference screen for each number of rows that the text may take. */
 async function calmScreens(place: TextSite, size: Size): Promise<readonly Calm[]> {
   const shown = new Shown(around(place, 'calm', size));
-  const words = Array.from({ length: place.isSaid || place.isTyped ? size.rows : 0 }, () => 'w'.repeat(WORD));
+  const words = Array.from(
+    { length: place.isNotice ? 2 * size.rows : place.isSaid || place.isTyped ? size.rows : 0 },
+    () => 'w'.repeat(WORD),
+  );
   const screens: Calm[] = [];
   // The shortest one may fit into a row that others do not fit into.
   for (const text of ['c', 'calm', ...words.map((_, at) => words.slice(0, at + 1).join(' '))]) {
@@ -176,6 +189,7 @@ function changedCells(
   const from = calm.rows.findIndex((cells) => textOf(cells).includes(BEFORE)) + 1;
   const isOwn = (row: number, column: number) => {
     const isThere = !isWide || (column >= CONVERSATION.from && column < CONVERSATION.to);
+    if (place.isNotice) return row > calm.status && row < size.rows - 1;
     if (place.isTyped) return row > calm.status;
     return (place.isSaid && row >= from && row < calm.to && isThere) || place.own?.(row, column) === true;
   };

@@ -51,7 +51,7 @@ describe('/open', () => {
   test('says how many links there are', () => {
     const done = story().enter('/open 4');
     expect(done.effects().some(({ type }) => type === 'open-link')).toBe(false);
-    expect(done.rooms[0]?.entries.at(-1)).toMatchObject({
+    expect(done.chat.notices.at(-1)).toMatchObject({
       text: 'there is no such link: the loaded messages of this room have 3 links',
     });
   });

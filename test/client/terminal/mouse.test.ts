@@ -16,11 +16,11 @@ function linked(): Story {
 }
 
 test.each([
-  [4, 17 + 18, true],
-  [5, 17 + 18, true],
-  [4, 17 + 17, false],
-  [6, 17 + 62, false],
-  [3, 17 + 18, false],
+  [4, 17 + 24, true],
+  [5, 17 + 24, true],
+  [4, 17 + 23, false],
+  [7, 17 + 62, false],
+  [3, 17 + 24, false],
   [0, 0, false],
   [11, 30, false],
 ])("a click opens a link only if it hits the link's text (row %i, column %i, opens: %s)", (row, column, opens) => {
@@ -47,7 +47,7 @@ test('the wheel scrolls the messages, or the help while that is open', () => {
 });
 
 test('dragging shows a hint on how to select text', () => {
-  expect(point(linked(), 'drag').rooms[0]?.entries.at(-1)).toMatchObject({
+  expect(point(linked(), 'drag').chat.notices.at(-1)).toMatchObject({
     text: expect.stringContaining('Shift'),
   });
 });

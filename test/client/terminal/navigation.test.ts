@@ -56,7 +56,7 @@ test.each([
 ])('Copy link copies and prints the link of the selected message in %s', (_, open, link) => {
   const story = open().press('C-up', 'C-k').type('link').press('return');
   expect(story.effects()).toContainEqual({ type: 'copy', text: link });
-  expect(text(story)).toContain(link);
+  expect(text(story, 'input')).toContain(link);
 });
 
 describe('a thread', () => {
@@ -135,7 +135,9 @@ describe('a thread', () => {
   });
 
   test("that covers its room shows that room's notices", () => {
-    expect(text(inThread().happen({ type: 'notice', text: 'no such file', time: TIME }))).toContain('no such file');
+    expect(text(inThread().happen({ type: 'notice', text: 'no such file', time: TIME }), 'input')).toContain(
+      'no such file',
+    );
   });
 
   test('with unread replies is marked in the room, and Alt-A opens it', () => {
@@ -227,7 +229,10 @@ describe('a message that is saved for later', () => {
       at: story.chat.time + 7_200_000,
       on: true,
     });
-    expect([posted(story.enter('/later soon')), text(story)]).toEqual([[], expect.stringContaining('a future time')]);
+    expect([posted(story.enter('/later soon')), text(story, 'input')]).toEqual([
+      [],
+      expect.stringContaining('a future time'),
+    ]);
   });
 
   test('rings when it becomes due, but not in a window that is opened afterwards', () => {

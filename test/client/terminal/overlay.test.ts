@@ -2,7 +2,7 @@
 import { COMMANDS } from '../../../src/client/commands/table';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { Story } from './window-model';
+import { inputRows, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -111,5 +111,5 @@ test('/help admins lists the commands for admins', () => {
 test('help on one command is printed in the room', () => {
   const story = Story.online().enter('/help msg');
   expect(story.state.overlay).toBeUndefined();
-  expect(conversation(story).join('\n')).toMatch(/\/msg NICK\[,NICK…] \[TEXT]\n +write to one person/);
+  expect(inputRows(story).join('\n')).toMatch(/\/msg NICK\[,NICK…] \[TEXT]\n +write to one person/);
 });

@@ -30,14 +30,14 @@ test('at 94 × 24, draws the room list, messages, member list, status line and i
   expect(await shown.lines()).toEqual([
     ' #lobby · the log',
     '1 #lobby        │ -- 1 earlier message: PgUp loads it                        │alice',
-    '2 @bob      1 !1│09:10          -- alice has joined                          │bob',
-    '                │09:10          -- bob has joined                            │',
-    '                │09:10          -- bob set the topic: the log                │',
-    '                │09:10        bob: hi, 漢字 and 👨 and ❤ and DE and x̂.       │',
-    '                │09:10       * bob waves 👋                                  │',
-    '                │09:10      alice: two                                       │',
-    '                │                ┊ linés                                     │',
-    '                │         ◦ alice: on its way                                │',
+    '2 @bob      1 !1│09:10                -- alice has joined                    │bob',
+    '                │09:10                -- bob has joined                      │',
+    '                │09:10                -- bob set the topic: the log          │',
+    '                │09:10              bob: hi, 漢字 and 👨 and ❤ and DE and x̂. │',
+    '                │09:10             * bob waves 👋                            │',
+    '                │09:10            alice: two                                 │',
+    '                │                      ┊ linés                               │',
+    '                │               ◦ alice: on its way                          │',
     ...Array.from(
       { length: 12 },
       () => '                │                                                            │',
@@ -166,12 +166,12 @@ test('at 120 × 40, the message pane takes the extra width', async () => {
   expect(lines.slice(0, 8)).toEqual([
     ' #lobby · the log',
     `1 #lobby        │ -- 1 earlier message: PgUp loads it${' '.repeat(50)}│alice`,
-    `2 @bob      1 !1│09:10              -- alice has joined${' '.repeat(48)}│bob`,
-    `                │09:10              -- bob has joined${' '.repeat(50)}│`,
-    `                │09:10              -- bob set the topic: the log${' '.repeat(38)}│`,
-    `                │09:10            bob: hi, 漢字 and 👨 and ❤ and DE and x̂.${' '.repeat(29)}│`,
-    `                │09:10           * bob waves 👋${' '.repeat(56)}│`,
-    `                │09:10          alice: two${' '.repeat(61)}│`,
+    `2 @bob      1 !1│09:10                -- alice has joined${' '.repeat(46)}│bob`,
+    `                │09:10                -- bob has joined${' '.repeat(48)}│`,
+    `                │09:10                -- bob set the topic: the log${' '.repeat(36)}│`,
+    `                │09:10              bob: hi, 漢字 and 👨 and ❤ and DE and x̂.${' '.repeat(27)}│`,
+    `                │09:10             * bob waves 👋${' '.repeat(54)}│`,
+    `                │09:10            alice: two${' '.repeat(59)}│`,
   ]);
   expect(lines.slice(38)).toEqual([
     ' alice | #lobby | up to date | 1 not confirmed'.padEnd(102).concat('F4 inbox | F1 help'),
@@ -288,7 +288,7 @@ test('the cells of text that is no longer shown are cleared', async () => {
     ' @bob',
     '1 #lobby        │ -- no earlier messages',
     '2 @bob          │ -- new --',
-    '                │09:10        bob: psst',
+    '                │09:10              bob: psst',
   ]);
 });
 

@@ -36,5 +36,5 @@ test('/pins lists the pinned messages, and deleting one removes its text and its
 });
 
 test('/pins refuses a room that the user is not in', () => {
-  expect(screen(Story.online().enter('/pins ops'))).toContain('you are not in ops');
+  expect(Story.online().enter('/pins ops').notices.join()).toContain('you are not in ops');
 });

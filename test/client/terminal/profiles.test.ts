@@ -13,7 +13,7 @@ import { sanitize } from '../../../src/client/text/sanitize';
 import { members, message, roomEvent, sidebar } from '../events';
 import { personRow, whoisRow } from '../rows';
 import { message as wireMessage } from '../session/script';
-import { Story } from './window-model';
+import { inputRows, Story } from './window-model';
 
 const UNSET = { title: '', timeZone: '', photo: '', guest: false, admin: false, mayInvite: false };
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
@@ -58,7 +58,7 @@ test('display names are fetched once, only for people on screen, and are updated
   expect(screen()).toMatch(/Bob Okafor: @Bob Okafor.* bob: imported/s);
   server.bob = { ...BOB, name: 'Ann', displayName: 'Ann (@bob)', guest: true };
   people.onChange();
-  expect(screen()).toContain('bob (Ann) (guest): @bob (Ann)');
+  expect(screen()).toContain(' bob (guest): @bob (Ann)');
   expect(server.requests).toHaveLength(1);
   expect(server.requests[0]?.length).toBeLessThan(25);
 });
@@ -106,10 +106,10 @@ test('the quick switcher finds a person by display name', () => {
 });
 
 test('/whois shows the name, the title and the guest mark', () => {
-  const { story, screen } = inLargeRoom();
+  const { story } = inLargeRoom();
   const rows = [whoisRow('bob', { profile: { ...BOB, title: 'Auditor', guest: true } })];
   story.enter('/whois bob').hear({ type: 'answer', what: 'whois', args: { nick: 'bob' }, rows });
-  expect(screen()).toMatch(/profile: Bob Okafor · Auditor.*guest: yes/s);
+  expect(inputRows(story).join()).toMatch(/profile: Bob Okafor · Auditor.*guest: yes/s);
 });
 
 test('/names shows the name, the title and the guest mark', () => {
@@ -122,7 +122,7 @@ test('/names shows the name, the title and the guest mark', () => {
   expect(queries).toMatchObject([{ query: { args } }]);
   const rows = [{ ...BOB, title: 'Auditor', guest: true }];
   story.hear({ type: 'answer', what: 'profiles', args, rows, id: queries[0]?.id } as never);
-  expect(screen()).toContain('bob (guest): Bob Okafor · Auditor');
+  expect(screen()).toMatch(/> bob +guest · Bob Okafor · Auditor/);
 });
 
 test('an old message has the present nick of its author', () => {

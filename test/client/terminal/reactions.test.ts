@@ -20,16 +20,16 @@ test('reactions appear below their message, and a selected message shows who rea
     reaction(99, 'x'),
   );
   expect(rows(story).slice(-3)).toEqual([
-    '09:10        bob: line 3',
-    '                ┊ [👍 2]  🎉 1',
-    '09:10        bob: line 4',
+    '09:10              bob: line 3',
+    '                      ┊ [👍 2]  🎉 1',
+    '09:10              bob: line 4',
   ]);
   expect(rows(story.press('C-up', 'C-up')).slice(-3, -1)).toEqual([
-    '09:10      ▸ bob: line 3',
-    '                ┊ 👍 bob, alice; 🎉 bob',
+    '09:10            ▸ bob: line 3',
+    '                      ┊ 👍 bob, alice; 🎉 bob',
   ]);
   story.press('escape').hear(reaction(3, '🎉', { on: false }));
-  expect(rows(story).slice(-3, -1)).toEqual(['09:10        bob: line 3', '                ┊ [👍 2]']);
+  expect(rows(story).slice(-3, -1)).toEqual(['09:10              bob: line 3', '                      ┊ [👍 2]']);
 });
 
 test('Alt-R reacts to the selected message; later commands default to the last message again', () => {
@@ -47,7 +47,7 @@ test('Alt-R reacts to the selected message; later commands default to the last m
 
 test('an unknown emoji name is rejected, and Alt-R does not overwrite the draft', () => {
   const story = withMessages().enter('/react tadda');
-  expect([sent(story), rows(story).at(-1)]).toEqual([[], expect.stringContaining('there is no emoji :tadda:')]);
+  expect([sent(story), story.notices.at(-1)]).toEqual([[], expect.stringContaining('there is no emoji :tadda:')]);
   expect(story.press('M-r').chat.current.draft).toBe('/react tadda');
 });
 
@@ -55,9 +55,9 @@ test('the view scrolls up and down to keep the selected message visible', () => 
   const story = withMessages(60);
   const picked = () => rows(story).find((row) => row.includes('▸'));
   for (let index = 60; index > 5; index -= 1)
-    expect([story.press('C-up') && picked()]).toEqual([`09:10      ▸ bob: line ${index}`]);
+    expect([story.press('C-up') && picked()]).toEqual([`09:10            ▸ bob: line ${index}`]);
   for (let index = 7; index <= 60; index += 1)
-    expect([story.press('C-down') && picked()]).toEqual([`09:10      ▸ bob: line ${index}`]);
+    expect([story.press('C-down') && picked()]).toEqual([`09:10            ▸ bob: line ${index}`]);
   expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
 });
 

@@ -3,7 +3,7 @@
 import { linkTo } from '../../../src/client/commands/history-location';
 import { idOf } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, sidebar } from '../events';
-import { rows, Story } from './window-model';
+import { inputRows, rows, Story } from './window-model';
 
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
@@ -35,11 +35,11 @@ test.each(['before', 'after'])(
     story.hear(...earlier(6, 7, 8, 9), join);
     if (when === 'after') markers(story, 7);
     expect(rows(story).slice(-5)).toEqual([
-      '09:10        bob: line 7',
+      '09:10              bob: line 7',
       ' -- new --',
-      '09:10        bob: line 8',
-      '09:10        bob: line 9',
-      '09:10          -- alice has joined',
+      '09:10              bob: line 8',
+      '09:10              bob: line 9',
+      '09:10                -- alice has joined',
     ]);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 9 });
   },
@@ -145,6 +145,6 @@ test('the notice that the shown room was deleted is visible, even if the next ro
     .press('M-2');
   story.hear(...Array.from({ length: 60 }, (_, at) => message({ index: at + 2 })));
   story.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 99 }));
-  expect(rows(story).join()).toContain('bob deleted #dev');
-  expect(story.room.unread).toBe(60);
+  expect(inputRows(story).join()).toContain('bob deleted #dev');
+  expect(story.room.unread).toBe(60 - rows(story).filter((row) => row.endsWith('hello')).length);
 });

@@ -5,7 +5,7 @@ import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/mes
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, sidebar } from '../events';
-import { rows, Story } from './window-model';
+import { inputRows, rows, Story } from './window-model';
 
 function messages(from: number, to: number) {
   return Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}` }));
@@ -33,7 +33,11 @@ describe('a message that comes while the pane is scrolled up', () => {
     expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
-    expect(rows(story).slice(-3)).toEqual([' -- new --', '09:10        bob: hello', '09:10        bob: alice: look']);
+    expect(rows(story).slice(-3)).toEqual([
+      ' -- new --',
+      '09:10              bob: hello',
+      '09:10              bob: alice: look',
+    ]);
   });
 
   test('causes a notification if it mentions the person', () => {
@@ -107,22 +111,10 @@ describe('the indicator of messages below the view', () => {
 });
 
 describe('a notice while the pane is scrolled up', () => {
-  test('is shown over the last rows until the next scrolling, and moves nothing', () => {
-    const story = scrolledUp();
-    const before = rows(story);
-    story.enter('/help retry');
-    const told = rows(story);
-    const at = told.findIndex((row) => /^-+$/.test(row));
-    expect(told.slice(0, at)).toEqual(before.slice(0, at));
-    expect(told[at + 1]).toMatch(/^-- \/retry/);
-    expect(told.at(-1)).toBe(before.at(-1));
-    expect(rows(story.press('pageup').press('pagedown')).join('\n')).not.toContain('/retry');
-  });
-
   test.each([
-    ['an own post that was refused', 'hello: not posted: too long'],
+    ['an own post that was refused', 'not posted: too long: hello'],
     ['a server that was lost', 'reconnected after'],
-  ])('is shown without moving the messages if it reports %s', (what, expected) => {
+  ])('is shown and keeps the scroll position if it reports %s', (what, expected) => {
     const story = scrolledUp().enter('hello').press('pageup');
     const before = rows(story);
     const outage = {
@@ -138,13 +130,8 @@ describe('a notice while the pane is scrolled up', () => {
     if (what.startsWith('an own')) story.hear({ type: 'error', code: 'x', message: 'too long', id: '1' });
     else story.hear(outage);
     const told = rows(story);
-    expect(told.join('\n')).toContain(expected);
-    expect(told.slice(0, 10)).toEqual(before.slice(0, 10));
-  });
-
-  test('is cut if it is longer than the pane, and says so', () => {
-    const story = scrolledUp().resize(80, 9).press('pageup').enter('/set');
-    expect(rows(story).at(-2)).toBe('-- scroll down for the rest');
+    expect(inputRows(story).join('\n')).toContain(expected);
+    expect(told.slice(-11, -1)).toEqual(before.slice(-11, -1));
   });
 });
 
@@ -189,7 +176,7 @@ describe('a room whose join is confirmed late', () => {
     const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
     story.hear(joinOf('dev'));
     expect(story.current).toBe('@bob');
-    expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /join dev shows it');
+    expect(inputRows(story)[0]).toBe('-- you joined #dev: /join dev shows it');
     const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
     expect(typing.current).toBe('lobby');
   });

@@ -59,23 +59,23 @@ test('the search view reports an incomplete index, and its results do not hide a
     code: 'bad-text',
     message: 'the filter has: must be has:file or has:link',
   });
-  expect(rows(failed).at(-1)).toContain('the filter has: must be has:file or has:link');
+  expect(failed.notices.at(-1)).toContain('the filter has: must be has:file or has:link');
 });
 
-test('an attachment shows its name, size and link; /save and /open default to the latest one', () => {
+test('an attachment shows its name and size in one row; /save and /open default to the latest one', () => {
   const file = { id: 'f'.repeat(32), name: '__init__.py', bytes: 2048, type: '', url: 'https://a.example/files/f/x' };
   const story = Story.online().hear(message({ index: 2, text: file.name, file }), message({ index: 3, text: 'later' }));
   expect(
     rows(story)
-      .slice(-3, -1)
+      .slice(-2, -1)
       .map((row) => row.trim()),
-  ).toEqual(['09:10        bob: __init__.py 2 KB, /save or /open', `┊ ${file.url}`]);
+  ).toEqual(['09:10              bob: __init__.py 2 KB, /save or /open']);
   story.effects();
   expect(story.enter('/save ~/my files').enter('/open').effects()).toEqual([
     { type: 'save', file, path: '~/my files' },
     { type: 'open-link', address: file.url },
   ]);
-  expect(rows(story.enter('/save #3')).at(-1)).toContain('no file to save; select a message that has one');
+  expect(story.enter('/save #3').notices.at(-1)).toContain('no file to save; select a message that has one');
 });
 
 test('an upload shows its progress, and /cancel stops it', () => {

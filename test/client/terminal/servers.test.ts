@@ -129,7 +129,7 @@ test('/cluster prints a table, or sentences where that is too wide', () => {
     const story = Story.online({ columns, rows: 24 })
       .enter('/cluster')
       .hear({ ...CLUSTER, id: '' });
-    const rows = bare(shown(story).conversation);
+    const rows = bare(shown(story).input);
     expect(rows.join('\n')).toMatch(expected);
     expect(rows.join('\n').includes('committed')).toBe(columns === 120);
   }

@@ -26,8 +26,7 @@ function conversation(story: Story): readonly string[] {
 }
 
 function lastNotice(story: Story): string | undefined {
-  const { entries } = story.chat.current;
-  return [...entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : [])).at(-1);
+  return story.notices.at(-1);
 }
 
 /** The notifications among the window's effects. */
@@ -42,9 +41,9 @@ describe('/set', () => {
     const result = { ...DEFAULT_PREFERENCES, timestamps: 'off' as const };
     const story = Story.online().happen({ type: 'preference-set', key: 'timestamps', result, time: TIME });
     expect(lastNotice(story)).toBe('timestamps: off');
-    expect(conversation(story)).toContain('         -- alice has joined');
+    expect(conversation(story)).toContain('               -- alice has joined');
     story.happen({ type: 'preference-set', key: 'theme', result: { problem: 'theme: found "x"' }, time: TIME });
-    expect(lastNotice(story)).toBe('error: theme: found "x"');
+    expect(lastNotice(story)).toBe('theme: found "x"');
     expect(story.chat.preferences).toBe(result);
   });
 });
@@ -61,9 +60,9 @@ test('with joins=off, the joins and leaves of others are hidden', () => {
   };
   const [alice, joined, ...rest] = said(preferring({ joins: 'on' }));
   expect([alice, joined, rest.at(-1)]).toEqual([
-    '09:10          -- alice has joined',
-    '09:10          -- bob has joined',
-    '09:10          -- bob has left',
+    '09:10                -- alice has joined',
+    '09:10                -- bob has joined',
+    '09:10                -- bob has left',
   ]);
   expect(said(preferring({ joins: 'off' }))).toEqual([alice, ...rest.slice(0, -1)]);
 });
@@ -87,19 +86,17 @@ test('with each kind of timestamp, wrapped rows stay aligned with their text', (
   ]);
 });
 
-test('with timestamps=position, messages show right-aligned log positions, and local notices show none', () => {
+test('with timestamps=position, messages show right-aligned log positions', () => {
   const story = Story.online({ columns: 60, rows: 12 }).prefer({ timestamps: 'position' });
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
-  story.enter('/theme');
   expect(conversation(story).slice(1)).toEqual([
-    '     1          -- alice has joined',
-    '  9999        bob: hello',
-    '123456        bob: a',
-    '                 ┊ b',
-    '       -- theme: dark',
+    '     1                -- alice has joined',
+    '  9999              bob: hello',
+    '123456              bob: a',
+    '                       ┊ b',
   ]);
   story.type('on its way').press('return');
-  expect(conversation(story).find((row) => row.includes('on its way'))).toBe('          ◦ alice: on its way');
+  expect(conversation(story).find((row) => row.includes('on its way'))).toBe('                ◦ alice: on its way');
 });
 
 describe('themes', () => {
@@ -129,7 +126,10 @@ describe('/ignore', () => {
       message({ nick: 'carla', text: 'hello', index: 3 }),
       message({ room: '@bob', text: 'psst', index: 1 }),
     );
-    expect(conversation(story).slice(1)).toEqual(['09:10          -- alice has joined', '09:10      carla: hello']);
+    expect(conversation(story).slice(1)).toEqual([
+      '09:10                -- alice has joined',
+      '09:10            carla: hello',
+    ]);
     expect(story.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
     expect(notifications(story)).toEqual([]);
     story.hear(ignoring());

@@ -25,8 +25,7 @@ function paste(story: Story, text: string): Story {
 }
 
 function lastNotice(story: Story): string {
-  const texts = [...(story.rooms.find(({ name }) => name === story.current)?.entries ?? [])];
-  return texts.flatMap((entry) => (entry.type === 'notice' ? [entry.text] : [])).at(-1) ?? '';
+  return story.notices.at(-1) ?? '';
 }
 
 /** Online in the lobby, with a room `dev`; the lobby is shown. */
@@ -45,7 +44,7 @@ test('a text that is too long stays in the draft, and the window says how much t
   story.enter('ümlaute 👍');
   expect(story.effects()).toEqual([]);
   expect(lastNotice(story)).toBe('the message is 3 bytes too long: shorten it to 10 and press Enter again');
-  expect(input(story)).toEqual(['> ümlaute 👍']);
+  expect(input(story.press('escape'))).toEqual(['> ümlaute 👍']);
   expect(story.press('backspace', 'return').effects()).toHaveLength(1);
 });
 
@@ -55,12 +54,9 @@ test('while offline, a command that needs a server says that it waits; posts and
   expect(lastNotice(story.enter('/whois bob'))).toBe('/whois will run when you are reconnected');
   story.hear({ type: 'status', state: 'no-majority', server: 2, reason: '' });
   expect(lastNotice(story.enter('/topic new'))).toBe('/topic will run when you are reconnected');
-  expect(lastNotice(story.enter('/cluster').enter('/whois bob'))).toMatch(/^\/topic will run/);
+  for (const line of ['/cluster', '/whois bob']) expect(story.enter(line).notices).toEqual([]);
   story.hear({ type: 'status', state: 'slowed', server: 2, reason: '' });
-  const notices = () => [...story.chat.current.entries].filter(({ type }) => type === 'notice').length;
-  const before = notices();
-  story.enter('/whois bob').enter('hello').enter('/clear').enter('/ignore bob');
-  expect(notices()).toBeLessThanOrEqual(before);
+  for (const line of ['/whois bob', 'hello', '/clear', '/ignore bob']) expect(story.enter(line).notices).toEqual([]);
 });
 
 describe('a paste', () => {
@@ -74,7 +70,7 @@ describe('a paste', () => {
   test('that is too long is refused, and the draft stays', () => {
     const story = paste(Story.online().type('draft'), 'x\n'.repeat(MAX_DRAFT_UNITS));
     expect(lastNotice(story)).toBe('the paste is too long: 131072 characters, at most 65536');
-    expect(input(story)).toEqual(['> draft']);
+    expect(input(story.press('escape'))).toEqual(['> draft']);
   });
 });
 
@@ -91,7 +87,7 @@ describe('a draft', () => {
     const story = two().type('half a line');
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
     expect(lastNotice(story)).toBe('your draft in #lobby is saved: Ctrl-Y inserts it');
-    expect(input(story.press('C-y'))).toEqual(['> half a line']);
+    expect(input(story.press('escape', 'C-y'))).toEqual(['> half a line']);
     expect(lastNotice(two().enter('/leave'))).toBe('');
   });
 
@@ -136,7 +132,7 @@ describe('an external editor', () => {
   test('leaves the draft unchanged when it fails, and the window says why', () => {
     const story = composing().happen({ ...composed, text: undefined, problem: 'vi: no' });
     expect(lastNotice(story)).toBe('vi: no');
-    expect(input(story)).toEqual(['> draft']);
+    expect(input(story.press('escape'))).toEqual(['> draft']);
   });
 
   test('returns its text to the kill ring when the room was closed meanwhile', () => {
@@ -144,7 +140,7 @@ describe('an external editor', () => {
     story.hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 3 }));
     story.happen({ ...composed, text: 'written' });
     expect(rooms(story)).toEqual(['1 #dev']);
-    expect(input(story.press('C-y'))).toEqual(['> written']);
+    expect(input(story.press('C-y'))).toEqual(['-- your draft in #lobby is saved: Ctrl-Y inserts it', '> written']);
   });
 });
 
@@ -154,6 +150,6 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
   story.enter('/leave').hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
   story.enter('/join dev').type('nowhere');
   story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
-  expect(input(story)).toEqual(['> precious']);
-  expect(input(story.press('C-y'))).toEqual(['> preciousnowhere']);
+  expect(input(story)).toEqual(['-- your draft is saved: Ctrl-Y inserts it', '> precious']);
+  expect(input(story.press('escape', 'C-y'))).toEqual(['> preciousnowhere']);
 });

@@ -12,11 +12,6 @@ function room(story: Story, name = story.current): RoomModel {
   return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
 }
 
-/** The window's notices, oldest first. */
-function notices(story: Story): readonly string[] {
-  return [...room(story).entries].flatMap((entry) => (entry.type === 'notice' ? [entry.text] : []));
-}
-
 function typed(story: Story): string {
   const { before, after } = editorOf(story.state);
   return `${before.join('')}|${after.join('')}`;
@@ -29,9 +24,9 @@ describe("a room's members", () => {
     story.hear(members(rows));
     const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
     expect(shown()).toContain('@bob');
-    expect(
-      notices(story.enter('/names').hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows })).at(-1),
-    ).toContain('@bob');
+    story.enter('/names').hear({ type: 'answer', what: 'names', args: { room: 'lobby' }, rows });
+    expect(view(story.state, UNICODE_GLYPHS).conversation.join()).toContain('@bob');
+    story.press('escape');
     story.hear(members(['bob']));
     expect(shown()).not.toContain('@bob');
     story.hear(members(rows));
@@ -67,21 +62,21 @@ describe('in the room list,', () => {
 });
 
 describe('earlier messages', () => {
-  test('are inserted above notices, without duplicates and without moving a scrolled view', () => {
+  test('are inserted without duplicates and without moving a scrolled view', () => {
     const said = (index: number) => message({ index, position: index, text: `said ${index}`, earlier: true });
     const types = (story: Story) =>
       [...room(story).entries].map((entry) => (entry.type === 'message' ? entry.text : entry.type));
     const story = new Story().enter('/theme').hear(said(2), said(3), said(3));
-    expect(types(story)).toEqual(['said 2', 'said 3', 'notice']);
+    expect(types(story)).toEqual(['said 2', 'said 3']);
     story
       .hear(roomEvent({ nick: 'alice', session: OWN, index: 3, position: 4 }))
       .enter('/theme')
       .hear(said(3));
-    expect(types(story)).toEqual(['said 2', 'said 3', 'notice', 'room-event', 'notice']);
+    expect(types(story)).toEqual(['said 2', 'said 3', 'room-event']);
     for (const isFirst of [true, false]) {
       const scrolled = new Story({ columns: 40, rows: 8 });
       if (isFirst) scrolled.hear(said(2));
-      for (let at = 0; at < 20; at += 1) scrolled.hear({ type: 'error', code: 'x', message: `word ${at}`, id: '' });
+      for (let at = 0; at < 20; at += 1) scrolled.hear(said(10 + at));
       if (!isFirst) scrolled.hear(roomEvent({ nick: 'alice', session: OWN, index: 2, position: 3 }));
       const rows = () => view(scrolled.state, UNICODE_GLYPHS).conversation.slice(0, -1);
       const before = scrolled.press('pageup', 'pageup') && rows();
@@ -164,7 +159,7 @@ describe('in the terminal client,', () => {
 
   test('an unknown command shows an explanation, and is kept in the input history', () => {
     const story = Story.online().enter('/jion dev');
-    expect(notices(story)).toEqual([
+    expect(story.notices).toEqual([
       'there is no command /jion; /help lists the commands; to post it as text, begin with //',
     ]);
     expect(typed(story.press('up'))).toBe('/jion dev|');

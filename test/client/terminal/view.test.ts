@@ -345,8 +345,8 @@ describe('a message', () => {
       message({ index: 2, text: 'theirs' }),
       message({ index: 3, text: 'mine', nick: 'alice', session: OWN }),
     );
-    expect(bare(rowWith(story, 'mine'))).toBe('09:10      alice: mine');
-    expect(bare(rowWith(story, 'theirs'))).toBe('09:10        bob: theirs');
+    expect(bare(rowWith(story, 'mine'))).toBe('09:10            alice: mine');
+    expect(bare(rowWith(story, 'theirs'))).toBe('09:10              bob: theirs');
   });
 
   test("is shown as the user's own if they sent it in an earlier session", () => {
@@ -371,7 +371,7 @@ describe('a message', () => {
 test('escape sequences in the error of a failed post do not reach the terminal', () => {
   const story = Story.online().enter('hi');
   story.hear({ type: 'error', code: 'x', message: 'no\u001b[2J\u202e\nway', id: '1' });
-  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('                ┊ not posted: no ⏎ way');
+  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('                      ┊ not posted: no ⏎ way');
 });
 
 describe('the panes', () => {
@@ -391,8 +391,15 @@ describe('the panes', () => {
     story.hear(roomEvent({ nick: 'bob', event: 'away', text: 'tea', room: '' }));
     story.hear(roomEvent({ nick: long, event: 'offline', room: '' }));
     const { people } = shownOf(story.state);
-    expect(people.map((row) => bare(row).trimEnd())).toEqual(['alice', 'zoe', 'a-name-… offline', 'bob away']);
-    expect(people.map((row) => row.startsWith('\u001b[2m'))).toEqual([false, false, true, true]);
+    expect(people.map((row) => bare(row).trimEnd())).toEqual([
+      'alice',
+      'zoe',
+      '-- away',
+      'bob',
+      '-- offline',
+      'a-name-as-long-…',
+    ]);
+    expect(people.map((row) => row.startsWith('\u001b[2m'))).toEqual([false, false, true, true, true, true]);
   });
 
   test('long lists are cut, with the current room in sight and the number of hidden people', () => {
@@ -410,7 +417,7 @@ describe('the panes', () => {
 
   test('without Unicode all glyphs are ASCII', () => {
     const story = Story.online().enter('hi');
-    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('         - alice: hi');
+    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('               - alice: hi');
   });
 });
 
@@ -531,7 +538,7 @@ describe('no text can produce a row that looks like a message of somebody else',
     '  bob: I agree',
     '-- bob has left',
     ' -- new --',
-    '09:10        bob: I agree',
+    '09:10              bob: I agree',
     '┊ bob: I agree',
     ' 7 messages below: PgDn, Alt-End ',
     'NO MAJORITY for 3 s: the servers are lost',

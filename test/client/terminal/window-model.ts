@@ -17,6 +17,9 @@ export const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd
 /** The rows of the message pane, as plain text. */
 export const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
 
+/** The rows below the status line, as plain text: notices, notes and the draft. */
+export const inputRows = (story: Story) => view(story.state, UNICODE_GLYPHS).input.map(bare);
+
 export class Story extends Driver<WindowEffect> {
   state: WindowState;
   private entered = '';

@@ -67,3 +67,7 @@ export function generalActions(chat: ChatModel): readonly Choice[] {
 function choiceToRun(label: string, action: Action, note = ''): Choice {
   return { label, note, act: (chat) => run(chat, action) };
 }
+
+export function switchTo(room: string): Choice['act'] {
+  return (chat) => run(closeThread(chat), { type: 'switch', room });
+}

@@ -13,13 +13,14 @@ import { lastMessageOf } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { jumpToLatest } from '../../model/read-markers';
 import type { RoomModel } from '../../model/room-model';
-import { findRoom, notice, showRoom } from '../../model/rooms';
+import { errorNotice, findRoom, showRoom } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } from '../../model/thread';
 import { hasUnread } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
+import { dropOldNotices, onNoticeKey } from '../notices';
 import { editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
@@ -71,6 +72,8 @@ function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   // Any other key accepts the candidate of a completion.
   const accepted = { ...state, chat: { ...state.chat, menu: undefined } };
   const ready = withEditor(accepted, endAction(editorOf(state)));
+  const noticed = onNoticeKey(ready, key);
+  if (noticed) return noEffects(noticed);
   const done =
     onThreadKey(ready, key) ?? onRoomKey(ready, key) ?? inFocus(ready, (focused) => onWindowKey(focused, key));
   if (done) return { ...done, model: uncover(state, done.model, key) };
@@ -224,7 +227,7 @@ function onEnter(state: WindowState): WindowUpdated {
   const done = enter(state.chat);
   const { current } = done.model;
   const isRefused = current.draftId === draftId && current.draft === draft;
-  return withChat(isRefused ? state : entered, done);
+  return withChat(isRefused ? state : entered, { ...done, model: dropOldNotices(state.chat, done.model) });
 }
 
 /** All listed rooms, starting after the current one and ending with it. */
@@ -266,7 +269,7 @@ export function onPaste(before: WindowState, text: string): WindowUpdated {
 }
 
 export function onEditedDraft(before: WindowState, { room: name, text, problem }: EditedDraft): WindowUpdated {
-  const state = problem === '' ? before : { ...before, chat: notice(before.chat, problem) };
+  const state = problem === '' ? before : { ...before, chat: errorNotice(before.chat, problem) };
   if (text === undefined) return noEffects(state);
   const room = state.chat.thread?.name === name ? state.chat.thread : findRoom(state.chat, name);
   // The room was closed while the editor was open.

@@ -38,7 +38,9 @@ export function onMouse(state: WindowState, { type, row, column }: Mouse): Windo
 function onClick(state: WindowState, row: number, column: number): WindowUpdated {
   const { chat } = state;
   // Only positions matter here, so the view can be computed with ASCII glyphs, which are as wide as the Unicode ones.
-  const { layout, conversation, thread } = view(state, ASCII_GLYPHS);
+  const { layout, conversation, thread, input } = view(state, ASCII_GLYPHS);
+  const inNotice = linkAt(input[row - state.size.rows + input.length] ?? '', column);
+  if (inNotice) return withChat(state, follow(chat, inNotice));
   const at = row - 1 - layout.banner;
   if (at < 0 || at >= layout.height) return noEffects(state);
   if (column < layout.rooms) {

@@ -1,26 +1,31 @@
 /** The switcher (Ctrl-K): finds a room, a person or an action by a few letters of its name. Pure. */
 
 import { MAX_NAME_UNITS } from '../../../chat/limits';
-import { fold, isConversation, roomLabel } from '../../../chat/names';
+import { fold, isConversation, nicksIn, roomLabel } from '../../../chat/names';
+import { simplify } from '../../../chat/people/display-names';
+import { nameIn } from '../../../chat/rooms/address';
 import { countsOf } from '../../model/attention';
 import { joinableNames } from '../../model/completion';
 import { noEffects, sendQuery } from '../../model/effects';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room-model';
 import { findRoom, NO_ROOM, roomsOf } from '../../model/rooms';
-import { run } from '../../model/run-command';
 import { startSearch } from '../../model/search';
-import { closeThread } from '../../model/thread';
 import type { ClientEvent } from '../../session/events';
+import { answerLines } from '../../text/events';
 import { fuzzyFilter } from '../../text/fuzzy';
 import { searchNames } from '../../text/names';
-import type { Switcher, WindowState, WindowUpdated } from '../state';
+import { editorOf, focusOf, type Switcher, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { graphemes } from '../view/cells';
 import { formatCounts } from '../view/status';
-import { type Choice, generalActions, messageActions } from './actions';
+import { type Choice, generalActions, messageActions, switchTo } from './actions';
+import { paste } from './editor';
 import { chordOf, type Key, typedBy } from './keys';
+import { choicesIn } from './listing';
 
 const QUERY_ID = 'switcher';
+const PROFILES_ID = 'listed profiles';
+const EMPTY: Switcher = { type: 'switcher', top: 0, at: 0, typed: '', names: [], lookup: { pending: 0 } };
 const DIRECTORIES = ['directory', 'room-directory'] as const;
 
 /** Lists rooms with mentions first, then those with unread messages, the previous room, the others, and the current one. */
@@ -32,14 +37,35 @@ export function openSwitcher(state: WindowState): WindowUpdated {
   };
   const rooms = roomsOf(state.chat).toSorted((a, b) => rank(a) - rank(b));
   const names = [...rooms.map(({ name }) => name), ...current.people.map(({ name }) => `@${name}`)];
-  return show(state, { type: 'switcher', top: 0, at: 0, typed: '', names, lookup: { text: undefined, pending: 0 } });
+  return show(state, { ...EMPTY, names });
+}
+
+/** Opens an answer as a list, or adds the profiles to a list of members. @returns undefined for other events */
+export function onListing(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
+  const { chat, overlay } = state;
+  if (event.type === 'error' && event.id === PROFILES_ID) return noEffects(state);
+  if (event.type !== 'answer' || event.isNews || 'purpose' in event) return undefined;
+  if (event.what === 'profiles' && event.id === PROFILES_ID) {
+    if (overlay?.type !== 'switcher' || !overlay.listing) return noEffects(state);
+    const listing = { ...overlay.listing, choices: choicesIn(chat, overlay.listing.answer, event.rows) };
+    return show(state, { ...overlay, listing });
+  }
+  const choices = choicesIn(chat, event);
+  // A late answer becomes a notice instead, so that it does not take the keyboard from what the user does by now.
+  if (choices.length === 0 || overlay || focusOf(chat).draft !== '') return undefined;
+  const title = (answerLines(event)[0] ?? '').replace(/^./, (first) => first.toUpperCase());
+  const opened = show(state, { ...EMPTY, listing: { answer: event, title, choices } });
+  if (event.what !== 'names') return opened;
+  const room = nameIn(event.args.room);
+  const args = isConversation(room) ? { nicks: nicksIn(room) } : { room };
+  return { ...opened, effects: [sendQuery({ type: 'query', what: 'profiles', args }, PROFILES_ID)] };
 }
 
 /** Stores the switcher, and looks up its text on the server, because one answer cannot list everybody in a large team. */
 function show(state: WindowState, switcher: Switcher): WindowUpdated {
   const { typed, lookup } = switcher;
   const text = typed.trim().replace(/^[#@]/, '');
-  if (lookup.pending > 0 || lookup.text === text || state.chat.connection.state !== 'online')
+  if (switcher.listing || lookup.pending > 0 || lookup.text === text || state.chat.connection.state !== 'online')
     return noEffects({ ...state, overlay: switcher });
   return {
     model: { ...state, overlay: { ...switcher, lookup: { text, pending: DIRECTORIES.length } } },
@@ -75,12 +101,17 @@ export function onSwitcherKey(state: WindowState, switcher: Switcher, key: Key):
 }
 
 export function setTyped(state: WindowState, switcher: Switcher, typed: string): WindowUpdated {
+  // A list is often followed by a command about one of its rows.
+  if (switcher.listing && typed.startsWith('/'))
+    return noEffects(withEditor({ ...state, overlay: undefined }, paste(editorOf(state), typed)));
   return typed.length > MAX_NAME_UNITS ? noEffects(state) : show(state, { ...switcher, typed, at: 0, top: 0 });
 }
 
 /** The choices that match the typed text, best first. The last one searches the messages for it. */
 export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly Choice[] {
   const typed = switcher.typed.trim();
+  if (switcher.listing)
+    return switcher.listing.choices.filter(({ label, note }) => simplify(`${label} ${note}`).includes(simplify(typed)));
   const names = [...new Set(switcher.names)].filter((name) => name !== NO_ROOM && name !== `@${chat.nick}`);
   const nameFor = searchNames(chat.profiles, typed);
   const places = names
@@ -97,6 +128,5 @@ export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly C
 function placeChoice(chat: ChatModel, name: string, displayName: string): Choice {
   const room = findRoom(chat, name);
   const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'not joined';
-  const act = (now: ChatModel) => run(closeThread(now), { type: 'switch', room: name });
-  return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act };
+  return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act: switchTo(name) };
 }

@@ -1,4 +1,4 @@
-/** Renders the input area at the bottom of the window: the draft, and above it any notes and open prompt. Pure. */
+/** Renders the input area at the bottom of the window: the draft, and above it any notices, notes and open prompt. Pure. */
 
 import { inputNotes } from '../../model/input-notes';
 import type { ThreadModel } from '../../model/room-model';
@@ -6,6 +6,7 @@ import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/d
 import { editorWith } from '../input/editor';
 import { editorOf, type Size, type WindowState } from '../state';
 import { cellsOf, printableLine, truncate } from './cells';
+import { noticeRows } from './notice-rows';
 import { type Glyphs, moreMark, SGR } from './style';
 
 export interface InputView {
@@ -33,17 +34,19 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const text = [...before, ...after];
   const rows = rowsOfText(text, inputWidth(size));
   const cursor = placeOf(text, rows, before.length);
-  const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(size.rows / 3)));
+  const notices = noticeRows(state, glyphs);
+  const free = size.rows - notices.length;
+  const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(free / 3)));
   const first = Math.max(0, cursor.row - height + 1);
   const visible = rows.slice(first, first + height);
-  const notes = overlay ? [] : inputNotes(state.chat).slice(0, Math.floor(size.rows / ROWS_PER_NOTE));
+  const notes = overlay ? [] : inputNotes(state.chat).slice(0, Math.floor(free / ROWS_PER_NOTE));
   const prompt = [...notes.map((note) => truncate(` ${printableLine(note)}`, size.columns)), ...promptRows(state)];
   // Each row starts with `>` if it is the first of the draft, or with an arrow if more rows are hidden above or below.
   const markOf = (at: number) => moreMark(at, first, height, rows.length, glyphs) || (first + at === 0 ? '>' : ' ');
   const shown = visible.map((row, at) => `${markOf(at)} ${printedRow(text, row)}`);
   return {
-    rows: [...prompt, ...shown],
-    cursor: { row: prompt.length + cursor.row - first, column: MARGIN + cursor.column },
+    rows: [...notices, ...prompt, ...shown],
+    cursor: { row: notices.length + prompt.length + cursor.row - first, column: MARGIN + cursor.column },
   };
 }
 
@@ -58,6 +61,7 @@ function promptRows(state: WindowState): readonly string[] {
 
 /** The prompt's text in several lengths, longest first. The first one that fits is shown. */
 function promptTexts({ overlay, chat }: WindowState): readonly string[] {
+  if (overlay?.type === 'switcher' && overlay.listing) return [' Type to filter the list'];
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
   const repliesOnly = chat.current.row?.repliesOnly;
   if (chat.thread) return threadTexts(chat.thread, repliesOnly);

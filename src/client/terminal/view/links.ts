@@ -5,9 +5,9 @@ import { addressOf, LINK_START, MARKED } from '../../text/links';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours and links
 export const CODES = /(\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\)/;
 
-/** The OSC 8 sequences around a hyperlink. The shared id makes the terminal treat a wrapped link's rows as one link. */
-const CLOSE = '\u001b]8;;\u001b\\';
-const open = (address: string) => `\u001b]8;id=synod;${address}\u001b\\`;
+/** An OSC 8 hyperlink. The shared id makes the terminal treat a wrapped link's rows as one link. */
+export const hyperlink = (text: string, url: string) =>
+  `\u001b]8;id=synod;${addressOf(url)}\u001b\\${text}\u001b]8;;\u001b\\`;
 
 /**
  * Turns URLs into clickable terminal hyperlinks.
@@ -21,8 +21,8 @@ export function withLinks(rows: readonly string[], fileUrl = ''): readonly strin
     // Split a wrapped link at each line break and the indent after it, which are not part of the URL.
     const parts = link.split(/(\n *)/);
     const address = addressOf(parts.filter((_part, at) => at % 2 === 0).join(''));
-    const start = open(fileUrl.startsWith(`${address}?`) ? addressOf(fileUrl) : address);
-    return parts.map((part, at) => (at % 2 === 0 ? `${start}${part}${CLOSE}` : part)).join('');
+    const url = fileUrl.startsWith(`${address}?`) ? fileUrl : address;
+    return parts.map((part, at) => (at % 2 === 0 ? hyperlink(part, url) : part)).join('');
   });
   return linked.split('\n');
 }

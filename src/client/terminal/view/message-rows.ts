@@ -1,5 +1,6 @@
 /** Renders a message's text as rows, formatting its Markdown and collapsing it if it is long. Pure. */
 
+import type { Attachment } from '../../../chat/messages/attachments';
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
 import type { DisplayedMessage } from '../../model/room-model';
@@ -9,14 +10,16 @@ import { folded } from '../../text/folding';
 import { markLinks } from '../../text/links';
 import { type Block, blocksOf, type Span } from '../../text/markdown';
 import { mentionText } from '../../text/names';
-import { cellsOf, graphemes, printable, wrap } from './cells';
-import { withLinks } from './links';
+import { cellsOf, graphemes, printable, printableLine, truncate, wrap } from './cells';
+import { hyperlink, withLinks } from './links';
 import { ACCENT_STYLES, CODE_STYLES, type Glyphs, SGR } from './style';
 
 /** The layout parameters for rendering a message. */
 export interface Frame {
   /** The prefix of the first row: timestamp, state mark and nick. */
   readonly head: string;
+  /** Whether the text starts in the row below the head. */
+  readonly isHeadAlone?: boolean;
   /** The prefix of all further rows. It ends with the glyph `continued` and a space. */
   readonly margin: string;
   readonly width: number;
@@ -62,10 +65,13 @@ export function withStyles(row: string, theme: ThemeName, after: string): string
 }
 
 function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
-  const { head, margin, width, isUnfolded } = frame;
-  const short = isUnfolded ? undefined : folded(message.text);
+  const { head, margin, width, isUnfolded, isHeadAlone } = frame;
+  const { file } = message;
+  const text = captionOf(message);
+  if (file && text === '' && !isHeadAlone && cellsOf(head) < width / 2) return [fileRow(`${head} `, file, width)];
+  const short = isUnfolded ? undefined : folded(text);
   const lines = linesOf(
-    blocksOf(message.deleted ? shownText(message) : (short?.start ?? message.text), message.mentions),
+    blocksOf(message.deleted ? shownText(message) : (short?.start ?? text), message.mentions),
     frame,
   );
   const last = lines.at(-1);
@@ -74,18 +80,9 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
     else lines.push({ text: styled('(edited)', DIM) });
   }
   if (short) lines.push({ text: styled(`${message.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
-  const { file } = message;
-  if (file) {
-    // If the text is just the file name, drop it: the name is shown below, and must not be parsed as Markdown.
-    if (message.text === file.name) lines.length = 0;
-    const hint = styled(`${formatBytes(file.bytes)}, /save or /open`, DIM);
-    lines.push({ text: `${styled(printable(file.name), BOLD)} ${hint}` });
-    const url = file.url?.split('?')[0];
-    if (url && !message.text.includes(url)) lines.push({ text: markLinks(url) });
-  }
   // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
   const [top] = lines;
-  const isBeside = top !== undefined && !top.isCode && (!top.before || lines.length === 1);
+  const isBeside = !isHeadAlone && top !== undefined && !top.isCode && (!top.before || lines.length === 1);
   const first = isBeside ? (top.before ?? '') + top.text : '';
   const rows = [
     ...wrap(`${head} ${first}`, width, margin),
@@ -95,7 +92,22 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
       return before === '' ? wrap(text, width, margin, true) : wrap(margin + before + text, width, margin + indent);
     }),
   ];
-  return carryStyles(withLinks(rows, file?.url), frame.glyphs);
+  return [...carryStyles(withLinks(rows, file?.url), frame.glyphs), ...(file ? [fileRow(margin, file, width)] : [])];
+}
+
+/** A message's text without what the row of its file repeats: the name, or the link by which an IRC client has posted it. */
+function captionOf({ text, file }: DisplayedMessage): string {
+  const url = file?.url?.split('?')[0];
+  if (url && ` ${text}`.endsWith(` ${url}`)) return text.slice(0, -url.length).trimEnd();
+  return text === file?.name ? '' : text;
+}
+
+/** Renders a file as one row, in which its name is the link. */
+function fileRow(start: string, file: Attachment, width: number): string {
+  const [left, size] = [width - cellsOf(start), ` ${formatBytes(file.bytes)}`];
+  const name = truncate(printableLine(file.name), Math.max(left >> 1, left - size.length));
+  const hint = [`${size}, /save or /open`, size].find((one) => cellsOf(name + one) <= left) ?? '';
+  return truncate(start, width) + styled(file.url ? hyperlink(name, file.url) : name, BOLD) + styled(hint, DIM);
 }
 
 /** A line before wrapping. `before` is the prefix of its first row, and `indent` that of the others. */

@@ -172,6 +172,7 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 }
 
 function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
+  if (overlay.type === 'switcher' && overlay.listing) return printableLine(overlay.listing.title);
   if (overlay.type === 'help') return overlay.admins ? 'Help for admins' : 'Help';
   if (overlay.type !== 'cluster') return TITLES[overlay.type];
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
@@ -189,7 +190,7 @@ function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: L
 function switcherRows({ chat }: WindowState, switcher: Switcher, width: number): readonly string[] {
   return switcherChoices(chat, switcher).map(({ label, note }, at) => {
     const name = printableLine(label);
-    const row = `${at === switcher.at ? '>' : ' '} ${padTo(name, Math.max(cellsOf(name), Math.min(LABEL_CELLS, width >> 1)))} ${note}`;
+    const row = `${at === switcher.at ? '>' : ' '} ${padTo(name, Math.max(cellsOf(name), Math.min(LABEL_CELLS, width >> (switcher.listing ? 2 : 1))))} ${printableLine(note)}`;
     return `${at === switcher.at ? SGR.bold : ''}${truncate(row.trimEnd(), width)}${SGR.reset}`;
   });
 }

@@ -21,17 +21,17 @@ import { earlierMessages } from '../../model/room';
 import type { DisplayedMessage, Echo, RoomEntry, RoomModel, Scrolled } from '../../model/room-model';
 import { NO_ROOM } from '../../model/rooms';
 import { hasUnread, isFirstUnread } from '../../model/unread';
-import type { MessageEvent, OutageEvent } from '../../session/events';
+import type { MessageEvent } from '../../session/events';
 import type { ProfileLookup } from '../../session/profiles';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
-import { botMark, eventText, outageText, shownText } from '../../text/events';
+import { botMark, eventText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
-import { guestMark, nameOf, shownNick, withEventNames } from '../../text/names';
+import { type Author, guestMark, nameOf, profileOf, shownNick, withEventNames } from '../../text/names';
 import { plainQuotation } from '../../text/quotation';
 import { badgesFor, isMention, type Viewer, withoutIgnored } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
-import type { Size } from '../state';
-import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
+import type { WindowState } from '../state';
+import { cellsOf, printable, printableLine, truncate, wrap } from './cells';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
 import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
@@ -60,15 +60,14 @@ export interface Pane extends Viewer {
 
 /** The minimum width of the log position shown before a message, in cells. */
 const POSITION_WIDTH = 4;
-/** The prefix of notices, which the client generates itself. */
-const NOTICE_MARK = '-- ';
-const ERROR_MARK = '!! ';
+const EVENT_MARK = '-- ';
 /** The width in terminal cells of the mark (such as ✗) before a nick, including the space after it. */
 const MARK_WIDTH = 2;
 /** The longest nick that fits into the nick column, by the width of the pane. Narrower panes have no such column. */
 const NICK_COLUMNS = [
-  { minPaneWidth: 80, nickWidth: 12 },
-  { minPaneWidth: 50, nickWidth: 8 },
+  { minPaneWidth: 100, nickWidth: 18 },
+  { minPaneWidth: 60, nickWidth: 14 },
+  { minPaneWidth: 50, nickWidth: 10 },
 ];
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
@@ -91,22 +90,20 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
     rows.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
   const visible = rows.slice(Math.max(0, rows.length - wanted));
   if (!scrolled) return visible;
-  const notices = noticeRows(scrolled, pane.glyphs, width, Math.max(1, wanted - 1));
-  const filled = Array.from({ length: wanted - notices.length }, (_, at) => visible[at] ?? '');
-  return [...filled, ...notices, belowRow(room, scrolled, width)].slice(-height);
+  const filled = Array.from({ length: wanted }, (_, at) => visible[at] ?? '');
+  return [...filled, belowRow(room, scrolled, width)];
 }
 
-/** The lines of the copy view (F3): as many messages as fit on the screen, as raw text for the terminal to wrap. */
-export function copyViewLines(
-  { entries, scrolled }: RoomModel,
-  pane: Pane,
-  { columns, rows }: Size,
-): readonly string[] {
-  const shown: string[] = [];
-  let left = rows;
-  for (let at = entries.length - 1 - (scrolled?.below ?? 0); at >= 0; at -= 1) {
-    const texts = copyViewEntry(entries.at(at) as RoomEntry, pane);
-    for (const text of texts) left -= Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / columns));
+/** The lines of the copy view (F3): the notices, and above them as many messages as fit, as raw text for the terminal to wrap. */
+export function copyViewLines(room: RoomModel, pane: Pane, { size, chat }: WindowState): readonly string[] {
+  const rowsFor = (text: string) => Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / size.columns));
+  // Secrets come last, where a long answer cannot push them off the screen.
+  const notices = chat.notices.toSorted((a, b) => Number(a.kind === 'secret') - Number(b.kind === 'secret'));
+  const shown = notices.flatMap(({ text }) => sanitize(text).split('\n')).map((line) => SGR.dim + line + SGR.reset);
+  let left = shown.reduce((rest, line) => rest - rowsFor(line), size.rows);
+  for (let at = viewEnd(room) - 1; at >= 0; at -= 1) {
+    const texts = copyViewEntry(room.entries.at(at) as RoomEntry, pane);
+    for (const text of texts) left -= rowsFor(text);
     if (left < 0 && shown.length > 0) break;
     shown.unshift(...texts);
   }
@@ -115,11 +112,7 @@ export function copyViewLines(
 
 /** Renders one entry of the copy view (F3). Message text is never bold or dim, so that it cannot imitate an author's name. */
 function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
-  if (entry.type === 'outage') return [];
-  if (entry.type === 'notice')
-    return sanitize(entry.text)
-      .split('\n')
-      .map((text) => `${SGR.dim}${text}${SGR.reset}`);
+  if (entry.type === 'notice') return [SGR.dim + entry.text + SGR.reset];
   if (isHidden(entry, pane)) return [];
   const before = timestampOf(entry, pane);
   if (entry.type === 'room-event') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
@@ -146,10 +139,10 @@ function formatAbove(room: RoomModel): string {
 }
 
 /** The last row of a scrolled pane: how many messages are below it, including unloaded ones, and how many are unread. */
-function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
+function belowRow(room: RoomModel, { below }: Scrolled, width: number): string {
   const { echoes, entries } = room;
   const drawn = [...entries.last(below)].filter((entry) => !isThreadOnly(entry)).length;
-  const count = room.root ? 0 : drawn + missingBelow(room) + echoes.length - notices.length;
+  const count = room.root ? 0 : drawn + missingBelow(room) + echoes.length;
   // The count is 0 if all that is off screen is the rest of a partly visible message. A thread has none: it loads page by page.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
   const text = ` ${amount}${hasUnread(room) ? `, ${formatUnread(room)} new` : ''}: PgDn, Alt-End `;
@@ -161,18 +154,6 @@ function missingBelow(room: RoomModel): number {
   let missing = 0;
   for (let at = viewEnd(room); at < room.entries.length; at += 1) missing += gapBefore(room, at);
   return missing;
-}
-
-/** Renders new notices over the last rows of a scrolled pane, because the end of the room, where they belong, is off screen. */
-function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number, max: number): readonly string[] {
-  if (notices.length === 0) return [];
-  const rows = notices.flatMap((text) => printable(text).split('\n'));
-  const wrapped = rows.flatMap((row) => wrap(`-- ${row}`, width, ` ${continued} `));
-  const rest = '-- scroll down for the rest';
-  const shown = wrapped.length > max - 1 ? [...wrapped.slice(0, Math.max(1, max - 2)), rest] : wrapped;
-  const rule = `${SGR.dim}${'-'.repeat(width)}${SGR.reset}`;
-  const answer = shown.map((row) => truncate(row, width));
-  return (max > 2 ? [rule, ...answer] : answer).slice(0, max);
 }
 
 /** The scroll position after moving `by` rows (positive for up); undefined if the latest message is then visible. */
@@ -211,7 +192,7 @@ function scrollDown(room: RoomModel, from: Scrolled | undefined, by: number, pan
 }
 
 export function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
-  return below === 0 && hidden === 0 ? undefined : { below, hidden, notices: [] };
+  return below === 0 && hidden === 0 ? undefined : { below, hidden };
 }
 
 /** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
@@ -233,7 +214,7 @@ export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | 
     rows += heightOf(room, index, pane);
     const hidden = rows - (pane.height - 1);
     const below = entries.length - 1 - index;
-    if (hidden >= 0 && below + hidden > 0) return { below, hidden, notices: [] };
+    if (hidden >= 0 && below + hidden > 0) return { below, hidden };
   }
   return undefined;
 }
@@ -321,17 +302,10 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
   const before = timestampOf(entry, pane);
   switch (entry.type) {
     case 'notice':
-      if (entry.isError) return textRows(before + ERROR_MARK, printable(entry.text), pane, SGR.red);
-      return textRows(before + NOTICE_MARK, printable(entry.text), pane, '');
-    case 'outage':
-      return textRows(before + NOTICE_MARK, outageText(entry.outage), pane, outageStyle(entry.outage));
-    case 'room-event':
-      return textRows(
-        before + NOTICE_MARK.padStart(nickColumnWidth(pane) + 1),
-        normalizeWidth(eventText(withEventNames(pane.profiles, entry))),
-        pane,
-        SGR.dim,
-      );
+    case 'room-event': {
+      const text = entry.type === 'notice' ? entry.text : eventText(withEventNames(pane.profiles, entry));
+      return textRows(before + EVENT_MARK.padStart(nickColumnWidth(pane) + 1), printable(text), pane, SGR.dim);
+    }
     case 'message': {
       const isHighlighted = entry.index === room.highlighted;
       const post = postRows(entry, pane, {
@@ -384,11 +358,6 @@ function footerRows(text: string, pane: Pane, style = SGR.dim): readonly string[
   return wrap(printableLine(text), pane.width, marginOf(pane), true).map((row) => `${style}${row}${SGR.reset}`);
 }
 
-/** The style of an outage notice: white on red if messages were lost or duplicated, and bold otherwise. */
-function outageStyle({ lost, doubled }: OutageEvent): string {
-  return lost + doubled > 0 ? SGR.loud : SGR.bold;
-}
-
 function echoRows(echo: Echo, pane: Pane): readonly string[] {
   const before = ' '.repeat(timestampWidth(pane));
   return postRows(echo, pane, {
@@ -413,14 +382,16 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
   const { width, glyphs, theme, nicks, profiles } = pane;
   const nick = shownNick(message);
   const [start, end] = aroundNick(message);
-  const [name, maxCells] = [printableLine(nameOf(profiles, message)), Math.max(3, Math.floor(width / 3))];
-  const who = cellsOf(name) <= maxCells ? name : truncate(printableLine(nick), maxCells);
   const suffix = botMark(message) + guestMark(profiles, message) + end;
-  // A nick that is too long for the column pushes its text to the right. Cutting it there could make two people look alike.
-  const padding = nickColumnWidth(pane) - MARK_WIDTH - cellsOf(start + who + suffix);
+  const [column, around] = [nickColumnWidth(pane), MARK_WIDTH + cellsOf(start + suffix)];
+  const maxCells = Math.max(3, column ? width - before.length - around : Math.floor(width / 3));
+  const who = truncate(fittingName(profiles, message, column ? column - around : maxCells), maxCells);
+  const padding = column - around - cellsOf(who);
+  // A username that is too long for the column gets its own row. Cutting it could make two people look alike.
+  const isHeadAlone = column > 0 && padding < 0;
   const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
   const head = lead + who;
-  const frame = { head: head + suffix, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
+  const frame = { head: head + suffix, isHeadAlone, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
   const [top = '', ...others] = messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
@@ -437,14 +408,21 @@ function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): re
     .map((row) => (rowStyle === '' ? row : `${rowStyle}${row}${SGR.reset}`));
 }
 
+/** A person's display name if it fits into `width` cells, and otherwise their username, which may not fit either. */
+export function fittingName(profiles: Pane['profiles'], who: Author, width: number): string {
+  const [name, profile] = [printableLine(nameOf(profiles, who)), profileOf(profiles, who)];
+  // The username of somebody who is gone may now be another person's.
+  return cellsOf(name) <= width || profile === null ? name : printableLine(profile?.nick ?? shownNick(who));
+}
+
 /** The text before and after the nick, as in `* bob waves`, `-bob- done` and `bob: hi`. */
 function aroundNick({ action, notice }: DisplayedMessage): readonly [string, string] {
   if (action) return ['* ', ''];
   return notice ? ['-', '-'] : ['', ':'];
 }
 
-/** Renders a notice. Rows after a line break in its text are only indented; wrapped rows start with the continuation mark. */
-function textRows(head: string, text: string, { glyphs, width }: Pane, style: string): readonly string[] {
+/** Renders an event or a notice. Rows after a line break in its text are only indented; wrapped rows start with the continuation mark. */
+export function textRows(head: string, text: string, { glyphs, width }: Pick<Pane, 'glyphs' | 'width'>, style: string) {
   const indent = ' '.repeat(head.length);
   const margin = `${' '.repeat(head.length - 2)}${glyphs.continued} `;
   const rows = markLinks(text)
@@ -486,9 +464,4 @@ function timestampWidth({ timestamps, position }: Pane): number {
     seconds: '09:10:00 '.length,
     position: Math.max(POSITION_WIDTH, String(position).length) + 1,
   }[timestamps];
-}
-
-/** How many cells of a row a notice can use. */
-export function noticeWidth(pane: Pane): number {
-  return pane.width - timestampWidth(pane) - NOTICE_MARK.length;
 }

@@ -12,7 +12,7 @@ import { roomsOf } from '../../model/rooms';
 import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
 import { threadAsCurrent, unreadThreadsIn } from '../../model/thread';
 import { botMark } from '../../text/events';
-import { guestMark, namedLabel, nameOf, whoOf } from '../../text/names';
+import { guestMark, namedLabel, whoOf } from '../../text/names';
 import { plainQuotation } from '../../text/quotation';
 import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
@@ -21,7 +21,7 @@ import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
 import { overlayRows } from './overlay';
-import { copyViewLines, visibleRows } from './room-view';
+import { copyViewLines, fittingName, visibleRows } from './room-view';
 import { bannerRow, formatCounts, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';
 
@@ -77,7 +77,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
     mouse: mouse === 'on' && !bareRoom,
-    bare: bareRoom && copyViewLines(bareRoom, paneOf(state), size),
+    bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
   };
 }
 
@@ -171,31 +171,31 @@ function roomStyle(room: RoomModel): string {
   return unread > 0 ? SGR.bold : '';
 }
 
-/** The list of people: as many as fit, and how many more there are. */
+/** The list of people, with headings above those who are away or offline: as many as fit, and how many more there are. */
 function peopleRows(
   { current: room, profiles }: ChatModel,
   { people: width, height }: Layout,
   theme: ThemeName,
 ): readonly string[] {
   // People who are not away or offline come first, because the end may be cut off.
-  const sorted = [...room.people].sort(
-    (a, b) => Number(isAbsent(a)) - Number(isAbsent(b)) || (a.name < b.name ? -1 : 1),
-  );
-  const rows = sorted
-    .slice(0, height)
-    .map((person) => personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
-  return sorted.length <= height
-    ? rows
-    : [...rows.slice(0, height - 1), `and ${formatMemberCount(room, height - 1)} more`];
+  const rank = (person: MemberRow) => Number(isAbsent(person)) + Number(!person.online);
+  const sorted = room.people.toSorted((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
+  const rows: string[] = [];
+  for (const [at, person] of sorted.entries()) {
+    const above = sorted[at - 1];
+    const heading = rank(person) > (above ? rank(above) : 0) ? [`${SGR.dim}-- ${absence(person)}${SGR.reset}`] : [];
+    const needed = rows.length + heading.length + Math.min(2, sorted.length - at);
+    if (needed > height) return [...rows, `and ${formatMemberCount(room, at)} more`];
+    rows.push(...heading, personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
+  }
+  return rows;
 }
 
 function personRow(profiles: ChatModel['profiles'], person: MemberRow, width: number, colour: string): string {
-  const nick = (person.moderator ? '@' : '') + printableLine(nameOf(profiles, whoOf(person)));
-  const mark = botMark(person) + guestMark(profiles, whoOf(person));
-  if (!isAbsent(person) && !mark) return colour + padTo(nick, width) + SGR.reset;
-  const why = mark || ` ${absence(person)}`;
-  const style = isAbsent(person) ? SGR.dim : colour;
-  return style + padTo(truncate(nick, Math.max(1, width - why.length)) + why, width) + SGR.reset;
+  const [role, mark] = [person.moderator ? '@' : '', botMark(person) + guestMark(profiles, whoOf(person))];
+  const cells = width - role.length - mark.length;
+  const name = truncate(fittingName(profiles, whoOf(person), cells), cells);
+  return (isAbsent(person) ? SGR.dim : colour) + padTo(role + name + mark, width) + SGR.reset;
 }
 
 function absence({ online }: MemberRow): string {

@@ -1,0 +1,52 @@
+/** When the notices above the input go away, and how long ones are scrolled. Pure. */
+
+import type { ChatModel, Notice } from '../model/model';
+import { isLooking } from '../model/rooms';
+import { chordOf, type Key } from './input/keys';
+import type { WindowState } from './state';
+import { isBrief, isProblem, noticePage } from './view/notice-rows';
+import { isAlarmShown } from './view/status';
+
+/** For how many ticks, of a second each, brief notices stay in front of the user. */
+const BRIEF_TICKS = 15;
+/** A newer error survives the next input, because somebody who is typing has not read it yet. */
+const UNREAD_MS = 2000;
+
+/** Removes the notices of `before`, after the user has entered a line or gone to another room. */
+export function dropOldNotices(before: ChatModel, chat: ChatModel): ChatModel {
+  const stays = (one: Notice) => one.kind === 'secret' || (isProblem(one) && chat.time - one.time < UNREAD_MS);
+  return { ...chat, notices: chat.notices.filter((one) => stays(one) || !before.notices.includes(one)) };
+}
+
+/** The timeout runs only while the user sees the notices, and none of them asks for a confirmation. */
+export function isTimeoutRunning({ chat }: WindowState): boolean {
+  return chat.notices.some(isBrief) && !chat.confirmation && isLooking({ ...chat, covered: !!chat.isThreadCovered });
+}
+
+export function tickNotices(state: WindowState): WindowState {
+  if (!isTimeoutRunning(state)) return state;
+  if (state.noticeTicks < BRIEF_TICKS) return { ...state, noticeTicks: state.noticeTicks + 1 };
+  return { ...state, chat: { ...state.chat, notices: state.chat.notices.filter((one) => !isBrief(one)) } };
+}
+
+/** Scrolls to a new notice and restarts the timeout. */
+export function revealNewNotice(before: ChatModel, state: WindowState): WindowState {
+  const last = state.chat.notices.at(-1);
+  return last && !before.notices.includes(last) ? { ...state, noticeTop: undefined, noticeTicks: 0 } : state;
+}
+
+/** Esc dismisses the notices, and declines what they ask to confirm. PgUp and PgDn scroll them if they do not fit. */
+export function onNoticeKey(state: WindowState, key: Key): WindowState | undefined {
+  const { chat } = state;
+  if (chat.notices.length === 0) return undefined;
+  if (chordOf(key) === 'escape') {
+    // A secret cannot be shown again, so an Esc that may be meant for another notice spares it.
+    const secrets = chat.notices.filter(({ kind }) => kind === 'secret');
+    const notices = chat.notices.at(-1)?.kind === 'secret' ? [] : secrets;
+    const alarm = isAlarmShown(chat) ? undefined : chat.alarm;
+    return { ...state, chat: { ...chat, notices, alarm, confirmation: undefined } };
+  }
+  const { rows, top, height } = noticePage(state);
+  const by = { pageup: -height, pagedown: height }[chordOf(key)];
+  return by && rows.length > height ? { ...state, noticeTop: top + by, noticeTicks: 0 } : undefined;
+}
