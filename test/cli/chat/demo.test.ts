@@ -32,7 +32,7 @@ test("the demo's greeting shows each command and link unbroken on one row", () =
   const link = 'http://localhost:31999/#join=ABCDEFGH/nick=web';
   const how = { nick: 'a', room: 'lobby', greeting: greetingOf(folder, link) };
   const { model } = openWindow(how, { columns: 80, rows: 24 }, 0);
-  const rows = view(model, UNICODE_GLYPHS).conversation;
+  const rows = view(model, UNICODE_GLYPHS).input;
   expect(rows.filter((row) => row.includes(link))).toHaveLength(1);
   for (const command of ['chat', 'status']) {
     expect(rows.filter((row) => row.includes(`npx synod ${command} -c ${folder}`))).toHaveLength(1);
