@@ -26,7 +26,7 @@ function rowsOf(notice: Notice, width: number, glyphs: Glyphs): readonly string[
 /** All rows, and which are visible: at first the start of the latest notice. Below an overlay, only problems are shown. */
 export function noticePage({ chat, size, overlay, noticeTop }: WindowState, glyphs = ASCII_GLYPHS) {
   const each = chat.notices.filter((one) => !overlay || isProblem(one)).map((one) => rowsOf(one, size.columns, glyphs));
-  const rows = each.flat();
+  const rows = ([] as string[]).concat(...each);
   const height = Math.max(1, Math.floor(size.rows / 2) - 2);
   const wanted = noticeTop ?? rows.length - (each.at(-1)?.length ?? 0);
   return { rows, height, top: Math.max(0, Math.min(wanted, rows.length - height)) };
@@ -34,6 +34,7 @@ export function noticePage({ chat, size, overlay, noticeTop }: WindowState, glyp
 
 export function noticeRows(state: WindowState, glyphs: Glyphs): readonly string[] {
   const { notices } = state.chat;
+  if (notices.length === 0) return [];
   const { rows, top, height } = noticePage(state, glyphs);
   const visible = rows.slice(top, top + height);
   const isCut = rows.length > height;
