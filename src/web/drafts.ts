@@ -7,7 +7,7 @@ import { type Action, post, say } from '../client/commands/actions';
 import { REPLY_PREFIX, reconcileDrafts, setDraft } from '../client/model/drafts';
 import { noEffects } from '../client/model/effects';
 import { messageAt } from '../client/model/messages';
-import type { ChatModel, RoomDraft } from '../client/model/model';
+import type { RoomDraft } from '../client/model/model';
 import { enter, promptFirst, replyFieldsOf, tooLong } from '../client/model/run-command';
 import { setInRoom } from '../client/model/thread';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
@@ -111,7 +111,7 @@ export class Drafts {
   }
 
   beginReply({ index }: MessageEvent): void {
-    this.setEdit(this.keyOf('thread', 'id'));
+    if (this.read('thread').isEdit) return;
     this.write('thread', { about: index === this.chat.model.thread?.root ? undefined : index });
   }
 
@@ -180,9 +180,4 @@ export class Drafts {
     else this.chat.act((now) => prompted ?? { ...now, confirmation: undefined, unnotified: undefined });
     return !problem && !prompted;
   }
-}
-
-/** A copy of the model with this draft as the current room's draft. */
-export function withDraft(model: ChatModel, { text, cursor }: Draft): ChatModel {
-  return { ...model, current: { ...model.current, draft: text, cursor } };
 }

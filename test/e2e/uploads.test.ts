@@ -116,6 +116,8 @@ test('files can be sent and saved in the terminal, downloaded safely by link, an
   window.say(`/save ${cluster.folder}`);
   await window.until(/saved as/);
   expect(readFileSync(path.join(cluster.folder, 'my page-2.html')).equals(content)).toBe(true);
+  window.say(`/upload ${fileWith('a note', 10).file.replaceAll(' ', '\\ ')} read this :tada:`);
+  await bob.until(/PRIVMSG #lobby :.*read this 🎉/);
   window.say(`/upload ${fileWith('large', 1_100_000).file}`);
   await window.until(/large: the file has 1 MB, which is more than the 977 KB allowed/);
 

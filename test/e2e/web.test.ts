@@ -1048,4 +1048,11 @@ testPage('a long sidebar leads to what is unread, and tabs keep drafts, edits an
   await holds(page, 'a draft');
   await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
   expect(await shown(page, '.offer')).not.toContain('recovery code');
+
+  // Reply keeps an unfinished edit in that thread.
+  for (const action of ['Reply', 'Edit', 'Reply']) {
+    await openMenu(message(page, 'plan').first());
+    await press(page.locator('.menu'), action);
+  }
+  expect(await page.inputValue('.thread textarea')).toContain('[plan]');
 });

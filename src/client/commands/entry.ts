@@ -33,7 +33,7 @@ export interface MessageAction {
   readonly title: string;
   /** The letter of the shortcut, pressed together with Alt. */
   readonly key: string;
-  /** Returns the text with which to prefill the draft. If undefined, the command needs no input and runs immediately. */
+  /** Returns the text with which to prefill the draft. If undefined, the command runs at once, or starts an edit. */
   readonly start?: (message: MessageEvent) => string;
   /** With `own`, the action defaults to the user's own last message if none is selected. */
   readonly of?: 'own';

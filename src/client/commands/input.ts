@@ -47,7 +47,8 @@ function withArguments(entry: CommandEntry, typed: string, room: string): Action
   if (usage.includes('|') || usage.startsWith('[#INDEX] ')) return entry.action(typed, '', room);
   const wanted = usage.split(' ').filter((word) => word !== '');
   const last = wanted.at(-1)?.replace(/[[\]]/g, '') ?? '';
-  const [first, second] = wanted.length < 2 ? [typed, ''] : split(typed);
+  // A path may have spaces, so the code that reads the file finds its end.
+  const [first, second] = wanted.length < 2 || wanted[0] === 'PATH' ? [typed, ''] : split(typed);
   const given = [first, second].filter((argument) => argument !== '').length;
   if (given < wanted.filter((word) => !word.startsWith('[')).length) return needs(name, usage);
   const isTooMuch = !MANY_WORDS.test(last) && typed !== '' && typed.split(/\s+/).length > wanted.length;

@@ -102,7 +102,7 @@ export const MESSAGING: readonly CommandEntry[] = [
       withMessage('edit', typed, (index, text) =>
         inRoom(room, (name) => post({ type: 'edit', room: name, index, text })),
       ),
-    onMessage: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
+    onMessage: { title: 'Edit', key: 'e', of: 'own' },
   },
   {
     ...takingIndex('delete', (room, index) => post({ type: 'delete', room, index })),
@@ -152,9 +152,9 @@ export const MESSAGING: readonly CommandEntry[] = [
   },
   {
     name: 'upload',
-    usage: 'PATH',
+    usage: 'PATH [TEXT]',
     onlyInWindow: 'use synod post --file PATH',
-    help: 'upload a file; /cancel stops the upload',
+    help: 'upload a file, with a caption; /cancel stops the upload',
     action: (path, _, room) => inRoom(room, () => window({ type: 'upload', path })),
   },
   {

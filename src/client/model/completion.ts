@@ -5,7 +5,7 @@
 
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
-import { isWordStart } from '../../chat/notifications/mentions';
+import { isWordStart, splitAtCode } from '../../chat/notifications/mentions';
 import { LEVELS } from '../../chat/notifications/notification-levels';
 import { MAX_PROFILE_UNITS, simplify } from '../../chat/people/display-names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
@@ -22,7 +22,7 @@ import { hasUnloadedMembers } from './room';
 import { findRoom, roomsOf } from './rooms';
 
 /** Max candidates in a menu. More emoji than this may match, but a longer menu would be useless. */
-const MAX_CANDIDATES = 100;
+export const MAX_CANDIDATES = 100;
 /** How many letters of an emoji's name have to be typed before it is completed. */
 const MIN_EMOJI_LETTERS = 2;
 /** How many recent timeline entries are scanned to rank nicks. Recent speakers come first, as a reply to them is likely. */
@@ -37,6 +37,8 @@ export const searchRooms = (name: string): Effect =>
 const JOINING = /^\/join +\S*$/i;
 const PERSON_ARGUMENT = /^\/(msg|whois|profile|kick|op|ignore) +\S*$/i;
 const MENTION = /[@＠]([^\s@＠]*)((?:[ \u3000][^\s@＠]+){0,4})$/;
+/** Matches a command, room or emoji being typed, but no time, path or smiley. */
+const COMPLETABLE = /^\/[\w-]*$|(?:^|\s)(?:#\S*|:[a-z][\w+-]+|:[+-]1)$/;
 
 /** For commands with completable arguments: a pattern for the text before the cursor, and the candidates that it offers. */
 const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) => readonly string[]])[] = [
@@ -104,8 +106,7 @@ function typedIn({ current: { draft, cursor } }: ChatModel): Typed {
 }
 
 /** Opens the menu. A single candidate is accepted at once. */
-function openMenu(model: ChatModel): ChatModel {
-  const menu = menuFor(model);
+export function openMenu(model: ChatModel, menu = menuFor(model)): ChatModel {
   if (!menu) return model;
   return menu.candidates.length === 1 ? accept(model, menu) : choose(model, menu);
 }
@@ -118,8 +119,15 @@ export function menuFor(model: ChatModel): Menu | undefined {
   return candidates.length === 0 ? undefined : { ...typed, word, candidates, at: 0 };
 }
 
+/** The menu to show without Tab: for a mention, room, emoji or command outside code. */
+export function suggestionsFor(model: ChatModel): Menu | undefined {
+  const { before } = typedIn(model);
+  const isWanted = typedMention(model) || COMPLETABLE.test(before.slice(-MAX_NAME_UNITS));
+  return isWanted && /^[^`]+$/.test(splitAtCode(before).at(-1) ?? '') ? menuFor(model) : undefined;
+}
+
 /** The mention before the cursor, if somebody's name begins so. It may have spaces, but ends after a whole username. */
-export function typedMention(model: ChatModel): string | undefined {
+function typedMention(model: ChatModel): string | undefined {
   const before = typedIn(model).before.slice(-MAX_PROFILE_UNITS);
   const [typed, first = '', rest] = MENTION.exec(before) ?? [];
   if (!typed || !isWordStart(before, before.length - typed.length)) return undefined;
@@ -127,7 +135,7 @@ export function typedMention(model: ChatModel): string | undefined {
   return candidatesFor(before, `@${first}${rest}`, model).length > 0 ? typed : undefined;
 }
 
-function choose(model: ChatModel, menu: Menu): ChatModel {
+export function choose(model: ChatModel, menu: Menu): ChatModel {
   return { ...accept(model, menu), menu };
 }
 
@@ -137,7 +145,7 @@ export function accept(model: ChatModel, { before, after, word, candidates, at }
   const head = before.slice(0, before.length - word.length);
   // A nick at the start of a message addresses that person.
   const colon = head === '' && /^[\p{L}\p{N}_[\]{}^`|-]/u.test(text) ? ':' : '';
-  const completed = `${head}${text}${colon}${after.startsWith(' ') ? '' : ' '}`;
+  const completed = `${head}${text}${colon}${after.startsWith(' ') || text.endsWith('/') ? '' : ' '}`;
   return setDraft(model, completed + after, completed.length);
 }
 

@@ -28,6 +28,11 @@ export function setDraft(model: ChatModel, draft: string, cursor: number, room =
   return { ...replaceRoom(model, room, { ...room, draft, cursor }), menu: undefined };
 }
 
+/** A copy of the model with this text as the current room's draft. */
+export function withDraft(model: ChatModel, { text, cursor }: { text: string; cursor: number }): ChatModel {
+  return { ...model, current: { ...model.current, draft: text, cursor } };
+}
+
 /**
  * The drafts to save.
  * @param unsentIn returns the text to save for a room; a UI overrides it if it keeps unsent text outside `room.draft`

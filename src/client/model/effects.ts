@@ -8,6 +8,7 @@ import type { QueryCall } from '../../chat/queries';
 import type { WhichRoom } from '../../chat/rooms/address';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
+import type { MessageEvent } from '../session/events';
 import type { Invitation } from '../session/invitations';
 import { withRoomId } from '../session/posts';
 import type { Query } from '../session/queries';
@@ -51,10 +52,12 @@ type ViewEffect =
   /** Show the search results, or the current room's pinned messages. */
   | { readonly type: 'found' }
   | { readonly type: 'pins' }
-  /** Read a file and pass it to the session for upload. `path` is as the user typed it. */
+  /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */
   | ({ readonly type: 'upload'; readonly room: string; readonly path: string } & ReplyFields)
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
+  /** Let the user edit this message in the input. */
+  | { readonly type: 'edit'; readonly message: MessageEvent }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
   /** Show the list of slash commands: those reserved for admins if `admins` is set, and otherwise the rest. */

@@ -194,8 +194,10 @@ export interface Menu extends Typed {
   /** The end of `before`, which a candidate replaces. */
   readonly word: string;
   readonly candidates: readonly Candidate[];
-  /** The index of the selected candidate, which has been inserted into the draft. */
+  /** The index of the selected candidate, which has been inserted into the draft; -1 for none. */
   readonly at: number;
+  /** Whether the user has moved into the menu with an arrow key. Enter then takes the candidate, and sends nothing. */
+  readonly isEntered?: true;
 }
 
 /** The text that the user typed before and after the cursor, without any inserted candidate. */

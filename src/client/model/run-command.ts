@@ -79,9 +79,11 @@ const LARGE_ROOM = 10;
 const MAX_UNFOLDED = 8;
 
 /** Executes the draft and clears it. Input that is rejected stays in the draft, so that the user can correct it. */
-export function enter(model: ChatModel): Updated {
-  const { name, draft } = model.current;
-  const action = parseInput(draft, name, 'window');
+export function enter(
+  model: ChatModel,
+  action = parseInput(model.current.draft, model.current.name, 'window'),
+): Updated {
+  const { draft } = model.current;
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
   const prompted = promptFirst(model, action);
@@ -246,11 +248,11 @@ export function pick(model: ChatModel, index: number | undefined): ChatModel {
   return changeCurrent(model, (room) => ({ ...room, highlighted: index }));
 }
 
-/** Prefills the empty draft with a command about a message. A command that needs no typing is executed immediately. */
-export function beginCommand(model: ChatModel, { start, of, action }: MessageCommand): Updated {
+/** Prefills the empty draft with a command about a message, or starts an edit. A command that needs no typing runs at once. */
+export function beginCommand(model: ChatModel, { name, start, of, action }: MessageCommand): Updated {
   const { current, person } = model;
-  if (!start) return run(model, action('', '', current.name));
-  if (current.draft !== '') return noEffects(notice(model, 'send or clear the text in the input line first'));
+  if (!start && name !== 'edit') return run(model, action('', '', current.name));
+  if (start && current.draft !== '') return noEffects(notice(model, 'send or clear the text in the input line first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
     return noEffects(errorNotice(model, UNCONFIRMED));
   const index =
@@ -260,6 +262,9 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
     return noEffects(
       notice(model, of === 'own' ? 'none of the loaded messages is yours; scroll up and select one' : NO_MESSAGE),
     );
+  if (!start && (message.author !== person || message.deleted))
+    return noEffects(errorNotice(model, 'cannot edit that message: it is deleted, or not yours'));
+  if (!start) return { model: pick(model, undefined), effects: [{ type: 'edit', message }] };
   const typed = start(message);
   // Select the message, so that the command keeps its target if new messages arrive while the user types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));

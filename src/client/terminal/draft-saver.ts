@@ -2,14 +2,15 @@
 
 import { draftsOf } from '../model/drafts';
 import type { Drafts } from '../model/model';
+import { asCommand } from './input/edit-mode';
 import { unsentIn } from './input/editor';
-import { editorOf, type WindowState } from './state';
+import { draftEditorOf, editOf, type WindowState } from './state';
 
 /** The longest delay between a change to a draft and saving it. A killed process can lose the changes of this interval. */
 const SAVE_MS = 500;
 
 export function draftsToSave(state: WindowState): Drafts {
-  return draftsOf(state.chat, (room) => unsentIn(editorOf(state, room)));
+  return draftsOf(state.chat, (room) => unsentIn(draftEditorOf(state, room)) || asCommand(editOf(state, room)));
 }
 
 export class DraftSaver {
@@ -32,7 +33,7 @@ export class DraftSaver {
   }
 
   onChange(state: WindowState): void {
-    if (state.chat.rooms === this.state?.chat.rooms) return;
+    if (state.chat.rooms === this.state?.chat.rooms && state.edits === this.state.edits) return;
     this.state = state;
     this.timer ??= setTimeout(() => this.saveNow(), SAVE_MS);
   }

@@ -1,22 +1,43 @@
 /** Local file access for the terminal client: reads files to upload, and saves downloads. */
+
 import { constants, existsSync } from 'node:fs';
-import { open, rm, stat } from 'node:fs/promises';
+import { open, readdir, rm, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { safeName } from '../../chat/messages/attachments';
 import { errorCode } from '../../lib/files';
 import { fileProblem } from '../../lib/system-errors';
+import { MAX_CANDIDATES } from '../model/completion';
 import { withoutLocation } from '../session/photo-location';
 import type { FileToSend } from '../session/transfers';
+import { sanitizeLine } from '../text/sanitize';
+import { splitCaption, unescapePath } from './input/paths';
 
 /** If a download's file name exists already, numeric suffixes are tried up to this number. */
 const MAX_COPIES = 1000;
 
 /** Resolves `~`, quotes and backslash escapes in a path that was typed, or pasted by dropping a file on the terminal. */
 export function pathOf(typed: string): string {
-  const bare = /^(['"])(.*)\1$/s.exec(typed)?.[2]?.replaceAll("'\\''", "'") ?? typed.replace(/\\(.)/g, '$1');
-  return existsSync(typed) ? typed : bare.replace(/^~(?=\/|$)/, homedir);
+  return existsSync(typed) ? typed : unescapePath(typed).replace(/^~(?=\/|$)/, homedir);
 }
+
+/** The argument of `/upload`. If all of it names a file, its spaces need no quotes. */
+export function pathAndCaption(typed: string): ReturnType<typeof splitCaption> {
+  return existsSync(pathOf(typed)) ? { path: typed, caption: '' } : splitCaption(typed);
+}
+
+/** The names that complete a path, with a slash after each folder. Those that the input cannot show are left out. */
+export async function listFiles(typedFolder: string, start: string): Promise<readonly string[]> {
+  const folder = typedFolder.replace(/^~(?=\/)/, homedir) || './';
+  const all = await readdir(folder).catch((cause) => {
+    throw new Error(fileProblem(folder, 'cannot be read', cause));
+  });
+  const found = all.filter((name) => (start ? name.startsWith(start) : name[0] !== '.') && name === sanitizeLine(name));
+  const withSlash = async (name: string) => ((await isFolderAt(folder + name)) ? `${name}/` : name);
+  return Promise.all(found.sort().slice(0, MAX_CANDIDATES).map(withSlash));
+}
+
+const isFolderAt = async (place: string) => (await stat(place).catch(() => undefined))?.isDirectory();
 
 /**
  * Prepares a file for upload. Each read reopens it, so the caller has nothing to close.
@@ -59,7 +80,7 @@ export async function fileAt(
 export async function saveFile(place: string, name: string, content: AsyncIterable<Uint8Array>): Promise<string> {
   const downloads = process.env.XDG_DOWNLOAD_DIR || path.join(homedir(), 'Downloads');
   const wanted = place || (existsSync(downloads) ? downloads : '.');
-  const isFolder = (await stat(wanted).catch(() => undefined))?.isDirectory();
+  const isFolder = await isFolderAt(wanted);
   const { name: start, ext } = path.parse(safeName(name));
   for (let copy = 1; ; copy += 1) {
     const file = path.resolve(wanted, isFolder ? `${start}${copy > 1 ? `-${copy}` : ''}${ext}` : '');

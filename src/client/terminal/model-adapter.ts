@@ -10,8 +10,16 @@ import { changeRoom, notice } from '../model/rooms';
 import { pick } from '../model/run-command';
 import { closeThread, inThread } from '../model/thread';
 import type { MessageEvent } from '../session/events';
-import { addKill } from './input/editor';
-import { editorOf, focusOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
+import { addKill, editorWith } from './input/editor';
+import {
+  draftEditorOf,
+  editOf,
+  focusOf,
+  type WindowEffect,
+  type WindowState,
+  type WindowUpdated,
+  withEdit,
+} from './state';
 import { paneOf } from './view/layout';
 import { firstVisible, lastVisible, scrollBy, scrolledOrEnd, scrolledTo } from './view/room-view';
 
@@ -21,7 +29,10 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
   let state = followDrafts(before.chat, { ...before, chat });
   const effects: WindowEffect[] = [];
   for (const effect of wanted) {
-    if (effect.type === 'help') state = { ...state, overlay: { type: 'help', admins: effect.admins, top: 0 } };
+    if (effect.type === 'help')
+      state = { ...state, overlay: { type: 'help', page: effect.admins ? 'admins' : 'basics', top: 0 } };
+    else if (effect.type === 'edit')
+      state = withEdit(state, editOf(state) ?? { message: effect.message, editor: editorWith(effect.message.text) });
     else if (effect.type === 'reveal') state = reveal(state, effect.room, effect.index);
     else if (effect.type === 'found') state = showFound(state);
     else if (effect.type === 'pins') state = { ...state, overlay: { type: 'pins', at: 0, top: 0 } };
@@ -71,7 +82,7 @@ function followDrafts(before: ChatModel, state: WindowState): WindowState {
   const isOrphaned = orphanedDraft && orphanedDraft !== before.orphanedDraft;
   const next = isOrphaned ? { ...state, kills: addKill(state.kills, orphanedDraft.text) } : state;
   if (current.draft === focusOf(before).draft) return next;
-  return { ...next, editors: new Map(state.editors).set(current.draftId, editorOf(state)) };
+  return { ...next, editors: new Map(state.editors).set(current.draftId, draftEditorOf(state, current)) };
 }
 
 /** Opens the results of the last search, with the last opened result selected. */

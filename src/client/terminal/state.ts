@@ -6,7 +6,7 @@ import type { ChatModel } from '../model/model';
 import type { RoomModel } from '../model/room-model';
 import { roomAsCurrent, roomsOf } from '../model/rooms';
 import { inThread } from '../model/thread';
-import type { AnswerEvent, ClusterEvent } from '../session/events';
+import type { AnswerEvent, ClusterEvent, MessageEvent } from '../session/events';
 import type { Choice } from './input/actions';
 import { textOf } from './input/draft';
 import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
@@ -22,6 +22,10 @@ export interface WindowState {
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   readonly kills: KillRing;
+  /** The unfinished edits, at most one for each room or thread. */
+  readonly edits: readonly Edit[];
+  /** The last edit, until it is confirmed: with its command's ID, and the draft that took its place in the input. */
+  readonly sentEdit?: { readonly id: string; readonly edit: Edit; readonly draft: string } | undefined;
   /** The pane that covers the messages (help, cluster status, inbox, search results or switcher), if one is open. */
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
@@ -38,15 +42,25 @@ export interface WindowState {
   readonly quitWarned: boolean;
 }
 
+export interface Edit {
+  readonly key: RoomModel['key'];
+  readonly root: RoomModel['root'];
+  /** Undefined once the message is deleted. */
+  readonly message: MessageEvent | undefined;
+  readonly editor: Editor;
+}
+
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
 export type WindowEffect =
-  | Exclude<Effect, { readonly type: 'help' | 'reveal' | 'found' | 'pins' }>
+  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' }>
   /** Quit at once, without waiting for pending posts. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */
   | { readonly type: 'suspend' }
   /** Open the draft of a room in the person's own editor. The result comes back as an event `draft-edited`. */
   | { readonly type: 'edit-draft'; readonly room: string; readonly text: string }
+  /** Find the names in a folder that begin with `start`. They come back as an event `files-listed`. */
+  | { readonly type: 'list-files'; readonly folder: string; readonly start: string }
   /** Draw every cell again: another program wrote on the screen. */
   | { readonly type: 'repaint' };
 
@@ -57,11 +71,28 @@ export function focusOf({ current, thread }: ChatModel): RoomModel {
   return current.root ? current : (thread ?? current);
 }
 
+export function editOf({ chat, edits }: WindowState, room = focusOf(chat)): Edit | undefined {
+  return edits.find(({ key, root }) => key === room.key && root === room.root);
+}
+
+/** Sets or ends the edit of a room or thread. Also drops the edits of closed rooms. */
+export function withEdit(
+  state: WindowState,
+  edit?: Omit<Edit, 'key' | 'root'>,
+  room = focusOf(state.chat),
+): WindowState {
+  const others = state.edits.filter((one) => one !== editOf(state, room) && state.chat.rooms.has(one.key));
+  const edits = edit ? [...others, { ...edit, key: room.key, root: room.root }] : others;
+  return { ...state, edits, chat: { ...state.chat, menu: undefined } };
+}
+
+/** The editor that the input shows. */
+export function editorOf(state: WindowState, room = focusOf(state.chat)): Editor {
+  return editOf(state, room)?.editor ?? draftEditorOf(state, room);
+}
+
 /** Returns a room's line editor, synced with the chat model's draft and cursor, which Tab completion may have changed. */
-export function editorOf(
-  { chat, editors }: WindowState,
-  { draftId, draft, cursor }: RoomModel = focusOf(chat),
-): Editor {
+export function draftEditorOf({ editors }: WindowState, { draftId, draft, cursor }: RoomModel): Editor {
   const editor = editors.get(draftId);
   return editor ? followDraft(editor, draft, cursor) : editorWith(draft, cursor);
 }
@@ -69,6 +100,8 @@ export function editorOf(
 /** Stores a room's editor and copies its draft to the chat model. Also drops the editors of closed rooms. */
 export function withEditor(state: WindowState, editor: Editor, room = focusOf(state.chat)): WindowState {
   if (editor === editorOf(state, room)) return state;
+  const edit = editOf(state, room);
+  if (edit) return withEdit(state, { ...edit, editor }, room);
   const store = (model: ChatModel) => setDraft(model, textOf(editor), cursorIn(editor), room);
   const chat = room.root ? inThread(state.chat, (model) => noEffects(store(model))).model : store(state.chat);
   const open = new Set(roomsOf(roomAsCurrent(chat)).map(({ draftId }) => draftId));
@@ -76,10 +109,11 @@ export function withEditor(state: WindowState, editor: Editor, room = focusOf(st
   return { ...state, chat, editors };
 }
 
+export type HelpPage = 'basics' | 'all' | 'admins';
+
 /** `top` is the scroll position: the number of rows above the first visible one. */
 export type Overlay =
-  /** `admins`: whether the pane lists the commands reserved for admins, instead of the ordinary ones. */
-  | { readonly type: 'help'; readonly top: number; readonly admins: boolean }
+  | { readonly type: 'help'; readonly top: number; readonly page: HelpPage }
   /** `isRequested`: whether a cluster status query is in flight. */
   | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
   /** The inbox or the search results. `at`: the index of the selected item. */

@@ -15,12 +15,14 @@ import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
 import { nameOf, whoOf } from '../text/names';
+import { updateEdits } from './input/edit-mode';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
 import { onMouse } from './input/on-mouse';
+import { onFilesListed } from './input/suggestions';
 import { onListing, onLookup } from './input/switcher';
-import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
+import { inFocus, revealReply, visibleIn, withChat, withNotice } from './model-adapter';
 import { dropOldNotices, isTimeoutRunning, revealNewNotice, tickNotices } from './notices';
 import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
 import { CLUSTER_PANE_ID, endClusterQuery, keepSelection, openInbox, queryCluster } from './view/overlay';
@@ -33,6 +35,7 @@ export type WindowEvent =
   | { readonly type: 'paste'; readonly text: string; readonly time: number }
   /** The result of an effect `edit-draft`. */
   | ({ readonly type: 'draft-edited'; readonly time: number } & EditedDraft)
+  | { readonly type: 'files-listed'; readonly path: string; readonly names: readonly string[] }
   | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
   /** Sent once a second. */
@@ -50,6 +53,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     chat: opened.model,
     size,
     editors: new Map(),
+    edits: [],
     kills: EMPTY_KILL_RING,
     overlay: undefined,
     foundAt: 0,
@@ -111,7 +115,11 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   const { chat } = state;
   switch (event.type) {
     case 'client':
-      return onLookup(state, event.event) ?? onListing(state, event.event) ?? onClientEvent(state, event.event);
+      return (
+        onLookup(state, event.event) ??
+        onListing(state, event.event) ??
+        onClientEvent(updateEdits(state, event.event), event.event)
+      );
     case 'key':
       return onKey(state, event.key);
     case 'mouse':
@@ -120,6 +128,8 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
       return onPaste(state, event.text);
     case 'draft-edited':
       return onEditedDraft(state, event);
+    case 'files-listed':
+      return inFocus(state, (focused) => onFilesListed(focused, event.path, event.names));
     case 'profiles':
       return noEffects({ ...state, chat: { ...chat, profiles: event.profiles } });
     case 'resize':

@@ -18,12 +18,13 @@ import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
 import type { Transfers } from '../session/transfers';
+import { withEmoji } from '../text/emoji';
 import { sanitizeLine } from '../text/sanitize';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
-import { fileAt, pathOf, saveFile } from './local-files';
+import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
 import { needsTick, openWindow, update, type WindowEvent } from './update';
@@ -257,6 +258,12 @@ class ChatWindow {
         case 'save':
           this.save(effect.file, effect.path).catch(this.onFileError);
           break;
+        case 'list-files':
+          listFiles(effect.folder, effect.start).then(
+            (names) => this.handle({ type: 'files-listed', path: effect.folder + effect.start, names }),
+            this.onFileError,
+          );
+          break;
         case 'suspend':
           this.suspend();
           break;
@@ -274,12 +281,13 @@ class ChatWindow {
 
   private async upload({
     type,
-    path,
+    path: typed,
     ...destination
   }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
     const room = 'room' in destination ? idOrName(this.state.chat, destination.room) : '';
     const recipients = recipientsOf(this.state.chat, room);
-    const file = await fileAt(pathOf(path));
+    const { path, caption } = type === 'upload' ? pathAndCaption(typed) : { path: typed, caption: '' };
+    const file = { ...(await fileAt(pathOf(path))), text: withEmoji(caption) };
     this.uploads += 1;
     this.client.transfers.upload({ ...file, ...destination, ...recipients, room }, `${type} ${this.uploads}`);
   }

@@ -2,7 +2,8 @@
 
 import { Component, createRef } from 'preact';
 import { isConversation } from '../../chat/names';
-import { accept, menuFor, typedMention } from '../../client/model/completion';
+import { accept, menuFor, suggestionsFor } from '../../client/model/completion';
+import { withDraft } from '../../client/model/drafts';
 import { inputNotes } from '../../client/model/input-notes';
 import { lastMessageOf } from '../../client/model/messages';
 import type { ChatModel, Menu } from '../../client/model/model';
@@ -12,7 +13,7 @@ import { namedLabel } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
-import { type Draft, type Pane, REPLIES_ONLY, withDraft } from '../drafts';
+import { type Draft, type Pane, REPLIES_ONLY } from '../drafts';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import type { Part, Replacement } from '../formatting';
 import { CONTROL, isTouch } from '../screen';
@@ -24,11 +25,8 @@ import { boundsOf } from './menu';
 import { beginEdit, messageAt } from './message-menu';
 
 const MAX_SHOWN = 6;
-const MAX_WORD_UNITS = 256;
 /** The input is sized by a hidden copy of its text. That copy is truncated to this length, enough to reach the maximum height. */
 const MAX_MEASURED_UNITS = 8192;
-/** Matches a command, room or emoji being typed. Like mentions, they show completions without Tab, which phones do not have. */
-const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:#\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
@@ -54,10 +52,8 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   private get menu(): Menu | undefined {
     const { draft, list } = this;
     const model = withDraft(this.props.chat.model, draft);
-    const isWanted = list.how
-      ? list.how === 'requested'
-      : typedMention(model) || COMPLETABLE.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
-    const menu = isWanted ? menuFor(model) : undefined;
+    if (list.how === 'closed') return undefined;
+    const menu = list.how ? menuFor(model) : suggestionsFor(model);
     return menu && { ...menu, at: list.at % menu.candidates.length };
   }
 

@@ -21,26 +21,30 @@ function everyRow(story: Story): ReadonlySet<string> {
   return rows;
 }
 
-test.each(['f1', 'help'])('the help screen, opened with %s, lists all commands and keys at any window size', (how) => {
-  for (const [columns, rows] of [
-    [80, 24],
-    [120, 40],
-    [40, 12],
-    [20, 5],
-  ] as const) {
-    const story = Story.online({ columns, rows });
-    if (how === 'f1') story.press('f1');
-    else story.enter('/help');
-    expect(conversation(story).length).toBe(rows - 3);
-    expect(conversation(story)[0]).toMatch(/^ Help/);
-    const text = [...everyRow(story)].join(' ').replace(/\s+/g, ' ');
-    for (const { name, admins } of COMMANDS) if (!admins) expect(text).toContain(`/${name}`);
-    expect(text).toContain('Ctrl-C twice');
-  }
-});
+test.each(['f1', 'help'])(
+  'the help screen, opened with %s, lists all commands and keys after F1, at any size',
+  (how) => {
+    for (const [columns, rows] of [
+      [80, 24],
+      [120, 40],
+      [40, 12],
+      [20, 5],
+    ] as const) {
+      const story = Story.online({ columns, rows });
+      if (how === 'f1') story.press('f1');
+      else story.enter('/help');
+      story.press('f1');
+      expect(conversation(story).length).toBe(rows - 3);
+      expect(conversation(story)[0]).toMatch(/^ Help/);
+      const text = [...everyRow(story)].join(' ').replace(/\s+/g, ' ');
+      for (const { name, admins } of COMMANDS) if (!admins) expect(text).toContain(`/${name}`);
+      expect(text).toContain('Ctrl-C twice');
+    }
+  },
+);
 
 test.each(['escape', 'f1'])('the key %s closes the help screen, and types nothing', (key) => {
-  const story = Story.online().type('draft').press('f1', 'down', key);
+  const story = Story.online().type('draft').press('f1', 'f1', 'down', key);
   expect(story.state.overlay).toBeUndefined();
   expect(view(story.state, UNICODE_GLYPHS).input).toEqual(['> draft']);
   expect(conversation(story)[1]).toMatch(/alice has joined/);
@@ -63,18 +67,21 @@ test('candidates of a completion are shown over the help', () => {
   expect(conversation(story).at(-1)).toMatch(/^ \/re\w+ {2}/);
 });
 
-test('the first screen of the help has the 15 most common tasks, under headings', () => {
+test('the help has two screens, with the 15 most common tasks on the first', () => {
   const story = Story.online({ columns: 80, rows: 24 }).press('f1');
   const rows = conversation(story).slice(1);
   const isTask = (row: string) => /\S {2,}\S/.test(row);
   expect(rows.filter(isTask)).toHaveLength(15);
   expect(rows.filter((row) => row !== '' && !isTask(row))).toEqual(['Write', 'Read', 'Get around']);
-  expect(conversation(story.press('pagedown'))).toContain('Rooms and messages');
+  const second = conversation(story.press('pagedown'));
+  expect(second).toContain('More');
+  expect(second[0]).toContain('F1 again: all commands and keys');
+  expect(conversation(story.press('pagedown'))).toEqual(second);
 });
 
 test('the help scrolls, but not beyond its end', () => {
-  const story = Story.online().press('f1', 'pageup');
-  expect(conversation(story)[0]).toMatch(/ Help 1-20 of \d+: Esc or F1 closes/);
+  const story = Story.online().press('f1', 'f1', 'pageup');
+  expect(conversation(story)[0]).toMatch(/ Help 1-20 of \d+: Esc closes/);
   const [, first, second] = conversation(story);
   expect(conversation(story.press('down'))[1]).toBe(second);
   expect(conversation(story.press('end', 'down')).at(-1)).toMatch(/Ctrl-D on an empty line$/);
@@ -91,7 +98,7 @@ test('leaving, redrawing and suspending work while the help is open', () => {
 test('in a narrow window, the help screen puts each explanation below its command or key', () => {
   const narrow = Story.online({ columns: 20, rows: 24 }).press('f1');
   expect(conversation(narrow).slice(1, 4)).toEqual(['Write', 'Enter, Alt-Enter', '  send the message;']);
-  const wide = conversation(Story.online({ columns: 80, rows: 300 }).press('f1'));
+  const wide = conversation(Story.online({ columns: 80, rows: 300 }).press('f1', 'f1'));
   const [at, next] = [
     wide.findIndex((row) => row.startsWith('/create')),
     wide.findIndex((row) => row.startsWith('/leave')),

@@ -77,7 +77,7 @@ export const EMPTY_EDITOR: Editor = {
 };
 
 /** Creates an editor with this draft, and without history or undo steps. */
-export function editorWith(draft: string, cursor: number): Editor {
+export function editorWith(draft: string, cursor = draft.length): Editor {
   return draft === '' ? EMPTY_EDITOR : { ...EMPTY_EDITOR, ...draftOf(draft, cursor) };
 }
 

@@ -1,12 +1,11 @@
 /** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
-import { sendQuery } from '../../commands/actions';
+import { say, sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { EDIT_COMMAND, MESSAGE_COMMANDS } from '../../commands/table';
 import { addOutsiders, countsOf } from '../../model/attention';
-import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
-import { andThen, noEffects } from '../../model/effects';
+import { andThen, noEffects, type Updated } from '../../model/effects';
 import { fetchNearestGap } from '../../model/fetch-messages';
 import { goToFirstUnread } from '../../model/goto';
 import { lastMessageOf } from '../../model/messages';
@@ -14,22 +13,25 @@ import type { ChatModel } from '../../model/model';
 import { jumpToLatest } from '../../model/read-markers';
 import type { RoomModel } from '../../model/room-model';
 import { errorNotice, findRoom, showRoom } from '../../model/rooms';
-import { beginCommand, enter, pick, quit, run } from '../../model/run-command';
+import { beginCommand, enter, pick, promptFirst, quit, run, tooLong } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } from '../../model/thread';
 import { hasUnread } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { dropOldNotices, onNoticeKey } from '../notices';
-import { editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
+import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEdit, withEditor } from '../state';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { isGapVisible } from '../view/room-view';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
+import { submitEdit } from './edit-mode';
 import { cleanText, edit, endAction, enterLine, paste, replaceDraft } from './editor';
 import { chordOf, type Key } from './keys';
+import { splitCaption } from './paths';
+import { onCompletionKey } from './suggestions';
 import { openSwitcher, setTyped } from './switcher';
 
 /** A draft that the person edited in their own editor. */
@@ -72,8 +74,8 @@ function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   // Any other key accepts the candidate of a completion.
   const accepted = { ...state, chat: { ...state.chat, menu: undefined } };
   const ready = withEditor(accepted, endAction(editorOf(state)));
-  const noticed = onNoticeKey(ready, key);
-  if (noticed) return noEffects(noticed);
+  const handled = onEditModeKey(accepted, key) ?? onNoticeKey(ready, key);
+  if (handled) return noEffects(handled);
   const done =
     onThreadKey(ready, key) ?? onRoomKey(ready, key) ?? inFocus(ready, (focused) => onWindowKey(focused, key));
   if (done) return { ...done, model: uncover(state, done.model, key) };
@@ -96,11 +98,17 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
   };
 }
 
-/** Tab opens the menu of a completion and moves in it, Esc restores the draft. */
-function onCompletionKey(state: WindowState, { name, ctrl, meta, shift }: Key): WindowUpdated | undefined {
-  const { chat } = state;
-  if (name === 'tab' && !ctrl && !meta && (chat.menu || !shift)) return withChat(state, complete(chat, shift ? -1 : 1));
-  return name === 'escape' && chat.menu ? withChat(state, cancelCompletion(chat)) : undefined;
+/** During an edit, Esc cancels it. The keys that would start a command, or that need an empty draft, only edit the text. */
+function onEditModeKey(state: WindowState, key: Key): WindowState | undefined {
+  if (!editOf(state)) return undefined;
+  const chord = chordOf(key);
+  if (chord === 'escape')
+    return withEdit(
+      { ...state, chat: { ...dropOldNotices(state.chat, state.chat), confirmation: undefined } },
+      undefined,
+    );
+  const chords = ['up', 'C-d', 'C-k', ...MESSAGE_COMMANDS.map((one) => `M-${one.key}`)];
+  return chords.includes(chord) ? onDraftKey(state, key) : undefined;
 }
 
 /** Handles the shortcuts of an open thread. */
@@ -219,15 +227,24 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
   const { draft, draftId, name, highlighted, root } = state.chat.current;
-  if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
+  if (isInCodeBlock(textOf(editor))) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
+  const edit = editOf(state);
+  if (edit) return submitEdit(state, edit);
   const entered = withEditor(state, enterLine(editor));
   if (draft === '' && highlighted && !root && !isGapVisible(state.chat.current, paneOf(state)))
     return withChat(state, openThread(pick(state.chat, undefined), name, highlighted));
   if (draft.trim() === '') return withChat(entered, fetchNearestGap(entered.chat) ?? entered.chat);
-  const done = enter(state.chat);
+  const done = checkCaption(state.chat) ?? enter(state.chat);
   const { current } = done.model;
   const isRefused = current.draftId === draftId && current.draft === draft;
   return withChat(isRefused ? state : entered, { ...done, model: dropOldNotices(state.chat, done.model) });
+}
+
+/** Checks the caption of an upload like a message. @returns an error or a question, if there is one */
+function checkCaption(chat: ChatModel): Updated | undefined {
+  const [, typed = ''] = /^\/\s*upload\s+(.*)/is.exec(chat.current.draft) ?? [];
+  const action = say(chat.current.name, splitCaption(typed).caption, 'message');
+  return tooLong(action, chat.maxTextBytes) || promptFirst(chat, action) ? enter(chat, action) : undefined;
 }
 
 /** All listed rooms, starting after the current one and ending with it. */

@@ -1,4 +1,4 @@
-/** The contents of the help pane (F1): the most common tasks, followed by all commands and keys under headings. Pure. */
+/** The contents of the help pane (F1): the most common tasks, and on another page all commands and keys. Pure. */
 
 import { memoizeLast } from '../../../lib/memoize';
 import { BOTS_AND_LOCKS } from '../../commands/bots-and-locks';
@@ -9,21 +9,22 @@ import { MESSAGING, UNSENT_MESSAGES } from '../../commands/messaging';
 import { QUERY_COMMANDS } from '../../commands/queries';
 import { ROOM_OPTIONS } from '../../commands/room-options';
 import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../commands/table';
+import type { HelpPage } from '../state';
 import { wrap } from './cells';
 import { SGR } from './style';
 
 /** Rows of help, grouped by their heading. */
 type Sections = Readonly<Record<string, readonly HelpRow[]>>;
 
-/** The most common tasks. With their headings, they exactly fill the first help screen of an 80x24 terminal. */
+/** The most common tasks. They fit two screens of an 80x24 terminal, and the first three sections fill the first. */
 const COMMON_TASKS: Sections = {
   Write: [
     ['Enter, Alt-Enter', 'send the message; insert a line break'],
-    ['Tab', 'complete a username, room, command or :emoji:'],
-    ['Up', 'edit your last message'],
+    ['Tab', 'complete a username, room, command, :emoji: or path'],
+    ['Up', 'edit your last message; Esc cancels'],
     ['Shift-Up, Enter', 'select a message; open its thread to reply'],
     ['Alt-R', 'react to the last or selected message'],
-    ['/upload PATH', 'upload a file'],
+    ['/upload PATH', 'upload a file; a caption may follow the path'],
   ],
   Read: [
     ['PgUp PgDn', 'scroll; Alt-End jumps to the latest message'],
@@ -38,6 +39,14 @@ const COMMON_TASKS: Sections = {
     ['/join ROOM', 'join a room'],
     ['/quit', 'quit'],
   ],
+  More: [
+    ['/msg NICK', 'write a direct message'],
+    ['Alt-E, Alt-X', 'edit, delete the selected message or your last one'],
+    ['/open, /save', 'open the last link or file; download the file'],
+    ['/mute, /pause 2h', 'mute this room; pause all notifications'],
+    ['F2, F3', 'show the servers; show plain text, for copying'],
+    ['/help COMMAND', 'explain a command; typing / suggests them'],
+  ],
 };
 
 const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
@@ -49,7 +58,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
 
 export const KEYS: Sections = {
   'Keys: panes': [
-    ['F1', 'this help'],
+    ['F1', 'the common tasks; pressed again, all commands and keys'],
     ['F2', 'the state of your connection and of the servers'],
     ['F3', 'plain view of the messages, to select and copy text'],
     ['F4', 'your inbox: mentions, unread threads and direct messages'],
@@ -80,8 +89,8 @@ export const KEYS: Sections = {
     ['Alt-A, Alt-N', 'the next unread room or thread; the first unread message'],
   ],
   'Keys: editing': [
-    ['Tab Shift-Tab', 'complete a command, username, room or :emoji:'],
-    ['Up Down', 'edit your last message; move by a row, or through your input history'],
+    ['Tab Shift-Tab', 'complete a command, username, room, :emoji: or path'],
+    ['Up Down', 'edit your last message; move through rows, suggestions or your input history'],
     ['Alt-Enter', 'insert a line break; so does Enter after ```'],
     ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],
     ['Ctrl-A Ctrl-E, Alt-< Alt->', 'go to the start, end of the line; of the draft'],
@@ -99,13 +108,14 @@ export const KEYS: Sections = {
   ],
 };
 
-/** Renders the help pane. @param admins true for the page of admin commands, false for the general help */
-export const helpRows = memoizeLast((admins: boolean, width: number): readonly string[] => {
-  const { rows, last } = helpOn(admins, 'window');
+export const HELP_TITLES = { basics: 'Help (F1 again: all commands and keys)', all: 'Help', admins: 'Help for admins' };
+
+export const helpRows = memoizeLast((page: HelpPage, width: number): readonly string[] => {
+  if (page === 'basics') return withHeadings(COMMON_TASKS, width);
+  const { rows, last } = helpOn(page === 'admins', 'window');
   const remark = wrap(last, width, '    ');
-  if (admins) return [...inColumns(rows, width), ...remark];
-  const [tasks, commands, keys] = [COMMON_TASKS, commandSections(), KEYS].map((all) => withHeadings(all, width));
-  return [tasks, commands, remark, keys].flatMap((part = []) => ['', ...part]).slice(1);
+  if (page === 'admins') return [...inColumns(rows, width), ...remark];
+  return [...withHeadings(commandSections(), width), '', ...remark, '', ...withHeadings(KEYS, width)];
 });
 
 /** The commands that members may use. Those in none of `COMMAND_GROUPS` come last. */

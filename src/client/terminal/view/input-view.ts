@@ -2,9 +2,10 @@
 
 import { inputNotes } from '../../model/input-notes';
 import type { ThreadModel } from '../../model/room-model';
+import { clockOrDateOf } from '../../text/dates';
 import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/draft';
 import { editorWith } from '../input/editor';
-import { editorOf, type Size, type WindowState } from '../state';
+import { editOf, editorOf, type Size, type WindowState } from '../state';
 import { cellsOf, printableLine, truncate } from './cells';
 import { noticeRows } from './notice-rows';
 import { type Glyphs, moreMark, SGR } from './style';
@@ -29,7 +30,7 @@ export function inputWidth({ columns }: Size): number {
 /** The rows of the input. The row with the cursor is always visible. */
 export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const { size, overlay } = state;
-  const editor = overlay?.type === 'switcher' ? editorWith(overlay.typed, overlay.typed.length) : editorOf(state);
+  const editor = overlay?.type === 'switcher' ? editorWith(overlay.typed) : editorOf(state);
   const { before, after } = editor;
   const text = [...before, ...after];
   const rows = rowsOfText(text, inputWidth(size));
@@ -60,9 +61,14 @@ function promptRows(state: WindowState): readonly string[] {
 }
 
 /** The prompt's text in several lengths, longest first. The first one that fits is shown. */
-function promptTexts({ overlay, chat }: WindowState): readonly string[] {
+function promptTexts(state: WindowState): readonly string[] {
+  const { overlay, chat } = state;
   if (overlay?.type === 'switcher' && overlay.listing) return [' Type to filter the list'];
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
+  const edit = editOf(state);
+  const when = edit?.message && clockOrDateOf(edit.message.time, chat.time);
+  if (when) return [` Editing your message of ${when} | Enter saves | Esc cancels`, ' Editing | Esc cancels'];
+  if (edit) return [' The message that you were editing is deleted | Esc cancels', ' Deleted | Esc cancels'];
   const repliesOnly = chat.current.row?.repliesOnly;
   if (chat.thread) return threadTexts(chat.thread, repliesOnly);
   return repliesOnly

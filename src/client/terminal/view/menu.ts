@@ -1,4 +1,4 @@
-/** Renders the Tab completion menu. Pure. */
+/** Renders the completion menu. Pure. */
 import type { Menu } from '../../model/model';
 import { printableLine, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';
@@ -13,7 +13,7 @@ export function menuRows(menu: Menu, width: number, height: number, glyphs: Glyp
   return candidates.slice(first, first + max).map((candidate, index) => {
     const mark = moreMark(index, first, max, candidates.length, glyphs) || ' ';
     const note = candidate.note === '' ? '' : `  ${candidate.note}`;
-    const row = truncate(`${mark}${printableLine(candidate.text)}${note}`, width);
+    const row = truncate(`${mark}${printableLine(candidate.text + note)}`, width);
     return `${first + index === at ? SGR.reverse : SGR.dim}${row}${SGR.reset}`;
   });
 }

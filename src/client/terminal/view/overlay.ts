@@ -17,9 +17,9 @@ import { plainQuotation } from '../../text/quotation';
 import { chordOf, type Key } from '../input/keys';
 import { onSwitcherKey, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
-import { focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state';
+import { editOf, focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
-import { helpRows } from './help';
+import { HELP_TITLES, helpRows } from './help';
 import { type Layout, layoutOf, pageOf } from './layout';
 import { SGR } from './style';
 
@@ -30,7 +30,7 @@ const NAME_CELLS = 16;
 /** The width of the switcher's labels, in terminal cells. */
 const LABEL_CELLS = 32;
 const KEY_HINTS = {
-  help: 'Esc or F1 closes',
+  help: 'Esc closes',
   cluster: 'Esc or F2 closes',
   inbox: 'Enter opens, Delete marks as done, Esc closes',
   pins: 'Up and Down select, Enter opens, Esc closes',
@@ -88,9 +88,12 @@ export function onOverlayKey(state: WindowState, overlay: Overlay, key: Key): Wi
 
 function onNavigationKey(state: WindowState, overlay: Overlay, key: Key): WindowUpdated | undefined {
   const name = chordOf(key);
+  if (name === 'f1' && overlay.type === 'help' && overlay.page === 'basics')
+    return noEffects({ ...state, overlay: { ...overlay, page: 'all', top: 0 } });
   if (CLOSING_KEYS.has(name)) return noEffects({ ...state, overlay: undefined });
   // In a list, Enter runs a typed command, but must not send a half-written message.
-  const isEnter = name === 'return' && (overlay.type === 'switcher' || !isCommand(focusOf(state.chat).draft));
+  const isEnter =
+    name === 'return' && (overlay.type === 'switcher' || editOf(state) || !isCommand(focusOf(state.chat).draft));
   if (isEnter && 'at' in overlay)
     return openListed(state, overlay, overlay.at) ?? noEffects({ ...state, overlay: undefined });
   const item = name === 'delete' && overlay.type === 'inbox' && inboxItems(state.chat)[overlay.at];
@@ -173,14 +176,14 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 
 function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
   if (overlay.type === 'switcher' && overlay.listing) return printableLine(overlay.listing.title);
-  if (overlay.type === 'help') return overlay.admins ? 'Help for admins' : 'Help';
+  if (overlay.type === 'help') return HELP_TITLES[overlay.page];
   if (overlay.type !== 'cluster') return TITLES[overlay.type];
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
   return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
 }
 
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
-  if (overlay.type === 'help') return helpRows(overlay.admins, width);
+  if (overlay.type === 'help') return helpRows(overlay.page, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
   if (overlay.type === 'search' || overlay.type === 'pins') return messageRows(state, overlay.type, overlay.at, width);
   if (overlay.type === 'switcher') return switcherRows(state, overlay, width);

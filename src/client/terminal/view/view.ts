@@ -15,6 +15,7 @@ import { botMark } from '../../text/events';
 import { guestMark, namedLabel, whoOf } from '../../text/names';
 import { plainQuotation } from '../../text/quotation';
 import type { ScreenPosition } from '../input/draft';
+import { menuOf } from '../input/suggestions';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
@@ -65,9 +66,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     layout,
     banner: layout.banner > 0 ? [bannerRow(state)] : [],
     status: statusRow(state, locationText(chat, layout), layout.banner > 0),
-    conversation: isSplit
-      ? conversationRows({ ...state, chat: { ...chat, menu: undefined } }, layout, glyphs)
-      : focused,
+    conversation: isSplit ? conversationRows(state, layout, glyphs) : focused,
     thread: isSplit ? focused : [],
     title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
@@ -110,7 +109,8 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
 /** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
-  const { menu, preferences, current } = chat;
+  const { preferences, current } = chat;
+  const menu = layout.thread === 0 || current.root ? menuOf(state) : undefined;
   const pane = {
     ...paneOf(state, layout),
     glyphs,
