@@ -31,16 +31,48 @@ interface Run extends Looks {
   text: string;
 }
 
+export interface Frame {
+  readonly atMs: number;
+  readonly rows: readonly string[];
+}
+
+/** The SVG elements of each row on the screen, all drawn as if they were the first. */
+export function rowsOf(terminal: Terminal): readonly string[] {
+  return Array.from({ length: terminal.rows }, (_, row) => runsOf(terminal, row).flatMap(drawn).join(''));
+}
+
 export function screenSvg(terminal: Terminal, title: string): string {
+  const rows = rowsOf(terminal).map((row, at) => `<g transform="translate(0 ${at * CELL_HEIGHT})">${row}</g>`);
+  return svgOf(terminal, title, rows);
+}
+
+/** An animation that repeats. The frames lie side by side on a strip that moves in steps, and each distinct row is stored once. */
+export function recordingSvg(terminal: Terminal, title: string, all: readonly Frame[], durationMs: number): string {
+  const frames = all.filter(({ rows }, at) => rows.join() !== all[at - 1]?.rows.join());
+  const distinct = [...new Set(frames.flatMap(({ rows }) => rows))];
+  const offset = (frame: number) => 2 * frame * Math.ceil(terminal.cols * CELL_WIDTH);
+  const steps = frames.map(
+    ({ atMs }, at) => `${fixed((100 * atMs) / durationMs)}%{transform:translateX(${-offset(at)}px)}`,
+  );
+  const strip = frames.map(({ rows }, frame) => {
+    const uses = rows.map((row, at) => `<use href="#r${distinct.indexOf(row)}" y="${at * CELL_HEIGHT}"/>`);
+    return `<g transform="translate(${offset(frame)})">${uses.join('')}</g>`;
+  });
+  const animation = `@media (prefers-reduced-motion:no-preference){#strip{animation:play ${durationMs}ms step-end infinite}}`;
+  return svgOf(terminal, title, [
+    `<style>@keyframes play{${steps.join('')}}${animation}</style>`,
+    `<defs>${distinct.map((row, id) => `<g id="r${id}">${row}</g>`).join('\n')}</defs>`,
+    `<g id="strip">${strip.join('\n')}</g>`,
+  ]);
+}
+
+function svgOf(terminal: Terminal, title: string, elements: readonly string[]): string {
   const width = terminal.cols * CELL_WIDTH + 2 * MARGIN;
   const height = terminal.rows * CELL_HEIGHT + 2 * MARGIN;
-  const rows = Array.from({ length: terminal.rows }, (_, row) =>
-    runsOf(terminal, row).flatMap((run) => drawn(run, row)),
-  );
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${fixed(width)} ${height}" xml:space="preserve" role="img" aria-label="${escaped(title)}">
 <style>text{font:${FONT_SIZE}px ui-monospace,'DejaVu Sans Mono',Menlo,Consolas,monospace;white-space:pre}</style>
 <rect width="100%" height="100%" rx="6" fill="${BACKGROUND}"/>
-${rows.flat().join('\n')}
+${elements.join('\n')}
 </svg>
 `;
 }
@@ -66,7 +98,7 @@ function runsOf(terminal: Terminal, row: number): readonly Run[] {
 
 /** What another font may draw in another width stands by itself, so that nothing behind it moves. */
 function isNarrow(text: string): boolean {
-  return /^[\u0020-\u007e]*$/.test(text);
+  return /^([\u0020-\u007e]*|─*)$/.test(text);
 }
 
 function isAlike(one: Looks, other: Looks): boolean {
@@ -90,8 +122,8 @@ function colourOf(colour: number, isRgb: boolean): string {
   return `#${parts.map((part) => part.toString(16).padStart(2, '0')).join('')}`;
 }
 
-function drawn({ column, cells, text, foreground, background, bold, dim }: Run, row: number): readonly string[] {
-  const [x, y, width] = [MARGIN + column * CELL_WIDTH, MARGIN + row * CELL_HEIGHT, cells * CELL_WIDTH];
+function drawn({ column, cells, text, foreground, background, bold, dim }: Run): readonly string[] {
+  const [x, y, width] = [MARGIN + column * CELL_WIDTH, MARGIN, cells * CELL_WIDTH];
   const box =
     background === BACKGROUND
       ? []

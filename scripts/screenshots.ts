@@ -3,11 +3,13 @@
  * pictures in docs/screens. From one time to the next only these differ: the times of the day, which server serves whom,
  * and how long a failover takes.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChatWindow, F2 } from '../test/e2e/chat-window';
 import { Cluster } from '../test/e2e/cluster';
+import { recordDemo } from './record-demo';
 import { screenSvg } from './screen-svg';
 import { shootWebApp } from './web-pictures';
 
@@ -33,6 +35,7 @@ const TALK = [
 
 async function run(): Promise<void> {
   mkdirSync(FOLDER, { recursive: true });
+  writeFileSync(path.join(FOLDER, 'demo.svg'), await recordDemo());
   const cluster = await Cluster.start();
   const windows = new Map<string, ChatWindow>();
   try {
@@ -81,16 +84,13 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   alice.write(ESCAPE);
   await sleep(TYPING_MS);
   const served = await alice.server();
+  alice.write(F2);
+  await alice.until(/all 3 servers/);
   await cluster.signal(`server ${served}`, 'SIGKILL');
   await alice.until(/reconnected after/);
   // Once there is a leader again, and before the killed server is back.
-  alice.write(F2);
-  await alice.until(/stops posting *\n.*silent +\d+ +\d+.*up to date/s);
+  await alice.until(/stops posting ─.*silent \d+ s.*up to date/s);
   save('cluster', alice);
-  alice.write(F2);
-  alice.say('there it is');
-  await alice.until(/\d:\d\d +alice: there it is/);
-  save('outage', alice);
 }
 
 function save(name: string, window: ChatWindow): void {

@@ -295,7 +295,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/search': ['thread'],
     balancer: 'all',
     client: 'all',
-    'client/library': ['transport'],
+    'client/library': ['transport', 'connect', 'chat'],
     chat: NAMES_AND_SAID,
   },
   // What other programs import.

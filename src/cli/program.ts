@@ -86,7 +86,7 @@ export function commandLine(onEnd: OnEnd): Command {
 
 function chatCommands(program: Command, onEnd: OnEnd): void {
   chatOptions(program.command('demo').description('try it: start a private cluster of three and chat on it')).action(
-    async (flags) => onEnd(await (await import('./chat/demo')).demo(flags)),
+    async (flags) => onEnd(await (await import('./demo/demo')).demo(flags)),
   );
   chatOptions(clusterCommand(program, 'chat', 'open the chat in this terminal'))
     .argument('[link]', "the chat's URL to sign in, an invitation, or a synod:// link to a message")

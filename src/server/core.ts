@@ -206,10 +206,10 @@ export class ServerCore {
     );
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
-    const { openings, typing, uploads, gateways } = this;
-    this.requests = new ClientRequests(context, openings, typing, uploads, indexer, pushes, sync, gateways);
-    this.leases = new Leases(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping);
+    const { openings, typing, uploads, gateways, balancers } = this;
+    this.requests = new ClientRequests(context, openings, typing, uploads, indexer, pushes, sync, gateways, balancers);
+    this.leases = new Leases(this.context);
     this.members = new Members(this.context, () =>
       this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
     );

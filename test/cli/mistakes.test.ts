@@ -2,9 +2,9 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { makeDemoFolder } from '../../src/cli/chat/demo';
 import { signerFor } from '../../src/cli/chat/identity';
 import { targetOf } from '../../src/cli/chat/target';
+import { makeDemoFolder } from '../../src/cli/demo/demo';
 import { toExitError } from '../../src/cli/errors';
 import { keygen } from '../../src/cli/maintain/keygen';
 import { log } from '../../src/cli/maintain/log';

@@ -8,8 +8,8 @@ import { BIN, PATIENCE_MS } from './constants';
 export const F2 = '\u001bOQ';
 
 export interface ChatWindowOptions {
-  /** The file of the cluster's configuration. */
-  readonly config: string;
+  /** The file of the cluster's configuration; undefined runs the demo. */
+  readonly config: string | undefined;
   /** The folder for the user's key and unsent posts. */
   readonly folder: string;
   readonly nick: string;
@@ -18,6 +18,8 @@ export interface ChatWindowOptions {
   readonly rows?: number;
   /** A script that Node loads first. */
   readonly preload?: string;
+  /** A script to run in place of `synod`. */
+  readonly program?: string;
 }
 
 export class ChatWindow {
@@ -28,17 +30,28 @@ export class ChatWindow {
   private hasEnded = false;
   private onChange: () => void = () => {};
 
-  constructor({ config, folder, nick, flags = [], columns = 80, rows = 24, preload }: ChatWindowOptions) {
+  constructor({
+    config,
+    folder,
+    nick,
+    flags = [],
+    columns = 80,
+    rows = 24,
+    preload,
+    program = BIN,
+  }: ChatWindowOptions) {
     const home = path.join(folder, `home-${nick}`);
     mkdirSync(home, { recursive: true });
     this.terminal = new Terminal({ cols: columns, rows, allowProposedApi: true });
     const before = preload ? ['--require', preload] : [];
-    this.pty = spawn(process.execPath, [...before, BIN, 'chat', '--config', config, '--nick', nick, ...flags], {
+    const command = config === undefined ? ['demo'] : ['chat', '--config', config];
+    this.pty = spawn(process.execPath, [...before, program, ...command, '--nick', nick, ...flags], {
       cols: columns,
       rows,
       env: {
         PATH: process.env.PATH ?? '',
         HOME: home,
+        TMPDIR: folder,
         TERM: 'xterm-256color',
         LANG: 'C.UTF-8',
         TZ: 'UTC',
@@ -88,8 +101,9 @@ export class ChatWindow {
   /** @returns the ID of the window's server, as the cluster pane (F2) shows it */
   async server(): Promise<number> {
     this.write(F2);
-    const server = await this.until(/as seen by server (\d)/);
+    const server = await this.until(/server (\d) .*, you/);
     this.write(F2);
+    await this.until(/^(?!.*─ Cluster)/s);
     return Number(server);
   }
 

@@ -65,7 +65,7 @@ test('two users keep chatting when the server of one is killed, and the outage i
   await alice.until(/\d:\d\d +alice: still here/);
   for (const text of ['good morning', 'between two servers', 'still here']) expect(timesOf(bob, text)).toBe(1);
   alice.write(F2);
-  await alice.until(new RegExp(`as seen by server (?!${server})\\d`));
+  await alice.until(new RegExp(`server (?!${server})\\d .*, you`));
   alice.write(F2);
   expect(await alice.quit()).toBe(0);
 });
@@ -81,7 +81,7 @@ test('the window reports a lost majority at once, and posts typed meanwhile are 
   // Bob's server is gone. The remaining one cannot open his session, but still reports the cluster's status.
   for (const window of [alice, bob]) {
     window.write(F2);
-    await window.until(/(no majority|no server available) for \d+ s/);
+    await window.until(/posting has stopped|(no majority|no server available) for \d+ s/);
     window.write(F2);
   }
   // Alice's server is up and receives her post. Bob has no server, so his post stays unsent.

@@ -11,6 +11,18 @@ function saidToOne(): ServerHarness {
 }
 
 describe('a single server', () => {
+  test('reports a balancer as up only while it answers heartbeats', () => {
+    const server = saidToOne();
+    const balancers = () => {
+      server.request(7, { type: 'cluster', id: 1 });
+      return server.toldTo(7, 'cluster').at(-1)?.balancers;
+    };
+    server.core.onBalancer({ type: 'beat', instance: 'one' });
+    expect(balancers()).toMatchObject([{ isUp: true, isOwn: true }]);
+    server.pass(3000);
+    expect(balancers()).toMatchObject([{ isUp: false }]);
+  });
+
   test('answers only cluster status queries from a client without a session, and rate-limits those', () => {
     const server = saidToOne();
     server.assign(8);

@@ -1,10 +1,12 @@
 /** Opens the session for a command that manages accounts. On a server's host, it also works for an operator without an account. */
+
 import { existsSync } from 'node:fs';
 import type { Command } from '../../chat/commands';
 import { HOST_ADMIN_NICK } from '../../chat/names';
 import { newCode } from '../../client/session/invitations';
 import { identityFile } from '../../config/keys/identity';
 import { identityOfToken } from '../../config/keys/token';
+import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { tell } from '../context';
@@ -59,8 +61,15 @@ export async function withRole(
       if (!isRefused) throw error;
     });
   if (hasRole) return;
+  await asHostAdmin(hostConfig, target, flags, (user) => {
+    tell('using the key of the server on this host');
+    return work(user);
+  });
+}
+
+/** Runs `work` in an admin session that a server's key authorizes. @throws ConfigError, ExitError */
+export async function asHostAdmin(config: ClusterConfig, target: Target, flags: SessionFlags, work: Work) {
   const code = newCode('add-token', thisMachine);
-  await rescue(hostConfig, { nick: HOST_ADMIN_NICK, code });
-  tell('using the key of the server on this host');
+  await rescue(config, { nick: HOST_ADMIN_NICK, code });
   await withUserSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);
 }

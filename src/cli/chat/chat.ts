@@ -8,6 +8,7 @@ import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
 import type { ConnectOptions } from '../../client/session/client';
 import type { SavedSession } from '../../client/session/saved-session';
+import type { Demo } from '../../client/terminal/window';
 import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../client/terminal/window-files';
 import { dropIdentityForLink } from '../../config/keys/identity';
 import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/keys/invitation-link';
@@ -55,12 +56,12 @@ const RECOVERY_HINT = '/devices recovery gives you a code that lets you back in 
 const HELP = 'F1 or /help lists keys; Ctrl-K finds rooms';
 
 /**
- * @param demoGreeting the first lines to show in `synod demo`. If given, drafts and unsent messages are not saved
+ * @param demo what `synod demo` adds. If it is given, drafts and unsent messages are not saved
  * @returns the exit status
  */
-export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): Promise<number> {
-  const isDemo = demoGreeting !== undefined;
-  const { flags, key, greeting = demoGreeting ?? [] } = await resolveLink(given);
+export async function chat(given: ChatFlags, demo?: { greeting: readonly string[]; controls?: Demo }): Promise<number> {
+  const isDemo = demo !== undefined;
+  const { flags, key, greeting = demo?.greeting ?? [] } = await resolveLink(given);
   const target = chatTargetOf(flags, key);
   const { limits, baseLink, byToken } = target;
   const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
@@ -110,6 +111,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
         ...rooms,
         link: flags.link,
         startsCluster: isDemo,
+        demo: demo?.controls,
         greeting: [...greeting, ...warned, ...(flags.join === undefined ? [] : [RECOVERY_HINT]), HELP],
         preferences,
         prefer: (now, key, text) => changePreference(file, now, key, text),

@@ -12,7 +12,7 @@ import type { FullName } from '../../chat/people/display-names';
 import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
 import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
 import type { SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
-import type { ServerSummary } from '../../protocol/wire/client';
+import type { BalancerSummary, ServerSummary } from '../../protocol/wire/client';
 import type { OutageReason } from '../../protocol/wire/frames';
 import type { Invitation } from './invitations';
 
@@ -359,6 +359,7 @@ export interface ClusterEvent extends Reply {
   readonly ballot: string;
   /** All servers, by id. */
   readonly servers: readonly ServerSummary[];
+  readonly balancers: readonly BalancerSummary[];
 }
 
 /** Messages in the log were skipped in delivery. This indicates a bug in the server or in this client. */

@@ -329,9 +329,9 @@ export class Queries {
         return { type: 'answer', what, args, rows, ...(mayHaveMore(answer) && { more: true }) } as AnswerEvent;
       }
       case 'cluster': {
-        const { server, ballot, servers } = answer;
+        const { server, ballot, servers, balancers } = answer;
         const leader = ballot.server;
-        return { type: 'cluster', server, ballot: leader === 0 ? '' : showBallot(ballot), leader, servers };
+        return { type: 'cluster', server, ballot: leader === 0 ? '' : showBallot(ballot), leader, servers, balancers };
       }
       case 'place': {
         if (query.type !== 'place') return undefined;

@@ -247,6 +247,8 @@ export class Painter {
       this.fillRow(y, right + 1, layout.people, view.people[row]);
       this.fillRow(y, right + 1, layout.thread, view.thread[row]);
     }
+    const cluster = 1 + layout.banner + layout.height;
+    for (const [row, text] of view.cluster.entries()) this.fillRow(cluster + row, 0, columns, text);
     const input = rows - view.input.length;
     this.fillRow(input - 1, 0, columns, view.status);
     for (const [row, text] of view.input.entries()) this.fillRow(input + row, 0, columns, text);

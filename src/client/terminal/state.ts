@@ -26,18 +26,19 @@ export interface WindowState {
   readonly edits: readonly Edit[];
   /** The last edit, until it is confirmed: with its command's ID, and the draft that took its place in the input. */
   readonly sentEdit?: { readonly id: string; readonly edit: Edit; readonly draft: string } | undefined;
-  /** The pane that covers the messages (help, cluster status, inbox, search results or switcher), if one is open. */
+  /** The pane that covers the messages (help, inbox, search results or switcher), if one is open. */
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
   readonly foundAt: number;
   /** A frozen copy of the room, shown in the copy view (F3). Drawing new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
-  /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */
-  readonly servers: { readonly event: ClusterEvent; readonly time: number } | undefined;
   /** The first visible row of the notices, once the user has scrolled them. */
   readonly noticeTop?: number | undefined;
   /** For how many ticks the user has seen the latest notice. */
   readonly noticeTicks: number;
+  /** Undefined while the cluster pane (F2) is closed. */
+  readonly cluster: ClusterPane | undefined;
+  readonly demo?: DemoPanel | undefined;
   /** True after a first Ctrl-C, so that a second one quits. */
   readonly quitWarned: boolean;
 }
@@ -48,6 +49,27 @@ export interface Edit {
   /** Undefined once the message is deleted. */
   readonly message: MessageEvent | undefined;
   readonly editor: Editor;
+}
+
+export interface ClusterPane {
+  /** The recent reports, oldest first, and when each arrived. */
+  readonly reports: readonly (ClusterEvent & { readonly time: number })[];
+  /** Whether a query is in flight. */
+  readonly isRequested: boolean;
+}
+
+export type Fault = 'killed' | 'frozen' | 'wiped';
+
+/** What `synod demo` adds to the pane. Processes are named as in the pane: `server 1`, `balancer 2`. */
+export interface DemoPanel {
+  /** The process on which the demo's keys act. */
+  readonly selected: string;
+  /** The processes that do not run, and why. */
+  readonly faults: ReadonlyMap<string, Fault>;
+  readonly counter: string;
+  /** '' once the hints are dismissed. */
+  readonly hint: string;
+  readonly keys: string;
 }
 
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
@@ -114,8 +136,6 @@ export type HelpPage = 'basics' | 'all' | 'admins';
 /** `top` is the scroll position: the number of rows above the first visible one. */
 export type Overlay =
   | { readonly type: 'help'; readonly top: number; readonly page: HelpPage }
-  /** `isRequested`: whether a cluster status query is in flight. */
-  | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
   /** The inbox or the search results. `at`: the index of the selected item. */
   | { readonly type: 'inbox' | 'search' | 'pins'; readonly top: number; readonly at: number }
   | Switcher;

@@ -13,8 +13,8 @@ import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
 import { notice, roomOf } from '../model/rooms';
 import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent } from '../session/events';
-import { clusterLines } from '../text/cluster';
 import { nameOf, whoOf } from '../text/names';
+import { CLUSTER_PANE_ID, EMPTY_PANE, onClusterAnswer, queryCluster } from './cluster-pane';
 import { updateEdits } from './input/edit-mode';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
@@ -24,8 +24,8 @@ import { onFilesListed } from './input/suggestions';
 import { onListing, onLookup } from './input/switcher';
 import { inFocus, revealReply, visibleIn, withChat, withNotice } from './model-adapter';
 import { dropOldNotices, isTimeoutRunning, revealNewNotice, tickNotices } from './notices';
-import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
-import { CLUSTER_PANE_ID, endClusterQuery, keepSelection, openInbox, queryCluster } from './view/overlay';
+import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdated } from './state';
+import { keepSelection, openInbox } from './view/overlay';
 import { hasConnectionProblem } from './view/status';
 
 export type WindowEvent =
@@ -38,6 +38,8 @@ export type WindowEvent =
   | { readonly type: 'files-listed'; readonly path: string; readonly names: readonly string[] }
   | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
+  /** Sent every `POLL_MS` while the cluster pane is open. */
+  | { readonly type: 'poll'; readonly time: number; readonly demo?: DemoPanel | undefined }
   /** Sent once a second. */
   | { readonly type: 'tick'; readonly time: number }
   /** The terminal got or lost the focus. */
@@ -59,7 +61,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     foundAt: 0,
     noticeTicks: 0,
     bareRoom: undefined,
-    servers: undefined,
+    cluster: options.startsCluster ? EMPTY_PANE : undefined,
     quitWarned: false,
   };
   return withChat(state, opened);
@@ -102,13 +104,11 @@ function withCoverage({ chat, overlay, bareRoom }: WindowState): ChatModel {
 
 /** Whether time alone can change the screen. An idle window gets no ticks, so that it is not redrawn every second. */
 export function needsTick(state: WindowState): boolean {
-  const { chat, overlay } = state;
+  const { chat } = state;
   if (isTimeoutRunning(state)) return true;
   // The read markers of a thread are rate-limited, so the last one may be waiting.
   if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
-  return (
-    hasConnectionProblem(chat) || overlay?.type === 'cluster' || chat.list === 'inbox' || formatTyping(chat) !== ''
-  );
+  return hasConnectionProblem(chat) || chat.list === 'inbox' || formatTyping(chat) !== '';
 }
 
 function handle(state: WindowState, event: WindowEvent): WindowUpdated {
@@ -134,8 +134,10 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
       return noEffects({ ...state, chat: { ...chat, profiles: event.profiles } });
     case 'resize':
       return noEffects({ ...state, size: event.size });
+    case 'poll':
+      return queryCluster({ ...state, demo: event.demo });
     case 'tick':
-      return queryCluster(tickNotices(state));
+      return noEffects(tickNotices(state));
     case 'focus':
       return withChat(state, onFocus(chat, event.focused));
     case 'preference-set':
@@ -145,18 +147,15 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   }
 }
 
-/** Passes a session event to the chat model. A cluster report instead goes to the cluster pane (F2), or is printed as a notice. */
+/** Passes a session event to the chat model. A cluster report instead goes to the cluster pane (F2). */
 function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   const { chat } = state;
-  if (event.type === 'cluster') {
-    if (event.id !== CLUSTER_PANE_ID)
-      return withNotice(state, clusterLines(event, state.size.columns - '-- '.length).join('\n'));
-    return noEffects(endClusterQuery({ ...state, servers: { event, time: chat.time } }, event));
-  }
+  if (event.type === 'cluster' || (event.type === 'error' && event.id === CLUSTER_PANE_ID))
+    return noEffects(onClusterAnswer(state, event));
   const { model, effects } = onEvent(chat, event);
   if (event.type === 'inbox' && !('purpose' in event)) return noEffects(openInbox({ ...state, chat: model }));
   const hint = keyHint(model, event);
-  return withChat(forgetDeleted(endClusterQuery(state, event), model, event), {
+  return withChat(forgetDeleted(state, model, event), {
     model: hint ? notice(model, hint) : model,
     effects,
   });

@@ -21,12 +21,14 @@ import type { Transfers } from '../session/transfers';
 import { withEmoji } from '../text/emoji';
 import { sanitizeLine } from '../text/sanitize';
 import { openInBrowser } from './browser';
+import { POLL_MS } from './cluster-pane';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
+import { chordOf, type Key } from './input/keys';
 import { Keyboard } from './keyboard';
 import { fileAt, listFiles, pathAndCaption, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
-import type { WindowEffect } from './state';
+import type { DemoPanel, WindowEffect, WindowState } from './state';
 import { needsTick, openWindow, update, type WindowEvent } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { view } from './view/view';
@@ -45,7 +47,16 @@ export interface UserFiles {
   keepDrafts(drafts: Drafts): string;
 }
 
+/** What `synod demo` adds to the window. */
+export interface Demo {
+  /** @returns undefined if the key is not one of the demo's. Rejects with a message for the user if its action is refused */
+  onKey(chord: string): Promise<unknown> | undefined;
+  /** Called every `POLL_MS`. */
+  panelFor(state: WindowState): DemoPanel;
+}
+
 export interface WindowParts extends Opening, UserFiles {
+  readonly demo?: Demo | undefined;
   readonly wallMs: () => number;
   readonly connect: (
     onEvent: (event: ClientEvent) => void,
@@ -54,7 +65,7 @@ export interface WindowParts extends Opening, UserFiles {
   ) => WindowClient;
 }
 
-export type WindowOptions = Opening & UserFiles & Omit<ConnectOptions, 'onEvent' | 'ready'>;
+export type WindowOptions = Omit<WindowParts, 'wallMs' | 'connect'> & Omit<ConnectOptions, 'onEvent' | 'ready'>;
 
 /** The least time between two draws, milliseconds. */
 const DRAW_MS = 33;
@@ -117,7 +128,7 @@ class ChatWindow {
 
   constructor(private readonly parts: WindowParts) {
     this.keyboard = new Keyboard(process.stdin, {
-      onKey: (key) => this.onInput({ type: 'key', key, time: parts.wallMs() }),
+      onKey: (key) => this.onKey(key),
       onMouse: (mouse) => this.onInput({ type: 'mouse', mouse, time: parts.wallMs() }),
       onFocus: (focused) => this.onInput({ type: 'focus', focused }),
       onPaste: (text) => this.onInput({ type: 'paste', text, time: parts.wallMs() }),
@@ -141,6 +152,14 @@ class ChatWindow {
     this.execute(first.effects);
   }
 
+  /** The demo's keys act only while the pane shows on which process. */
+  private onKey(key: Key): void {
+    const { cluster, overlay, bareRoom } = this.state;
+    if (cluster && !overlay && !bareRoom)
+      this.parts.demo?.onKey(chordOf(key))?.catch(({ message }) => this.notice(message));
+    this.onInput({ type: 'key', key, time: this.parts.wallMs() });
+  }
+
   private onInput(event: WindowEvent): void {
     this.client.active();
     this.handle(event);
@@ -151,10 +170,10 @@ class ChatWindow {
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
     this.drawSoon();
-    const ticking = setInterval(() => this.tick(), TICK_MS);
+    const intervals = [setInterval(() => this.tick(), TICK_MS), setInterval(() => this.poll(), POLL_MS)];
     const ended = await this.exitStatus.promise;
     await this.editor.end();
-    clearInterval(ticking);
+    for (const interval of intervals) clearInterval(interval);
     this.restore();
     unlisten();
     for (const timer of this.timers) clearTimeout(timer);
@@ -207,6 +226,11 @@ class ChatWindow {
     this.signalStatus = status;
     this.client.close();
     this.after(SIGNAL_MS, () => this.exitStatus.resolve(status));
+  }
+
+  private poll(): void {
+    const demo = this.parts.demo?.panelFor(this.state);
+    if (this.state.cluster) this.handle({ type: 'poll', time: this.parts.wallMs(), demo });
   }
 
   private tick(): void {

@@ -2,25 +2,15 @@
 import type { SummaryState } from '../../protocol/wire/client';
 import type { ClusterEvent } from '../session/events';
 
-/** The answer to `/cluster`. @param width the screen width; if the table does not fit, each server gets a sentence instead */
-export function clusterLines(event: ClusterEvent, width = Number.POSITIVE_INFINITY): readonly string[] {
+/** The answer to `/cluster`. */
+export function clusterLines(event: ClusterEvent): readonly string[] {
   const { server, leader, ballot, servers } = event;
   const led = leader === 0 ? 'no leader' : `leader ${leader}, ballot ${ballot}`;
   const rows = servers.map(({ id, state, committed, lag, clients, silentMs }) => {
     return [id, state, committed, lag, clients, state === 'silent' ? `${(silentMs / 1000).toFixed(0)} s` : '-'];
   });
   const lines = table(['server', 'state', 'committed', 'lag', 'clients', 'silent'], rows).map((row) => `  ${row}`);
-  const fits = lines.every((line) => line.length <= width);
-  return [
-    clusterHealth(event),
-    `${led}; as seen by server ${server}, which serves you`,
-    ...(fits ? lines : servers.map(formatServer)),
-  ];
-}
-
-function formatServer({ id, state, committed, lag, clients, silentMs }: ClusterEvent['servers'][number]): string {
-  const since = state === 'silent' ? ` for ${(silentMs / 1000).toFixed(0)} s` : '';
-  return `${id} ${state}${since}: round ${committed}, lag ${lag}, clients ${clients}`;
+  return [clusterHealth(event), `${led}; as seen by server ${server}, which serves you`, ...lines];
 }
 
 // ---- How many may fail -------------------------------------------------------------------------------------------
@@ -38,6 +28,11 @@ export function clusterHealth({ servers, leader }: Pick<ClusterEvent, 'servers' 
 /** Whether a server in this state counts for a majority. */
 export function votes({ state }: { readonly state: string }): boolean {
   return VOTING.includes(state);
+}
+
+/** Whether a server in this state votes, and keeps up with the log. */
+export function isInStep({ state }: { readonly state: string }): boolean {
+  return state === 'leader' || state === 'follower';
 }
 
 /**

@@ -188,6 +188,10 @@ export const ServerSummary = record({
 export type ServerSummary = Of<typeof ServerSummary>;
 export type SummaryState = ServerSummary['state'];
 
+/** `isUp`: whether the balancer answers the heartbeats of the answering server. `isOwn`: whether the query came through it. */
+export const BalancerSummary = record({ name: text, isUp: flag, isOwn: flag });
+export type BalancerSummary = Of<typeof BalancerSummary>;
+
 // ---- To a client --------------------------------------------------------------------------------------------------
 
 /** Commands `firstSeq` to `firstSeq + count − 1` are committed in `round`, at consecutive positions. */
@@ -279,6 +283,7 @@ export const ServerMessage = union(
     /** The ballot of the leader that the answering server follows. Counter and server are 0 if there is no leader. */
     ballot: Ballot,
     servers: listOf(ServerSummary, MAX_SERVERS),
+    balancers: listOf(BalancerSummary),
   }),
   /** `index` is 0 if no message matches. `position` is the message's position, if the query was by position. */
   typed('place', { id: count, index: count, position: count }),

@@ -2,7 +2,9 @@
  * A server's view of its balancers: sends each one heartbeats, and detects when one restarts, goes silent or refuses this server.
  * A balancer is identified by its index in the configuration's list, from 0.
  */
+
 import { EXIT } from '../../lib/exit';
+import type { BalancerSummary } from '../../protocol/wire/client';
 import { type Assignment, OLDEST_VERSION, PADDING, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
 import type { ServerContext } from '../context';
 import type { Housekeeping } from '../housekeeping';
@@ -108,6 +110,14 @@ export class Balancers {
   /** Whether a balancer answers this server's heartbeats. */
   answers(at: number, nowMs: number): boolean {
     return nowMs - (this.get(at).heardMs ?? Number.NEGATIVE_INFINITY) < ABANDONED_MS;
+  }
+
+  /** All balancers, for a client's overview of the cluster. */
+  summaries({ assignment, via }: AssignedClient): readonly BalancerSummary[] {
+    const sinceMs = this.context.nowMs() - UNANSWERED_BEATS * this.context.options.limits.server.beatMs;
+    const gateway = via && this.context.clients.ofSession(via.gateway.session);
+    const own = balancerOf(gateway?.assignment ?? assignment);
+    return this.all.map(({ name, heardMs = sinceMs }, at) => ({ name, isUp: heardMs > sinceMs, isOwn: at === own }));
   }
 
   /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */

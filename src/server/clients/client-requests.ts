@@ -42,6 +42,7 @@ import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
 import { authorsNamed, readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
+import type { Balancers } from './balancers';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import type { Gateways } from './gateways';
@@ -96,6 +97,7 @@ export class ClientRequests {
     private readonly pushes: PushRequests,
     private readonly sync: Sync,
     private readonly gateways: Gateways,
+    private readonly balancers: Balancers,
   ) {
     this.checks = new MessageChecks(context, this.onChecked.bind(this), this.sendSlowed.bind(this));
   }
@@ -134,7 +136,8 @@ export class ClientRequests {
       const { role, ballot } = view();
       const servers = serverSummaries(this.context);
       const followed = role === 'candidate' ? NO_BALLOT : ballot;
-      sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
+      const balancers = this.balancers.summaries(client);
+      sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers, balancers });
       done(0);
     };
     // The query is urgent because operators need the status most when a server is overloaded.

@@ -102,7 +102,7 @@ describe('in a client session,', () => {
     expect(requestsIn(script.pass(4000).look(), 'cluster')).toHaveLength(1);
     expect(requestsIn(script.assigned(2, 'lost').look(), 'cluster')).toHaveLength(1);
     const ballot = { counter: 0, server: 0 };
-    script.says({ type: 'cluster', id: 5, server: 2, ballot, servers: [] });
+    script.says({ type: 'cluster', id: 5, server: 2, ballot, servers: [], balancers: [] });
     expect(eventsIn(script.look(), 'cluster')).toMatchObject([{ server: 2, leader: 0 }]);
     expect(requestsIn(script.welcome({ server: 2 }).look(), 'query')).toHaveLength(4);
   });

@@ -62,8 +62,8 @@ test('typing continues below the help; a post, or a key that shows something els
 });
 
 test('candidates of a completion are shown over the help', () => {
-  const story = Story.online().press('f2').type('/re').press('tab');
-  expect(conversation(story)[0]).toMatch(/^ Cluster/);
+  const story = Story.online().press('f1').type('/re').press('tab');
+  expect(story.state.overlay?.type).toBe('help');
   expect(conversation(story).at(-1)).toMatch(/^ \/re\w+ {2}/);
 });
 

@@ -22,76 +22,79 @@ const CLUSTER: ClusterEvent = {
     { id: 2, state: 'follower', committed: 38, lag: 2, clients: 2, silentMs: 0, erased: 0 },
     { id: 3, state: 'silent', committed: 20, lag: 20, clients: 0, silentMs: 9000, erased: 0 },
   ],
+  balancers: [
+    { name: 'balancer 1', isUp: false, isOwn: false },
+    { name: 'balancer 2', isUp: true, isOwn: true },
+  ],
   id: 'cluster pane',
 };
 
 function open(): Story {
-  const story = Story.online();
+  const story = Story.online({ columns: 80, rows: 24 });
   story.effects();
   return story.press('f2');
 }
 
-test('F2 shows the servers and how many may fail, and polls while it is open', () => {
+const paneOf = (story: Story) => bare(shown(story).cluster).map((row) => row.replace(/ ─+$/, ''));
+
+test('F2 shows the servers and balancers, and polls with one query at a time', () => {
   const story = open();
   expect(story.effects()).toEqual([QUERY]);
-  expect(bare(shown(story).conversation)).toContain('asking the servers');
-  story.happen({ type: 'tick', time: TIME });
-  expect(story.effects()).toEqual([]);
-  const rows = bare(shown(story.hear(CLUSTER)).conversation);
-  expect(rows[0]).toBe(' Cluster: Esc or F2 closes');
-  expect(rows[1]).toBe('2 of 3 servers are up; one more failure stops posting');
-  expect(rows.join('\n')).toMatch(/3 +silent +20 +20 +0 +9 s/);
-  expect(story.happen({ type: 'tick', time: TIME + 1000 }).effects()).toEqual([QUERY]);
+  expect(story.happen({ type: 'poll', time: TIME }).effects()).toEqual([]);
+  expect(paneOf(story.hear(CLUSTER))).toEqual([
+    '─ Cluster: 2 of 3 servers are up; one more failure stops posting',
+    '  server 1 leader 3.1   3 clients             rounds 36 37 38 39 40',
+    '  server 2 follower     2 clients, you        rounds 36 37 38  -  -',
+    '  server 3 silent 9 s   0 clients             rounds  -  -  -  -  - 20 behind',
+    '  balancer 1 silent    balancer 2 up, you',
+  ]);
+  expect(story.happen({ type: 'poll', time: TIME + 1000 }).effects()).toEqual([QUERY]);
 });
 
-test('F2 says how old its report is when no server answers', () => {
-  const story = open().hear(CLUSTER);
-  story.happen({ type: 'tick', time: TIME + 12_000 });
-  expect(bare(shown(story).conversation)[0]).toMatch(/^ Cluster 12 s ago: /);
+test('the cluster pane stays open while the user writes, and does not cover the conversation', () => {
+  const story = open().hear(CLUSTER).type('hello').press('return');
+  expect(paneOf(story)).toHaveLength(5);
+  expect(bare(shown(story).conversation).join()).toContain('hello');
+  expect(story.state.chat.covered).toBe(false);
+});
+
+test('the cluster pane marks an election, moved clients and a server that caught up, for a while', () => {
+  const changes = [
+    { state: 'silent', clients: 0 },
+    { state: 'leader', clients: 5, committed: 40, lag: 0 },
+    { state: 'follower', committed: 40, lag: 0 },
+  ] as const;
+  const servers = CLUSTER.servers.map((server, at) => ({ ...server, ...changes[at] }));
+  const after = { ...CLUSTER, leader: 2, ballot: '4.2', servers };
+  const story = open().hear(CLUSTER, after);
+  expect(paneOf(story).join('\n')).toMatch(/0 clients \(-3\).*\n.*leader 4.2 +5 clients \(\+3\).*elected\n.*caught up/);
+  expect(paneOf(story.hear(...Array(40).fill(after))).join()).not.toMatch(/\(|elected|caught up/);
+});
+
+test('the answer to /cluster opens the pane', () => {
+  expect(paneOf(Story.online().hear({ ...CLUSTER, id: '' }))).toHaveLength(5);
+});
+
+test('without a server, the cluster pane gives the age of its report and the reason', () => {
+  const reason = '1 of 3 servers connected, 2 needed';
+  const story = open().hear(CLUSTER, { type: 'status', state: 'no-majority', server: 0, reason });
+  const rows = paneOf(story.happen({ type: 'poll', time: TIME + 12_000 }));
+  expect(rows[0]).toMatch(/^─ Cluster 12 s ago: /);
+  expect(rows.at(-1)).toBe(`  no majority for 12 s: ${reason}`);
 });
 
 test('the server pane (F2) polls again after an error', () => {
   const story = open();
   story.effects();
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'cluster pane' });
-  expect(story.happen({ type: 'tick', time: TIME }).effects()).toEqual([QUERY]);
+  expect(story.happen({ type: 'poll', time: TIME }).effects()).toEqual([QUERY]);
 });
 
-test.each(['f2', 'escape'])('%s closes the server pane, and stops the polling', (key) => {
-  const story = open().press(key);
+test('F2 closes the cluster pane and stops the polling, and a late answer does not open it', () => {
+  const story = open().press('f2');
   story.effects();
-  expect(story.happen({ type: 'tick', time: TIME }).effects()).toEqual([]);
-  expect(bare(shown(story.hear(CLUSTER)).conversation).join('\n')).not.toContain('servers');
-});
-
-describe('when the cluster cannot accept posts,', () => {
-  const LOST = { type: 'status', state: 'no-majority', server: 2, reason: 'too few servers are connected' } as const;
-  const paneOf = (story: Story) => bare(shown(story).conversation).slice(1);
-
-  test('the server pane (F2) shows for how long, with the latest cluster status', () => {
-    const [leader, own, silent] = CLUSTER.servers;
-    if (!leader || !own || !silent) throw new Error('there are three');
-    const story = open().hear(LOST);
-    story.hear({ ...CLUSTER, leader: 0, ballot: '', servers: [{ ...leader, state: 'silent' }, own, silent] });
-    expect(paneOf(story).slice(0, 4)).toEqual([
-      'no majority for 0 s: too few servers are connected',
-      '',
-      'the latest report:',
-      'posting has stopped: 1 of 3 servers is up, 2 are needed',
-    ]);
-  });
-
-  test("the server pane (F2) shows the balancer's status first if the client has no server", () => {
-    const reason = '1 of 3 servers connected, 2 needed; what you post waits';
-    const story = open().hear(CLUSTER, { ...LOST, server: 0, reason });
-    story.happen({ type: 'tick', time: TIME + 12_000 });
-    const text = paneOf(story).join(' ').replace(/ +/g, ' ');
-    expect(text).toContain(`no majority for 12 s: ${reason}`);
-    expect(text).toMatch(/the latest report: .*2 of 3 servers are up/);
-    expect(shown(open().hear({ ...LOST, server: 0, reason })).conversation.join(' ')).not.toContain('requesting');
-    // Also when the pane was closed meanwhile.
-    expect(paneOf(story.press('escape', 'f2')).join(' ')).toMatch(/the latest report: .*2 of 3 servers are up/);
-  });
+  expect(story.happen({ type: 'poll', time: TIME }).effects()).toEqual([]);
+  expect(paneOf(story.hear(CLUSTER))).toEqual([]);
 });
 
 describe('missing messages', () => {
@@ -119,18 +122,4 @@ describe('missing messages', () => {
     story.answer('gap', { type: 'history', room: 'lobby', messages: [], more: false });
     expect(statusOf(story)).toMatch(/\| up to date +F1 help$/);
   });
-});
-
-test('/cluster prints a table, or sentences where that is too wide', () => {
-  for (const [columns, expected] of [
-    [120, /^ +server {2}state/m],
-    [50, /^ +1 leader: round 40, lag 0, clients 3$/m],
-  ] as const) {
-    const story = Story.online({ columns, rows: 24 })
-      .enter('/cluster')
-      .hear({ ...CLUSTER, id: '' });
-    const rows = bare(shown(story).input);
-    expect(rows.join('\n')).toMatch(expected);
-    expect(rows.join('\n').includes('committed')).toBe(columns === 120);
-  }
 });

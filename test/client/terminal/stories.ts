@@ -88,7 +88,9 @@ function clusterOf(story: Story, silent: readonly number[]): Story {
   });
   const has = servers.filter(({ state }) => state !== 'silent').length > 1;
   const event = { type: 'cluster', server: 2, leader: has ? 2 : 0, ballot: has ? '3.2' : '', servers } as const;
-  return story.press('f2').hear({ ...event, id: 'cluster pane' });
+  return story
+    .press('f2')
+    .hear({ ...event, balancers: [{ name: 'balancer 1', isUp: true, isOwn: true }], id: 'cluster pane' });
 }
 
 /** Server 2 was lost. */

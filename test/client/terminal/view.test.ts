@@ -33,7 +33,13 @@ test.each([
   [76, { rooms: 0, people: 0, conversation: 76 }],
   [20, { rooms: 0, people: 0, conversation: 20 }],
 ])('at %i columns, only the side panes that fit are shown', (columns, widths) => {
-  expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({ ...widths, thread: 0, banner: 0, height: 21 });
+  expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({
+    ...widths,
+    thread: 0,
+    banner: 0,
+    cluster: 0,
+    height: 21,
+  });
 });
 
 test.each([
@@ -216,8 +222,8 @@ describe('the connection banner', () => {
   const bannerOf = (story: Story) => shownOf(story.state).banner.map((row) => bare(row).trimEnd());
   /** The first row of the cluster pane (F2), to which the banner refers. */
   const detailsOf = ({ state }: Story) => {
-    const { conversation } = shownOf({ ...state, overlay: { type: 'cluster', isRequested: false, top: 0 } });
-    return bare(conversation[1] ?? '').trimEnd();
+    const { cluster } = shownOf({ ...state, cluster: { isRequested: false, reports: [] } });
+    return bare(cluster[1] ?? '').trim();
   };
   const RECONNECTING = ' Reconnecting. Your messages will be sent. F2 shows details.';
 

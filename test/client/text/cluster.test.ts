@@ -7,7 +7,6 @@ import { clusterHealth, clusterLines } from '../../../src/client/text/cluster';
 import type { ServerSummary, SummaryState } from '../../../src/protocol/wire/client';
 import { TIME } from '../events';
 import { eventsIn, requestsIn, Script } from '../session/script';
-import { Story } from '../terminal/window-model';
 
 function servers(...states: readonly SummaryState[]): readonly ServerSummary[] {
   return states.map((state, at) => ({ id: at + 1, state, committed: 20, lag: 0, clients: at, silentMs: 0, erased: 0 }));
@@ -19,6 +18,7 @@ const CLUSTER: ClusterEvent = {
   leader: 2,
   ballot: '3.2',
   servers: servers('follower', 'leader', 'follower'),
+  balancers: [],
 };
 
 describe('/cluster', () => {
@@ -47,7 +47,7 @@ describe('the cluster status', () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
     const ballot = { counter: 3, server: 2 };
-    const answer = { type: 'cluster', id: 1, server: 1, ballot, servers: CLUSTER.servers } as const;
+    const answer = { type: 'cluster', id: 1, server: 1, ballot, servers: CLUSTER.servers, balancers: [] } as const;
     script.says(answer).says(answer);
     const told = script.look();
     expect(eventsIn(told, 'cluster')).toEqual([{ ...CLUSTER, id: 'c' }]);
@@ -56,14 +56,8 @@ describe('the cluster status', () => {
   test('names no leader before the first ballot', () => {
     const script = new Script().online();
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs));
-    script.says({ type: 'cluster', id: 1, server: 1, ballot: { counter: 0, server: 0 }, servers: [] });
+    script.says({ type: 'cluster', id: 1, server: 1, ballot: { counter: 0, server: 0 }, servers: [], balancers: [] });
     expect(eventsIn(script.look(), 'cluster')).toMatchObject([{ leader: 0, ballot: '' }]);
-  });
-
-  test('is shown as a notice in the terminal client', () => {
-    const story = Story.online().hear(CLUSTER);
-    const shown = JSON.stringify(story.rooms[0]);
-    expect(shown).toContain('all 3 servers are up; one may fail');
   });
 
   test('is printed by --plain', () => {
@@ -81,12 +75,6 @@ test('the cluster status prints a summary line, followed by a table of the serve
     '  1       follower  20         0    0        -',
     '  2       leader    20         0    1        -',
     '  3       silent    20         7    2        61 s',
-  ]);
-  // A width at which the table does not fit.
-  const [, , first, second] = clusterLines({ ...CLUSTER, servers: [one, two, late] }, 30);
-  expect([first, second]).toEqual([
-    expect.stringMatching(/^1 \w+: round \d+, lag \d+, clients \d+$/),
-    expect.stringMatching(/^2 /),
   ]);
   expect(clusterLines({ ...CLUSTER, leader: 0, ballot: '' })[1]).toBe(
     'no leader; as seen by server 1, which serves you',

@@ -65,7 +65,7 @@ test('decoding rejects a cluster status with more than 16 servers', () => {
   const ballot = { counter: 1, server: 2 };
   const glance = { id: 1, state: 'leader', committed: 1, lag: 0, clients: 0, silentMs: 0, erased: 0 } as const;
   const servers = new Array(17).fill(glance);
-  expect(decodeMessage(encodeMessage({ type: 'cluster', id: 1, server: 1, ballot, servers }))).toEqual({
+  expect(decodeMessage(encodeMessage({ type: 'cluster', id: 1, server: 1, ballot, servers, balancers: [] }))).toEqual({
     bad: 'servers: not a list of at most 16',
   });
 });

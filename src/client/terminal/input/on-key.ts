@@ -18,12 +18,13 @@ import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow, unreadThreadsIn } from '../../model/thread';
 import { hasUnread } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
+import { toggleCluster } from '../cluster-pane';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { dropOldNotices, onNoticeKey } from '../notices';
 import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEdit, withEditor } from '../state';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
-import { onOverlayKey, openCluster, uncover } from '../view/overlay';
+import { onOverlayKey, uncover } from '../view/overlay';
 import { isGapVisible } from '../view/room-view';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
@@ -202,7 +203,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'f1':
       return withChat(state, run(chat, { type: 'help', about: '' }));
     case 'f2':
-      return openCluster(state);
+      return toggleCluster(state);
     case 'f4':
       return withChat(state, run(chat, sendQuery({ type: 'inbox' })));
     case 'f3':

@@ -1,7 +1,9 @@
 /** The sizes of the window's panes. Pure. */
+
 import { isConversation } from '../../../chat/names';
 import { NO_ROOM, viewerOf } from '../../model/rooms';
 import type { WindowState } from '../state';
+import { clusterRows } from './cluster-view';
 import { inputView } from './input-view';
 import type { Pane } from './room-view';
 import { BANNER_FROM_ROWS, hasConnectionProblem } from './status';
@@ -16,8 +18,10 @@ export interface Layout {
   readonly thread: number;
   /** Rows of the banner, between the title and the panes. */
   readonly banner: number;
-  /** Rows of the panes. Below them are the status line and the input. */
+  /** Rows of the panes. Below them are the cluster pane, the status line and the input. */
   readonly height: number;
+  /** Rows of the cluster pane. */
+  readonly cluster: number;
 }
 
 /** The minimum width of the message pane. To keep it, the list of people is hidden first, and then the list of rooms. */
@@ -53,8 +57,9 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const thread = state.chat.thread && !state.overlay && half >= MIN_BESIDE ? half : 0;
   const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
   const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
-  const height = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
-  return { rooms, people, conversation, thread, banner, height };
+  const free = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
+  const cluster = Math.min(clusterRows(state, ASCII_GLYPHS).length, free - 1);
+  return { rooms, people, conversation, thread, banner, height: free - cluster, cluster };
 }
 
 /** The size and settings of the message pane. To draw it, the caller adds the real glyphs and colours. */

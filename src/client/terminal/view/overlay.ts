@@ -1,15 +1,13 @@
-/** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, pins, search results and switcher. Pure. */
+/** Rendering and key handling for the panes that cover the messages: help, inbox, pins, search results and switcher. Pure. */
 
 import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../../chat/messages/replies';
-import { counted, formatDuration } from '../../../lib/format';
+import { counted } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, markDone, openItem } from '../../model/attention';
-import { noEffects, sendQuery } from '../../model/effects';
+import { noEffects } from '../../model/effects';
 import { pinnedMessages } from '../../model/message-changes';
 import { continueSearch, foundItems } from '../../model/search';
 import { closeThread } from '../../model/thread';
-import type { ClientEvent, StatusEvent } from '../../session/events';
-import { clusterLines } from '../../text/cluster';
 import { clockOrDateOf } from '../../text/dates';
 import { botMark, formatFound, formatReminder, formatUnreadMessages, foundParts } from '../../text/events';
 import { namedLabel, nameOf, withMentionNames } from '../../text/names';
@@ -31,7 +29,6 @@ const NAME_CELLS = 16;
 const LABEL_CELLS = 32;
 const KEY_HINTS = {
   help: 'Esc closes',
-  cluster: 'Esc or F2 closes',
   inbox: 'Enter opens, Delete marks as done, Esc closes',
   pins: 'Up and Down select, Enter opens, Esc closes',
   switcher: 'Up and Down select, Enter opens, Esc closes',
@@ -40,42 +37,9 @@ const KEY_HINTS = {
 const TITLES = { inbox: 'Inbox', pins: 'Pinned messages', search: 'Search', switcher: 'Go to' };
 const ITEMS = { inbox: inboxItems, pins: pinnedMessages, search: foundItems };
 
-const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
-  online: '',
-  connecting: 'not connected',
-  waiting: 'no server available',
-  rerouted: 'changing server',
-  'no-majority': 'no majority',
-  slowed: 'rate-limited',
-};
-
-const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
+const CLOSING_KEYS = new Set(['escape', 'f1', 'f4']);
 /** Ctrl-L (repaint) and Ctrl-Z (suspend) leave an overlay such as the help open, unlike other shortcuts. */
 const KEEPING_KEYS = new Set(['l', 'z']);
-
-/** The ID of the F2 pane's status query, which distinguishes its result from that of a typed command. */
-export const CLUSTER_PANE_ID = 'cluster pane';
-
-/** Opens the cluster pane (F2) and queries the cluster status. The query is repeated on every tick while the pane is open. */
-export function openCluster(state: WindowState): WindowUpdated {
-  return queryCluster({ ...state, overlay: { type: 'cluster', isRequested: false, top: 0 } });
-}
-
-export function queryCluster(state: WindowState): WindowUpdated {
-  const { overlay } = state;
-  if (overlay?.type !== 'cluster' || overlay.isRequested || state.chat.connection.server === 0) return noEffects(state);
-  return {
-    model: { ...state, overlay: { ...overlay, isRequested: true } },
-    effects: [sendQuery({ type: 'cluster' }, CLUSTER_PANE_ID)],
-  };
-}
-
-/** Lets the cluster pane (F2) query again, after its status query was answered or has failed. Other query IDs are ignored. */
-export function endClusterQuery(state: WindowState, event: ClientEvent): WindowState {
-  const { overlay } = state;
-  const isOver = overlay?.type === 'cluster' && 'id' in event && event.id === CLUSTER_PANE_ID;
-  return isOver ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
-}
 
 /** Handles the keys that close, scroll or select in an overlay. @returns undefined for all other keys */
 export function onOverlayKey(state: WindowState, overlay: Overlay, key: Key): WindowUpdated | undefined {
@@ -164,7 +128,7 @@ export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout
   const isCut = visible.length < rows.length;
   // Search results are loaded page by page, so the number of rows is not their total.
   const which = isCut && overlay.type !== 'search' ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
-  const heading = ` ${titleOf(overlay, state)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
+  const heading = ` ${titleOf(overlay)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
   return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
 }
 
@@ -174,20 +138,16 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
   return Math.max(0, Math.min(wanted, last));
 }
 
-function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
+function titleOf(overlay: Overlay): string {
   if (overlay.type === 'switcher' && overlay.listing) return printableLine(overlay.listing.title);
-  if (overlay.type === 'help') return HELP_TITLES[overlay.page];
-  if (overlay.type !== 'cluster') return TITLES[overlay.type];
-  const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
-  return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
+  return overlay.type === 'help' ? HELP_TITLES[overlay.page] : TITLES[overlay.type];
 }
 
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.page, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
-  if (overlay.type === 'search' || overlay.type === 'pins') return messageRows(state, overlay.type, overlay.at, width);
   if (overlay.type === 'switcher') return switcherRows(state, overlay, width);
-  return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
+  return messageRows(state, overlay.type, overlay.at, width);
 }
 
 function switcherRows({ chat }: WindowState, switcher: Switcher, width: number): readonly string[] {
@@ -240,13 +200,4 @@ function messageRows({ chat }: WindowState, list: 'search' | 'pins', chosen: num
   if (list === 'pins') return [...rows, truncate(`  ${counted(items.length, 'pinned message')}`, width)];
   const text = !search || search.isRequested ? 'searching' : formatFound(search, items.length);
   return [...rows, ...wrap(`  ${printableLine(text)}`, width, MARGIN)];
-}
-
-/** The lines of the cluster pane (F2): any connection problem, followed by the latest cluster report. */
-function serverLines({ chat, servers }: WindowState, width: number): readonly string[] {
-  const { connection, troubleSince, time } = chat;
-  const report = servers ? clusterLines(servers.event, width) : [];
-  if (troubleSince === undefined) return servers ? report : ['asking the servers'];
-  const trouble = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}: ${printableLine(connection.reason)}`;
-  return servers ? [trouble, '', 'the latest report:', ...report] : [trouble];
 }

@@ -63,8 +63,7 @@ function troubleText(chat: ChatModel, posts: string): string {
  */
 export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
   const { columns } = size;
-  const echoes = [...roomsOf(chat), chat.thread].flatMap((room) => room?.echoes ?? []);
-  const unconfirmed = echoes.filter(({ state }) => state !== 'committed').length;
+  const unconfirmed = unconfirmedIn(chat);
   const posts = unconfirmed > 0 ? `${unconfirmed} not confirmed` : '';
   const after = posts === '' ? '' : ` | ${posts}`;
   const row = (style: string, text: string) => `${style}${padTo(text, columns)}${SGR.reset}`;
@@ -84,6 +83,12 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const left = columns - cellsOf(right) - 1;
   if (typing === '' && cellsOf(shown) >= left) return row(SGR.reverse, shown);
   return row(SGR.reverse, `${padTo(shown, Math.max(0, left))} ${right}`);
+}
+
+/** How many of the user's messages wait for their confirmation. */
+export function unconfirmedIn(chat: ChatModel): number {
+  const echoes = [...roomsOf(chat), chat.thread].flatMap((room) => room?.echoes ?? []);
+  return echoes.filter(({ state }) => state !== 'committed').length;
 }
 
 /** The keys that are most useful at the moment, the best first. */

@@ -42,6 +42,7 @@ export const UNICODE_GLYPHS = {
   code: '│',
   quotation: '▎',
   bullet: '•',
+  rule: '─',
   /** The suffix of a private room's name. */
   private: '◆',
   favourite: '★',
@@ -76,6 +77,7 @@ export const ASCII_GLYPHS: Glyphs = {
   code: ':',
   quotation: '>',
   bullet: '-',
+  rule: '-',
   private: '(p)',
   favourite: '+',
   highlighted: '>',

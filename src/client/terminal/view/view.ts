@@ -18,6 +18,7 @@ import type { ScreenPosition } from '../input/draft';
 import { menuOf } from '../input/suggestions';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
+import { clusterRows } from './cluster-view';
 import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
@@ -37,6 +38,7 @@ export interface View {
   /** The open thread, if it is beside the room. */
   readonly thread: readonly string[];
   readonly people: readonly string[];
+  readonly cluster: readonly string[];
   readonly status: string;
   readonly input: readonly string[];
   /** The place of the cursor in the rows of the input. */
@@ -71,6 +73,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
     people: peopleRows(chat, layout, theme),
+    cluster: clusterRows(state, glyphs).slice(0, layout.cluster),
     input,
     cursor,
     windowTitle: windowTitleOf(chat),

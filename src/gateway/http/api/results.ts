@@ -10,7 +10,7 @@ import { MENTION_DETAILS } from '../../../chat/notifications/notified';
 import { SIDEBAR_FIELDS } from '../../../chat/rooms/sidebar-row';
 import type * as events from '../../../client/session/events';
 import { count, type Fields, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
-import { ServerSummary } from '../../../protocol/wire/client';
+import { BalancerSummary, ServerSummary } from '../../../protocol/wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A schema for each field of an event, except the omitted ones. */
@@ -141,5 +141,6 @@ export const RESULTS = {
     leader: count,
     ballot: text,
     servers: listOf(ServerSummary),
+    balancers: listOf(BalancerSummary),
   } satisfies Describes<events.ClusterEvent>,
 };

@@ -1,31 +1,32 @@
-/** `synod demo`: starts a temporary three-server cluster, the web app and a chat window. Closing the window stops them all. */
+/** `synod demo`: starts a temporary three-server cluster, bots, the web app and a chat window. Closing the window stops them all. */
 
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fold } from '../../chat/names';
 import { linkOf, newCode } from '../../client/session/invitations';
 import { defaultLimits } from '../../config/limits';
+import { endpointsOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { isAlive } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
+import { type ChatFlags, chat, settingsOf } from '../chat/chat';
+import { signerFor } from '../chat/identity';
 import { configOf } from '../context';
 import { rescue } from '../maintain/rescue';
 import { init } from '../run/init';
-import { spawnBound, synod } from '../run/supervise';
-import { type ChatFlags, chat, settingsOf } from './chat';
-import { signerFor } from './identity';
+import { connectBots, conversation, talk } from './bots';
+import { DemoControls } from './controls';
+import { DemoProcesses } from './processes';
 
 /** The demo invites the user to kill a server. With three servers, the other two still form a majority. */
-const SERVERS = 3;
-const BALANCERS = 2;
+const SERVERS = ['server 1', 'server 2', 'server 3'];
+const BALANCERS = ['balancer 1', 'balancer 2'];
 /** Two ports for each server and balancer, and a last one for the web app. */
-const PORTS = 2 * (SERVERS + BALANCERS) + 1;
+const PORTS = 2 * (SERVERS.length + BALANCERS.length) + 1;
 /** This range is below Linux's ephemeral ports, so that an outgoing connection cannot take a server's port. */
 const FIRST_PORT = 20_000;
 const LAST_PORT = 32_000;
@@ -36,66 +37,45 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   // The demo has its own cluster and keys, so ignore the variables that point to another cluster.
   for (const variable of ['SYNOD_KEY', 'SYNOD_CONFIG', 'SYNOD_TOKEN']) delete process.env[variable];
   // Check the flags before anything is started.
-  const { mode, nick } = settingsOf(flags, defaultLimits());
+  const { mode, nick, room } = settingsOf(flags, defaultLimits());
   await removeDeadDemos(tmpdir());
   const folder = await makeDemoFolder(tmpdir());
-  const children: ChildProcess[] = [];
+  const processes = new DemoProcesses(folder);
   try {
     const basePort = await freePorts();
-    await init({
-      servers: SERVERS,
-      balancers: BALANCERS,
-      basePort,
-      out: folder,
-      open: true,
-      admin: keyText(signerFor(flags).key),
-    });
+    const identity = flags.identity ?? path.join(folder, 'identity.pem');
+    const admin = keyText(signerFor({ identity }).key);
+    await init({ servers: SERVERS.length, balancers: BALANCERS.length, basePort, out: folder, open: true, admin });
     const config = path.join(folder, 'cluster.json');
     await writeFile(config, JSON.stringify({ ...JSON.parse(await readFile(config, 'utf8')), maxBackupAgeHours: 0 }));
-    const log = await open(path.join(folder, 'cluster.log'), 'a');
-    const run = (...args: string[]) =>
-      children.push(spawnBound(synod(['supervise', '--', ...args, '--config', config]), log.fd));
-    for (let id = 1; id <= BALANCERS; id += 1) run('balancer', '--id', String(id));
-    for (let id = 1; id <= SERVERS; id += 1) run('server', '--id', String(id));
-    const webPort = basePort + PORTS - 1;
-    // The gateway requires a login, so other users of this machine cannot act as the demo's user.
-    if (mode === 'window') run('gateway', '--port', '0', '--web-port', String(webPort));
-    await log.close();
-    const link = mode === 'window' ? inviteBrowser(config, webPort, nick) : undefined;
-    return await chat({ ...flags, config }, greetingOf(folder, link));
+    for (const name of ['balancer 1', ...SERVERS]) processes.start(name);
+    // A client that is given the balancers' addresses saves none in the user's home folder.
+    const connect = endpointsOf(configOf({ config })).join();
+    const chatFlags = { ...flags, identity, config, connect };
+    if (mode !== 'window') {
+      processes.start('balancer 2');
+      const greeting = [`This cluster ends with the chat. To join in another terminal: npx synod chat -c ${folder}`];
+      return await chat(chatFlags, { greeting });
+    }
+    const webPort = String(basePort + PORTS - 1);
+    const url = `http://localhost:${webPort}/`;
+    // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
+    const visitor = { nick: fold(nick) === 'web' ? 'www' : 'web', code: newCode('invite', thisMachine) };
+    const link = linkOf(url, { join: visitor.code, nick: visitor.nick });
+    // The rest starts after the user has joined, because the only client of the only balancer is assigned to the leader.
+    const controls = new DemoControls(processes, [...SERVERS, ...BALANCERS], async (user) => {
+      processes.start('balancer 2');
+      processes.start('gateway', ['--port', '0', '--web-port', webPort, '--connect', connect]);
+      const [bots] = await Promise.all([
+        connectBots({ config, connect }, room, user),
+        rescue(configOf({ config }), visitor),
+      ]);
+      return (tally) => talk(bots, room, conversation(user, link), tally);
+    });
+    return await chat({ ...chatFlags, url }, { greeting: [], controls });
   } finally {
-    await Promise.all(children.map(stop));
-    await rm(folder, { recursive: true, force: true });
+    await processes.stop();
   }
-}
-
-/** Invites a second user for the browser. @returns the invitation link, which works once the cluster has started */
-function inviteBrowser(config: string, webPort: number, ownNick: string): string {
-  const nick = fold(ownNick) === 'web' ? 'www' : 'web';
-  // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
-  const code = newCode('invite', thisMachine);
-  // A failure is ignored here, because the chat window reports what is wrong with the cluster.
-  rescue(configOf({ config }), { nick, code }).catch(() => {});
-  return linkOf(`http://localhost:${webPort}/`, { join: code, nick });
-}
-
-/** The first lines of the demo's window. Each suggested command fits in one 80-column row, so that it can be copied. */
-export function greetingOf(folder: string, link?: string): readonly string[] {
-  return [
-    `This window has its own cluster of three, which ends with it. Its log: ${folder}/cluster.log`,
-    ...(link ? ['Be somebody else in a browser:', link] : []),
-    'In another terminal, in this folder:',
-    `npx synod chat -c ${folder}`,
-    `npx synod status -c ${folder}`,
-    'Then kill -9 the pid of a server, and keep talking.',
-  ];
-}
-
-/** Stops a child and waits until it has ended. */
-async function stop(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  child.kill('SIGTERM');
-  await once(child, 'exit');
 }
 
 /** Finds `PORTS` consecutive free ports. @returns the first of them @throws ExitError */
@@ -119,7 +99,7 @@ function isFree(port: number): Promise<boolean> {
 
 // ---- the demo's folder ----------------------------------------------------------------------------------------------
 
-/** The prefix of the demo's temporary folder. It is short, so that the whole path fits in the window beside the side panes. */
+/** The prefix of the demo's temporary folder. */
 const PREFIX = 'synod-';
 const FOLDER = /^synod-[A-Za-z0-9]{6}$/;
 /** Contains the id of the demo's process. */
@@ -135,7 +115,7 @@ export async function makeDemoFolder(parent: string): Promise<string> {
   return folder;
 }
 
-/** Removes the temporary folders left behind by demos whose process is no longer alive. */
+/** Removes the temporary folders of demos that could not clean up, as after a power failure. */
 export async function removeDeadDemos(parent: string): Promise<void> {
   const names = (await readdir(parent).catch(() => [])).filter((name) => FOLDER.test(name));
   for (const name of names) {

@@ -1,0 +1,76 @@
+/** The demo's bots. Each is an ordinary client of the library, with a connection of its own. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fold } from '../../chat/names';
+import type { Chat } from '../../client/library/chat';
+import { connect } from '../../client/library/connect';
+import { asHostAdmin } from '../chat/admin-session';
+import { type TargetFlags, targetOf } from '../chat/target';
+import { configOf } from '../context';
+import type { Tally } from './tally';
+
+const NICKS = ['ada', 'lin', 'ci'];
+const [ADA, LIN, CI] = [0, 1, 2];
+const PAUSE_MS = 2500;
+/** The conversation ends after about two hours, which bounds the tally and the log. */
+const BUILDS = 600;
+const CHANGES = ['the faster search', 'the new login page', 'the fix for time zones', 'the smaller images'];
+
+/** A reply goes into the thread of the last message that is not one. */
+type Line = readonly [bot: number, text: string, kind?: 'reply'];
+
+/** @param link the invitation for a browser */
+export function* conversation(user: string, link: string): Generator<Line> {
+  yield [ADA, `Welcome, @${user}. Break what you like, we keep talking.`];
+  yield [LIN, 'All that we need is a majority:\n```\nconst quorum = Math.floor(servers / 2) + 1;\n```'];
+  yield [ADA, 'So of our three servers, one may fail.', 'reply'];
+  yield [LIN, `You can be somebody else in a browser: ${link}`];
+  for (let build = 1; build <= BUILDS; build += 1) {
+    const [author, reviewer] = build % 2 === 0 ? [ADA, LIN] : [LIN, ADA];
+    yield [author, `Build ${build} has ${CHANGES[build % CHANGES.length]}.`];
+    yield [CI, `Build ${build} **passed** all ${400 + 3 * build} tests.`];
+    yield [reviewer, `I tried build ${build} on staging, and it looks good.`, 'reply'];
+    yield [author, `Then I tag it as \`v1.${build}\`.`];
+    yield [CI, `Version 1.${build} is live.`];
+  }
+}
+
+/** Adds the bots to a room, and connects them. @throws ExitError, SynodError */
+export async function connectBots(flags: TargetFlags, room: string, user: string): Promise<readonly Chat[]> {
+  const tokens: (string | undefined)[] = [];
+  await asHostAdmin(configOf(flags), targetOf(flags), flags, async ({ session, done }) => {
+    for (const name of NICKS) {
+      const nick = name === fold(user) ? `${name}-bot` : name;
+      tokens.push((await done(session.invite({ type: 'add-bot', nick, room, renew: false }))).token);
+    }
+  });
+  const bots: Chat[] = [];
+  // One at a time, because two balancers would pick the same least occupied server at the same moment.
+  for (const token of tokens) bots.push(await connect({ token }));
+  return bots;
+}
+
+/** Lets the bots talk, and counts what they send and receive. @throws SynodError at the first refusal */
+export function talk(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {
+  return Promise.race([post(bots, room, lines, tally), ...bots.map((bot) => listen(bot, tally))]);
+}
+
+async function post(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {
+  let root = 0;
+  for (const [speaker, text, kind] of lines) {
+    const onConfirmed = tally.onSent(text);
+    const { index, position } = await (bots[speaker] as Chat).post(
+      room,
+      text,
+      kind === 'reply' ? { target: root } : {},
+    );
+    onConfirmed(position);
+    if (kind !== 'reply') root = index;
+    await sleep(PAUSE_MS);
+  }
+}
+
+async function listen(bot: Chat, tally: Tally): Promise<void> {
+  for await (const event of bot) {
+    if (event.type === 'message' && event.isFromBot) tally.onReceived(bot.nick, event.text, event.position);
+  }
+}

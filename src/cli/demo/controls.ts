@@ -1,0 +1,82 @@
+/** Connects the demo to its window: keys act on the processes, and the cluster pane shows the hints and the tally. */
+
+import type { DemoPanel, WindowState } from '../../client/terminal/state';
+import { unconfirmedIn } from '../../client/terminal/view/status';
+import type { Demo } from '../../client/terminal/window';
+import { deferred } from '../../lib/deferred';
+import { nextHint } from './hints';
+import type { DemoProcesses } from './processes';
+import { Tally } from './tally';
+
+const KEYS = 'F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  F2 close';
+
+export class DemoControls implements Demo {
+  private readonly tally = new Tally();
+  /** Resolves with the user's nick once they are in a room. */
+  private readonly joined = deferred<string>();
+  /** Why the bots have stopped; '' while they talk. */
+  private problem = '';
+  /** Keys act one after another, so that nothing fails between the check for a wipe and the wipe. */
+  private actions: Promise<unknown>;
+  private state: WindowState | undefined;
+  private step = 0;
+  private showsHints = true;
+  private selected: string;
+  /** The process that a hint selected last. Until a hint names another one, the user's own selection stays. */
+  private suggested = '';
+  private readonly keys: Readonly<Record<string, () => unknown>> = {
+    f5: () => this.processes.kill(this.selected),
+    f6: () => this.processes.freeze(this.selected),
+    f7: () => this.processes.wipe(this.selected),
+    f8: () => this.processes.start(this.selected),
+    f9: () => {
+      this.selected = this.names[(this.names.indexOf(this.selected) + 1) % this.names.length] as string;
+    },
+    f12: () => {
+      this.showsHints = !this.showsHints;
+    },
+  };
+
+  /** @param setUp connects the bots, and returns the function that lets them talk. It needs a working cluster, so keys wait for it */
+  constructor(
+    private readonly processes: DemoProcesses,
+    private readonly names: readonly string[],
+    setUp: (user: string) => Promise<(tally: Tally) => Promise<void>>,
+  ) {
+    const onError = ({ message }: Error) => {
+      this.problem = message;
+    };
+    this.actions = this.joined.promise.then(setUp).then((talk) => void talk(this.tally).catch(onError), onError);
+    this.selected = names[0] as string;
+  }
+
+  onKey(chord: string): Promise<unknown> | undefined {
+    const action = this.keys[chord];
+    if (!action) return undefined;
+    const done = this.actions.then(action).then(() => this.advance());
+    this.actions = done.catch(() => {});
+    return done;
+  }
+
+  panelFor(state: WindowState): DemoPanel {
+    this.state = state;
+    if (state.chat.current.wasEntered) this.joined.resolve(state.chat.nick);
+    const hint = this.advance();
+    const counter = `Bots: ${this.tally}${this.problem && `; stopped: ${this.problem}`}`;
+    return { hint, counter, selected: this.selected, faults: new Map(this.processes.faults), keys: KEYS };
+  }
+
+  /** Goes on to the hint that applies now, and selects its process. @returns its text */
+  private advance(): string {
+    const report = this.state?.cluster?.reports.at(-1);
+    if (!this.state || !report || !this.showsHints) return '';
+    const isWaiting = unconfirmedIn(this.state.chat) > 0;
+    const { step, hint } = nextHint(this.step, { report, faults: this.processes.faults, isWaiting });
+    const [text, target] = hint;
+    if (target && (target !== this.suggested || step !== this.step)) this.selected = this.suggested = target;
+    this.step = step;
+    return target && target !== this.selected
+      ? `The keys act on ${this.selected}. For the next hint, select ${target} with F9.`
+      : text;
+  }
+}

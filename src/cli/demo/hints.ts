@@ -1,0 +1,93 @@
+/** The demo's hints. Each follows from the cluster's state, so that it stays true if the user does something else. Pure. */
+import type { ClusterEvent } from '../../client/session/events';
+import type { DemoPanel } from '../../client/terminal/state';
+import { isInStep } from '../../client/text/cluster';
+
+export interface Situation {
+  readonly report: ClusterEvent;
+  readonly faults: DemoPanel['faults'];
+  /** Whether a message of the user is not confirmed yet. */
+  readonly isWaiting: boolean;
+}
+
+/** `target` is the process to select for the key that the text names. */
+type Hint = readonly [text: string, target?: string | undefined];
+
+/** Returns its hint, or undefined once it is done. @param down the servers that do not run, in the order of their faults */
+type Step = (situation: Situation, down: readonly string[]) => Hint | undefined;
+
+const killLeader: Step = ({ report: { leader, server } }, down) => {
+  if (down.length > 0) return undefined;
+  if (leader === 0) return ['The servers are electing a leader.'];
+  const role = leader === server ? 'is the leader, and serves you' : 'is the leader';
+  return [
+    `Three real processes agree on each message. Server ${leader} ${role}. Press F5 to kill it.`,
+    `server ${leader}`,
+  ];
+};
+
+const wipe: Step = ({ report: { leader, server }, faults }, [victim, second]) => {
+  if (!victim || faults.get(victim) === 'wiped') return undefined;
+  if (second) return [`One server is no majority. Press F8 to restart ${second}.`, second];
+  if (leader === 0 || faults.has(`server ${leader}`) || faults.has(`server ${server}`))
+    return [`The others are taking over from ${victim}.`, victim];
+  return [
+    `Now server ${leader} leads, server ${server} serves you, and ${victim} falls behind. Press F7 to wipe its disk too.`,
+    victim,
+  ];
+};
+
+const restartEmpty: Step = ({ report, faults }, [victim]) => {
+  if (victim)
+    return [`Press F8 to bring ${victim} back${faults.get(victim) === 'wiped' ? ' with an empty disk' : ''}.`, victim];
+  return report.servers.every(isInStep)
+    ? undefined
+    : ['It learns the log from the others, and does not vote until it has.'];
+};
+
+const killTwo: Step = ({ report, faults }, down) => {
+  if (down.length >= 2) return undefined;
+  // The user's own server is spared, so that the pane still gets reports.
+  const next = report.servers.find(({ id }) => id !== report.server && !faults.has(`server ${id}`));
+  const text =
+    down.length === 0 ? 'All three have the whole log again. Now kill two: press F5 twice.' : 'Press F5 once more.';
+  return [text, next && `server ${next.id}`];
+};
+
+const post: Step = ({ isWaiting }, down) =>
+  isWaiting || down.length < 2
+    ? undefined
+    : ['Without a majority, nothing is confirmed. Type a message, and press Enter.'];
+
+const restoreMajority: Step = ({ isWaiting }, down) => {
+  if (down.length >= 2) return [`Your message waits, and so do the bots. Press F8 to restart ${down[0]}.`, down[0]];
+  return isWaiting ? ['Two servers are a majority again, as soon as they have a leader.'] : undefined;
+};
+
+const restartLast: Step = (_, [last]) =>
+  last ? [`With a majority, what has waited arrives once. Press F8 to restart ${last} too.`, last] : undefined;
+
+const killBalancer: Step = ({ report: { balancers }, faults }) => {
+  if (balancers.some(({ name }) => faults.has(name))) return undefined;
+  const own = balancers.find(({ isOwn }) => isOwn)?.name;
+  return [`You reach your server through ${own}. Press F5 to kill that.`, own];
+};
+
+const STEPS = [killLeader, wipe, restartEmpty, killTwo, post, restoreMajority, restartLast, killBalancer];
+const LAST: Hint = [
+  'That is the design. Go on: select a server with F9, and freeze it with F6. /quit ends the demo, and deletes everything.',
+];
+
+/** Skips the steps that are done. @param step where the user was, from 0 */
+export function nextHint(step: number, situation: Situation): { readonly step: number; readonly hint: Hint } {
+  const { report, faults } = situation;
+  const balancers = report.balancers.map(({ name }) => name);
+  if (balancers.every((name) => faults.has(name)))
+    return {
+      step,
+      hint: [`Without a balancer, nobody reaches a server. Press F8 to restart ${balancers[0]}.`, balancers[0]],
+    };
+  const down = [...faults.keys()].filter((name) => name.startsWith('server'));
+  const hint = step < STEPS.length ? STEPS[step]?.(situation, down) : LAST;
+  return hint ? { step, hint } : nextHint(step + 1, situation);
+}

@@ -1,0 +1,92 @@
+/** The demo's processes, and the faults that the user can cause in them. Nothing restarts a process by itself. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
+import type { Fault } from '../../client/terminal/state';
+import { isInStep } from '../../client/text/cluster';
+import { configOf, transportOf } from '../context';
+import { requestFrom } from '../maintain/server-requests';
+import { spawnBound, synod } from '../run/supervise';
+import { serverKeys } from '../security';
+
+/**
+ * Reads lists of process groups until its input closes, then kills the last list and deletes the folder. It is a process of its own,
+ * because the demo may be killed, and a frozen server would not notice that. A dying server can still create a file, hence the retry.
+ */
+const CLEANUP = `trap '' HUP INT TERM
+while read -r line; do groups=$line; done
+kill -s KILL -- $groups
+rm -rf "$FOLDER" || { sleep 1; rm -rf "$FOLDER"; }`;
+
+/** Processes are named `server 1`, `balancer 2` or `gateway`. */
+export class DemoProcesses {
+  readonly faults = new Map<string, Fault>();
+  private readonly children = new Map<string, ChildProcess>();
+  private readonly cleanup;
+  private readonly cleanedUp: Promise<unknown>;
+
+  /** @param folder has the cluster's configuration, and is deleted when this process ends, for whatever reason */
+  constructor(private readonly folder: string) {
+    const env = { PATH: process.env.PATH, FOLDER: folder };
+    this.cleanup = spawn('/bin/sh', ['-c', CLEANUP], { stdio: ['pipe', 'ignore', 'ignore'], env, detached: true });
+    this.cleanup.stdin.on('error', () => {});
+    this.cleanedUp = once(this.cleanup, 'exit');
+  }
+
+  /** Starts a process that is not running, or lets a frozen one continue. */
+  start(name: string, flags: readonly string[] = []): void {
+    if (this.cleanup.stdin.writableEnded) return;
+    this.faults.delete(name);
+    if (this.children.get(name)?.kill('SIGCONT')) return;
+    const [command = '', id] = name.split(' ');
+    const log = openSync(path.join(this.folder, 'cluster.log'), 'a');
+    const child = spawnBound(synod([command, ...(id ? ['--id', id] : []), ...flags, '--config', this.folder]), log);
+    closeSync(log);
+    child.once('exit', () => {
+      this.children.delete(name);
+      this.faults.set(name, 'killed');
+      this.reportGroups();
+    });
+    this.children.set(name, child);
+    this.reportGroups();
+  }
+
+  async kill(name: string): Promise<void> {
+    const child = this.children.get(name);
+    if (child?.kill('SIGKILL')) await once(child, 'exit');
+  }
+
+  freeze(name: string): void {
+    if (this.children.get(name)?.kill('SIGSTOP')) this.faults.set(name, 'frozen');
+  }
+
+  /** Kills a server and deletes its data. @throws Error unless both other servers say now that they are healthy */
+  async wipe(name: string): Promise<void> {
+    const config = configOf({ config: this.folder });
+    const server = config.servers.find(({ id }) => name === `server ${id}`);
+    if (!server) throw new Error('a balancer stores nothing; select a server with F9');
+    const others = config.servers.map(({ id }) => id).filter((id) => id !== server.id);
+    const running = others.filter((id) => !this.faults.has(`server ${id}`));
+    const transport = transportOf(config, serverKeys(config).security);
+    const replies = await requestFrom(config, transport, running, { type: 'StatusRequest' }, 'StatusReply');
+    await transport.close();
+    if (replies.filter(({ status }) => isInStep(status)).length < others.length)
+      throw new Error(`${name} is not wiped, as that is safe only while both others are healthy`);
+    await this.kill(name);
+    await rm(server.dataDir, { recursive: true, force: true });
+    this.faults.set(name, 'wiped');
+  }
+
+  /** Resolves when all processes have ended and the folder is gone. */
+  async stop(): Promise<void> {
+    this.cleanup.stdin.end();
+    await Promise.all([this.cleanedUp, ...Array.from(this.children.keys(), (name) => this.kill(name))]);
+  }
+
+  private reportGroups(): void {
+    const groups = Array.from(this.children.values(), ({ pid }) => `-${pid}`);
+    if (this.cleanup.stdin.writable) this.cleanup.stdin.write(`${groups.join(' ')}\n`);
+  }
+}

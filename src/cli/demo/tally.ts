@@ -1,0 +1,43 @@
+/** Compares what the demo's bots sent with what each of them received. It relies on no count of the client or the servers. Pure. */
+
+interface Sent {
+  /** The position in the log, once the message is confirmed. */
+  position: number | undefined;
+  /** The bots that received the message, once for each delivery. */
+  readonly receivers: string[];
+}
+
+export class Tally {
+  /** By text, which no two of the bots' messages share. */
+  private readonly sent = new Map<string, Sent>();
+  /** The position of the last message that each bot received. */
+  private readonly latest = new Map<string, number>();
+
+  /** @returns the function to call when the message is confirmed */
+  onSent(text: string): (position: number) => void {
+    const sent: Sent = { position: undefined, receivers: [] };
+    this.sent.set(text, sent);
+    return (position) => {
+      sent.position = position;
+    };
+  }
+
+  onReceived(bot: string, text: string, position: number): void {
+    this.sent.get(text)?.receivers.push(bot);
+    this.latest.set(bot, position);
+  }
+
+  toString(): string {
+    const all = [...this.sent.values()];
+    const confirmed = all.filter(({ position }) => position !== undefined).length;
+    const lost = all.filter((sent) => this.isLost(sent)).length;
+    const doubled = all.filter(({ receivers }) => new Set(receivers).size < receivers.length).length;
+    return `${all.length} sent, ${confirmed} confirmed, ${lost} lost, ${doubled} doubled`;
+  }
+
+  /** Messages arrive in order, so a bot that has a later one will never get this one. A bot that only lags has lost nothing. */
+  private isLost({ position, receivers }: Sent): boolean {
+    if (position === undefined) return false;
+    return [...this.latest].some(([bot, latest]) => latest > position && !receivers.includes(bot));
+  }
+}

@@ -1,0 +1,116 @@
+/** Renders the cluster pane (F2), which is below the conversation and as wide as the window. Pure. */
+import { counted, formatDuration } from '../../../lib/format';
+import type { ServerSummary } from '../../../protocol/wire/client';
+import type { ClusterEvent, StatusEvent } from '../../session/events';
+import { clusterHealth, isInStep } from '../../text/cluster';
+import type { DemoPanel, WindowState } from '../state';
+import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
+import { type Glyphs, SGR } from './style';
+
+/** An older report is dimmed, and the heading gives its age. */
+const FRESH_MS = 2000;
+/** The widths of a server's columns. Its rounds get what is left, up to `MAX_ROUNDS`. */
+const CELLS = { name: 11, role: 13, clients: 22, remark: 12 };
+const MAX_ROUNDS = 16;
+/** A hint takes at least this many rows, so that the conversation does not jump when the hint changes. */
+const HINT_ROWS = 2;
+
+const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
+  online: '',
+  connecting: 'not connected',
+  waiting: 'no server available',
+  rerouted: 'changing server',
+  'no-majority': 'no majority',
+  slowed: 'rate-limited',
+};
+
+/** @returns no rows while the pane is closed or covered */
+export function clusterRows(state: WindowState, glyphs: Glyphs): readonly string[] {
+  const { cluster, overlay, demo, chat, size } = state;
+  if (!cluster || overlay) return [];
+  const { connection, troubleSince, time } = chat;
+  const report = cluster.reports.at(-1);
+  const isStale = report !== undefined && time - report.time > FRESH_MS;
+  const title = isStale ? `Cluster ${formatDuration(time - report.time)} ago` : 'Cluster';
+  const rows = [rule(report ? `${title}: ${clusterHealth(report)}` : title, size.columns, glyphs)];
+  const add = (text: string, style: string) =>
+    rows.push((isStale ? SGR.dim : style) + truncate(text, size.columns) + SGR.reset);
+  if (report) {
+    for (const server of report.servers) add(serverText(state, report, server, glyphs), styleOf(server, demo));
+    add(balancersText(report, demo, glyphs), '');
+  }
+  if (troubleSince !== undefined && (!report || isStale)) {
+    const problem = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}`;
+    rows.push(...wrap(`  ${problem}: ${printableLine(connection.reason)}`, size.columns, '  '));
+  }
+  return demo ? [...rows, ...demoRows(demo, size.columns, glyphs)] : rows;
+}
+
+function rule(text: string, width: number, glyphs: Glyphs): string {
+  const heading = truncate(`${glyphs.rule} ${text} `, width);
+  return heading + glyphs.rule.repeat(width - cellsOf(heading));
+}
+
+function styleOf(server: ServerSummary, demo: DemoPanel | undefined): string {
+  if (demo?.faults.has(`server ${server.id}`) || !isInStep(server)) return SGR.red;
+  return server.state === 'leader' ? SGR.bold : '';
+}
+
+function serverText(state: WindowState, report: ClusterEvent, server: ServerSummary, glyphs: Glyphs): string {
+  const { cluster, demo, size } = state;
+  const name = `server ${server.id}`;
+  const fault = demo?.faults.get(name);
+  const earlier = cluster?.reports.flatMap(({ servers }) => servers.filter(({ id }) => id === server.id)) ?? [];
+  const moved = server.clients - (earlier[0] ?? server).clients;
+  const change = moved === 0 ? '' : ` (${moved > 0 ? '+' : ''}${moved})`;
+  const columns = [
+    padTo(`${demo?.selected === name ? glyphs.highlighted : ' '} ${name}`, CELLS.name),
+    padTo(fault ?? roleOf(server, report), CELLS.role),
+    padTo(`${counted(server.clients, 'client')}${change}${server.id === report.server ? ', you' : ''}`, CELLS.clients),
+  ].join('');
+  const latest = server.committed + server.lag;
+  // The other servers still remember how many rounds a wiped server had.
+  const shown = fault === 'wiped' ? { ...server, committed: 0, lag: latest } : server;
+  const rounds = roundsText(shown.committed, latest, size.columns - cellsOf(columns) - CELLS.remark);
+  return `${columns}${rounds} ${remarkOn(shown, earlier)}`;
+}
+
+function roleOf({ state, silentMs }: ServerSummary, { ballot }: ClusterEvent): string {
+  if (state === 'silent') return `silent ${formatDuration(silentMs)}`;
+  return state === 'leader' ? `leader ${ballot}` : state;
+}
+
+/** The numbers of the log's last rounds, with a dash for each that the server has not committed. */
+function roundsText(committed: number, latest: number, width: number): string {
+  const label = 'rounds';
+  const cells = String(latest).length + 1;
+  const length = Math.min(latest, MAX_ROUNDS, Math.max(1, Math.floor((width - label.length) / cells)));
+  const rounds = Array.from({ length }, (_, at) => latest - length + 1 + at);
+  return label + rounds.map((round) => String(round <= committed ? round : '-').padStart(cells)).join('');
+}
+
+/** @param earlier the same server in the recent reports */
+function remarkOn(server: ServerSummary, earlier: readonly ServerSummary[]): string {
+  if (!isInStep(server)) return server.lag > 0 ? `${server.lag} behind` : '';
+  if (server.state === 'leader' && earlier.some(({ state }) => state !== 'leader')) return 'elected';
+  return earlier.some((one) => !isInStep(one) && one.lag > server.lag) ? 'caught up' : '';
+}
+
+function balancersText({ balancers }: ClusterEvent, demo: DemoPanel | undefined, glyphs: Glyphs): string {
+  const texts = balancers.map(({ name, isUp, isOwn }) => {
+    const mark = demo?.selected === name ? glyphs.highlighted : ' ';
+    const state = demo?.faults.get(name) ?? (isUp ? 'up' : 'silent');
+    return `${mark} ${printableLine(name)} ${state}${isOwn ? ', you' : ''}`;
+  });
+  return texts.join('  ');
+}
+
+function demoRows({ counter, hint, keys }: DemoPanel, width: number, glyphs: Glyphs): readonly string[] {
+  const hintRows = hint === '' ? [] : [...wrap(`  ${hint}`, width, '  ')];
+  while (hint !== '' && hintRows.length < HINT_ROWS) hintRows.push('');
+  return [
+    rule(printableLine(counter), width, glyphs),
+    ...hintRows.map((row) => SGR.bold + row + SGR.reset),
+    SGR.dim + truncate(`  ${keys}`, width) + SGR.reset,
+  ];
+}

@@ -1,0 +1,31 @@
+/** `synod demo` on a pseudo-terminal, and a user who follows its hints. */
+import { ChatWindow, type ChatWindowOptions } from './chat-window';
+
+export const KEYS = {
+  kill: '\u001b[15~',
+  freeze: '\u001b[17~',
+  wipe: '\u001b[18~',
+  restart: '\u001b[19~',
+  select: '\u001b[20~',
+  hints: '\u001b[24~',
+};
+
+export const WAITING_MESSAGE = 'is anybody there?';
+
+/** What the screen shows, and what the user then types. The first pattern waits for the bots too, so that there is a log to lose. */
+export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
+  [/const quorum.*▸ server \d leader .*Press\s+F5\s+to\s+kill\s+it/s, KEYS.kill],
+  [/▸ server \d killed [^\n]*- \d+ behind.*Press\s+F7/s, KEYS.wipe],
+  [/▸ server \d wiped .*Press F8 to bring server \d back with an empty disk/s, KEYS.restart],
+  [/all 3 servers are up.*press F5 twice/s, KEYS.kill + KEYS.kill],
+  [/Reconnecting.*Type a message/s, `${WAITING_MESSAGE}\r`],
+  [/Your message waits.*1 not confirmed/s, KEYS.restart],
+  [/2 of 3 servers are up.*what has waited arrives once/s, KEYS.restart],
+  [/all 3 servers are up.*▸ balancer \d up, you/s, KEYS.kill],
+  [/balancer \d up, you.*That is the design/s, ''],
+];
+
+/** @param options `folder` gets the user's home folder and the demo's temporary one */
+export function openDemo(options: Omit<ChatWindowOptions, 'config' | 'nick'>): ChatWindow {
+  return new ChatWindow({ ...options, nick: 'alice', config: undefined });
+}
