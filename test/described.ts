@@ -2,16 +2,11 @@
 
 import { KINDS, numberOfKind } from '../src/chat/messages/event-kinds';
 import { nameOrId, record, type Schema } from '../src/lib/schema';
-import { Ballot } from '../src/paxos/ballot';
-import { AcceptedValue, CrashVector } from '../src/paxos/messages';
 import { WireRuns } from '../src/protocol/wire/events';
 
 /** Records that several messages have: the document describes them once. */
 const NAMED = new Map<Schema<unknown>, string>([
   [nameOrId, 'name or ID'],
-  [Ballot, 'ballot'],
-  [AcceptedValue, 'accepted value'],
-  [CrashVector, 'crash vector'],
   [WireRuns, 'events'],
 ]);
 

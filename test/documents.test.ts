@@ -1,23 +1,15 @@
 /** The documents agree with the code: generated tables are current, hand-written ones are complete, and all links resolve. */
+
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
 import { ChatRecord, readRecords } from '../src/backup/export/records';
-import { Entry, GroupCommand } from '../src/chat/commands';
-import { QueryCall, QueryResult } from '../src/chat/queries';
 import { parseJsonInput } from '../src/client/commands/input';
 import { clusterSchema } from '../src/config/schema';
+import { OPERATIONS } from '../src/gateway/http/api/operations';
 import { EXIT } from '../src/lib/exit';
 import { ClientRequest, ServerMessage } from '../src/protocol/wire/client';
-import {
-  FromClient,
-  FromServer,
-  OLDEST_VERSION,
-  PROTOCOL_VERSION,
-  ToClient,
-  ToServer,
-} from '../src/protocol/wire/frames';
-import { PeerMessage } from '../src/protocol/wire/peer';
+import { FromClient, OLDEST_VERSION, PROTOCOL_VERSION, ToClient } from '../src/protocol/wire/frames';
 import { FORMAT } from '../src/store/journal/folder';
 import { LAYERS } from './architecture';
 import { tableOf, tableOfKinds } from './described';
@@ -35,20 +27,12 @@ const GENERATED: readonly (readonly [string, string, (present: string) => string
   ['reference/settings', 'numeric settings', references.numericSettings],
   ['reference/limits', 'limits', references.limits],
   ['reference/http-api', 'operations', references.operations],
-  ['reference/json', 'JSON types', references.jsonTypes],
   ['adr/README', 'decisions', references.decisions],
   ['reference/protocol', 'routing frames from a client', () => tableOf(FromClient)],
   ['reference/protocol', 'routing frames to a client', () => tableOf(ToClient)],
-  ['reference/protocol', 'routing frames from a server', () => tableOf(FromServer)],
-  ['reference/protocol', 'routing frames to a server', () => tableOf(ToServer)],
   ['reference/protocol', 'requests', () => tableOf(ClientRequest)],
   ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage)],
-  ['reference/protocol', 'queries', () => tableOf(QueryCall)],
-  ['reference/protocol', 'answers to queries', () => tableOf(QueryResult)],
   ['reference/protocol', 'kinds of events', () => tableOfKinds()],
-  ['reference/protocol', 'messages between servers', () => tableOf(PeerMessage)],
-  ['reference/protocol', 'entries of the log', () => tableOf(Entry)],
-  ['reference/protocol', 'commands', () => tableOf(GroupCommand)],
 ];
 
 test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 writes it', (name, table, generate) => {
@@ -56,7 +40,7 @@ test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 wr
   const marker = `<!-- generated: ${table} -->`;
   const [before, after] = read(file).split(marker);
   if (after === undefined) throw new Error(`${file} lacks ${marker}`);
-  const present = /^\n(\n\|.*)+/.exec(after)?.[0] ?? '';
+  const present = /^\n(\n[|-].*)+/.exec(after)?.[0] ?? '';
   const right = generate(present.trim()).trim();
   if (process.env.SYNOD_REWRITE)
     writeFileSync(path.join(root, file), `${before}${marker}\n\n${right}${after.slice(present.length)}`);
@@ -66,12 +50,15 @@ test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 wr
 /** Steps of a post, which only the window is told. */
 const NOT_PRINTED = ['sidebar-rows', 'typing', 'upload', 'sent', 'restored', 'cancelled'];
 
-test('docs/reference/json.md has each type of JSON input', () => {
+test('docs/reference/json.md says where the types of input differ from the HTTP API', () => {
   const { action } = parseJsonInput('{"type":"?"}', 'lobby');
   const allowed = 'message' in action ? action.message.split('allowed: ')[1]?.split(', ') : undefined;
   expect(allowed?.length).toBeGreaterThan(10);
   const part = read('docs/reference/json.md').split('\n## ')[1];
-  for (const type of allowed ?? []) expect(part).toContain(`\`${type}\``);
+  const operations = OPERATIONS.map(({ name }) => name);
+  const exceptions = /except for\s(.*)/.exec(part ?? '')?.[1]?.match(/(?<=`)[\w-]+(?=`)/g);
+  expect(exceptions).toEqual(operations.filter((name) => !allowed?.includes(name)));
+  for (const type of allowed ?? []) if (!operations.includes(type)) expect(part).toContain(`\`${type}\``);
 });
 
 test('docs/reference/json.md has each type of event', () => {
@@ -169,4 +156,10 @@ test('the code names only documents that exist', () => {
   );
   const named = files.flatMap((file) => read(file).match(/docs\/[\w/-]+\.md/g) ?? []);
   expect(named.filter((file) => !existsSync(path.join(root, file)))).toEqual([]);
+});
+
+test('the code cites only decision records that exist', () => {
+  const numbers = filesIn('docs/adr', '.md').map((file) => Number.parseInt(path.basename(file), 10));
+  const cited = filesIn('src', '.ts').flatMap((file) => read(file).match(/(?<=ADR )\d+/g) ?? []);
+  expect(cited.filter((number) => !numbers.includes(Number(number)))).toEqual([]);
 });

@@ -4,7 +4,6 @@ import path from 'node:path';
 import type { Command, Option } from 'commander';
 import { JOIN_LINKS } from '../src/chat/limits';
 import { commandLine } from '../src/cli/program';
-import { JSON_FORMS } from '../src/client/commands/input';
 import { COMMANDS, helpOf } from '../src/client/commands/table';
 import { KEYS } from '../src/client/terminal/view/help';
 import { DEFAULT_LIMITS, defaultLimits, LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../src/config/limits';
@@ -65,14 +64,17 @@ const optionsOf = (command: Command) => command.options.filter(({ hidden }) => !
 const helpOfOption = (option: Option) => prose(commandHelp.optionDescription(option));
 const commandHelp = commandLine(() => {}).createHelp();
 
-/** For each flag, the description that most commands give it, if at least three do. */
+/** For each flag, the description that most commands give it, if at least two do. */
 const SHARED_OPTIONS = (() => {
   const all = CLI_COMMANDS.flatMap(([, command]) =>
     optionsOf(command).map((one) => [one.flags, helpOfOption(one)] as const),
   );
   const uses = (flags: string, help: string) => all.filter((other) => other[0] === flags && other[1] === help).length;
-  return new Map(all.filter((one) => uses(...one) >= 3).sort((a, b) => uses(...a) - uses(...b)));
+  return new Map(all.filter((one) => uses(...one) >= 2).sort((a, b) => uses(...a) - uses(...b)));
 })();
+
+/** The page explains these once, as "client". */
+const CLIENT_OPTIONS = ['--config', '--connect', '--key', '--identity'].map(code);
 
 export function commandLineCommands(): string {
   const rows = CLI_COMMANDS.map(([name, command]) => {
@@ -87,10 +89,11 @@ export function commandLineCommands(): string {
       ...options.filter((one) => !isShared(one)).map((one) => `${code(one.flags)}: ${helpOfOption(one)}`),
     ];
     const shared = options.filter(isShared).map(({ long, flags }) => code(long ?? flags));
+    const isClient = CLIENT_OPTIONS.every((one) => shared.includes(one));
     return [
       code(`${name} ${command.usage()}`.replace(' [options]', '').trim()),
       details.join('<br>'),
-      shared.join(' '),
+      (isClient ? ['client', ...shared.filter((one) => !CLIENT_OPTIONS.includes(one))] : shared).join(' '),
     ];
   });
   return table(['command', 'what it does, and its own options', 'shared options'], rows);
@@ -119,11 +122,6 @@ export function operations(): string {
       [code('POST upload'), fieldsOf(UPLOAD_FIELDS).join(' '), 'post a file; the fields are in the query string'],
     ],
   );
-}
-
-export function jsonTypes(): string {
-  const types = OPERATIONS.map(({ name }) => name).filter((name) => JSON_FORMS.some(({ type }) => type === name));
-  return table(['types'], [[[...new Set(types)].map(code).join(' ')]]);
 }
 
 /** The meaning of each setting is its doc comment. */
@@ -186,9 +184,9 @@ const TIME_UNITS = Object.entries({ days: 86_400_000, min: 60_000, s: 1000, ms: 
 export function decisions(): string {
   const rows = filesIn('docs/adr', '.md').flatMap((file) => {
     if (file.endsWith('README.md')) return [];
-    const [, title, status] = /^# (.*)\n\n\*\*Status\.\*\* ([\w ]+(?:\[ADR \d+)?)/.exec(read(file)) ?? [];
-    if (!status) throw new Error(`${file} needs a title and a status`);
-    return [[`[${title}](${path.basename(file)})`, status.replace('[ADR ', '').toLowerCase()]];
+    const title = /^# (\d+\. .*)/.exec(read(file))?.[1];
+    if (!title) throw new Error(`${file} needs a numbered title`);
+    return [`- [${title}](${path.basename(file)})`];
   });
-  return table(['decision', 'status'], rows);
+  return rows.join('\n');
 }
