@@ -123,6 +123,22 @@ test('every file that the documents name exists', () => {
   }
 });
 
+describe("the testing guide's table of promises", () => {
+  const readme = read('README.md');
+  const rows = read('docs/how-to/test.md').match(/^\| ".*/gm) ?? [];
+  const quotes = rows.flatMap((row) => row.match(/"[^"]+"/g) ?? []).map((quote) => quote.slice(1, -1));
+
+  test('quotes only what the README says, and names a test or benchmark in each row', () => {
+    expect(quotes.filter((quote) => !readme.replace(/\s+/g, ' ').includes(quote))).toEqual([]);
+    expect(rows.filter((row) => !/`(test|bench)\/\S+\.ts`/.test(row))).toEqual([]);
+  });
+
+  test("quotes each item of the README's lists", () => {
+    const items = readme.match(/^- .*(\n {2}.*)*/gm);
+    expect(items?.filter((item) => !quotes.some((quote) => item.includes(quote)))).toEqual([]);
+  });
+});
+
 test('the architecture lists the folders in the order of their layers', () => {
   const listed = read('docs/explanation/architecture.md').match(/(?<=^\| `src\/)\w+/gm);
   expect([...(listed ?? []), 'main.ts']).toEqual(LAYERS);
