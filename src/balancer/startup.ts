@@ -17,14 +17,16 @@ export class Startup {
   constructor(
     private readonly servers: Servers,
     private readonly limits: BalancerLimits,
-    private readonly startedAtMs: number,
+    private graceFromMs: number,
   ) {}
 
   /** Starts to assign clients if enough servers are ready. @returns the condition that was met, only on the call that starts it */
   maybeOpen(nowMs: number): 'all' | 'majority' | undefined {
     if (this.isOpen) return undefined;
-    const settled = nowMs - this.startedAtMs >= this.limits.deadAfterMs;
     const established = this.servers.all().filter((server) => server.beat.established);
+    // The servers of a new cluster become ready almost together, and the first of them must not get all clients.
+    if (this.servers.all().length > 0 && established.length === 0) this.graceFromMs = nowMs;
+    const settled = nowMs - this.graceFromMs >= this.limits.deadAfterMs;
     const hasMajority = established.some((server) => server.beat.serving) || established.length >= this.majority();
     const all = this.servers.serving().length === this.servers.ids.length;
     if (!all && !(settled && hasMajority)) return undefined;

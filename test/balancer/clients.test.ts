@@ -151,6 +151,15 @@ describe('while a cluster is starting,', () => {
     expect(opened()).toHaveLength(1);
   });
 
+  test('a new cluster that was slow to start does not give its clients to the first server that is ready', () => {
+    const world = new World();
+    const client = world.join('alice');
+    for (const id of [1, 2, 3]) world.startServer(id, { serving: false, established: false });
+    world.pass(60_000);
+    for (const id of [1, 2, 3]) world.beat(world.server(id), { serving: true, established: true, leads: id === 3 });
+    expect(client.server).toBe(3);
+  });
+
   test('clients keep waiting if only two of three new servers are up', () => {
     const world = new World();
     const client = world.join('alice');

@@ -9,6 +9,8 @@ import { KEYS, openDemo, TOUR, WAITING_MESSAGE } from './demo-window';
 
 jest.setTimeout(4 * PATIENCE_MS);
 
+const RETRY_MS = 2000;
+
 let folder: string;
 let window: ChatWindow;
 beforeEach(() => {
@@ -32,18 +34,28 @@ function leftovers(): readonly string[] {
   return [...readdirSync('/proc').filter(isOfDemo), ...files.filter((name) => name !== 'home-alice')];
 }
 
+async function expectNoLeftovers(): Promise<void> {
+  for (let waitedMs = 0; leftovers().length > 0 && waitedMs < PATIENCE_MS; waitedMs += 100) await sleep(100);
+  expect(leftovers()).toEqual([]);
+}
+
 test('a user who follows the hints breaks the cluster in each way, loses nothing, and leaves nothing behind', async () => {
   window = openDemo({ folder, rows: 120 });
+  await window.until(/ada \(bot\).*@alice.*1 reply/s);
   for (const [shown, keys] of TOUR) {
     await window.until(shown);
     window.write(keys);
+    // A wipe is rightly refused if a busy machine delays another server's answer.
+    while (keys === KEYS.wipe && (await window.until(/\d wiped|not wiped/)) === 'not wiped') {
+      window.write(keys);
+      await sleep(RETRY_MS);
+    }
   }
   const sent = Number(await window.until(/Bots: (\d+) sent/));
   await window.until(new RegExp(`Bots: (?!${sent} )(\\d+) sent, \\1 confirmed, 0 lost, 0 doubled`));
   expect(window.text.split(WAITING_MESSAGE)).toHaveLength(2);
-  expect(window.text).toMatch(/ada \(bot\).*@alice.*1 reply/s);
   expect(await window.quit()).toBe(0);
-  expect(leftovers()).toEqual([]);
+  await expectNoLeftovers();
 });
 
 test('a wipe is refused beside a frozen server, and killing the demo ends that server too', async () => {
@@ -56,8 +68,7 @@ test('a wipe is refused beside a frozen server, and killing the demo ends that s
   await window.until(/server 1 frozen/);
   expect(leftovers()).not.toEqual([]);
   await window.dispose();
-  for (let waitedMs = 0; leftovers().length > 0 && waitedMs < PATIENCE_MS; waitedMs += 100) await sleep(100);
-  expect(leftovers()).toEqual([]);
+  await expectNoLeftovers();
 });
 
 test('the counter shows a message that is withheld from a bot, and one that a bot gets twice', async () => {

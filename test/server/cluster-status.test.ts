@@ -71,6 +71,18 @@ describe('three servers', () => {
     for (const { id, silentMs } of alone.servers) if (id !== requested) expect(silentMs).toBeGreaterThanOrEqual(4900);
   });
 
+  test('a wiped server is reported as recovering while there is no leader to send it heartbeats', async () => {
+    const cluster = await VirtualCluster.start({ limits: {} });
+    await cluster.enter(1, 1);
+    for (const id of [2, 3]) cluster.kill(id);
+    await cluster.pass(3000);
+    cluster.wipe(2);
+    await cluster.startServer(2);
+    await cluster.pass(3000);
+    const { servers } = await cluster.sendQuery(1, 1, { type: 'cluster', id: 6 }, 'cluster');
+    expect(servers[1]?.state).toBe('recovering');
+  });
+
   test('a wiped server is reported as recovering until it can vote again', async () => {
     let forgetful = 0;
     const loses = (_from: number, to: number, { type }: { readonly type: string }) =>

@@ -49,28 +49,25 @@ export async function connectBots(flags: TargetFlags, room: string, user: string
   return bots;
 }
 
-/** Lets the bots talk, and counts what they send and receive. @throws SynodError at the first refusal */
-export function talk(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {
-  return Promise.race([post(bots, room, lines, tally), ...bots.map((bot) => listen(bot, tally))]);
+/** Lets the bots talk, and counts what they send and receive. @throws SynodError if a bot's session ends */
+export async function talk(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {
+  await Promise.all([post(bots, room, lines, tally), ...bots.map((bot) => listen(bot, tally))]);
 }
 
 async function post(bots: readonly Chat[], room: string, lines: Iterable<Line>, tally: Tally): Promise<void> {
   let root = 0;
   for (const [speaker, text, kind] of lines) {
-    const onConfirmed = tally.onSent(text);
-    const { index, position } = await (bots[speaker] as Chat).post(
-      room,
-      text,
-      kind === 'reply' ? { target: root } : {},
-    );
-    onConfirmed(position);
-    if (kind !== 'reply') root = index;
+    const options = kind === 'reply' ? { target: root } : {};
+    const posted = await tally.track(text, (bots[speaker] as Chat).post(room, text, options));
+    if (posted && kind !== 'reply') root = posted.index;
     await sleep(PAUSE_MS);
   }
 }
 
 async function listen(bot: Chat, tally: Tally): Promise<void> {
   for await (const event of bot) {
+    // A bot that returns after a kick has missed messages, which are not lost.
+    if (event.type === 'join' && event.nick === bot.nick) return;
     if (event.type === 'message' && event.isFromBot) tally.onReceived(bot.nick, event.text, event.position);
   }
 }

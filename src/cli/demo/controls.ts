@@ -8,8 +8,6 @@ import { nextHint } from './hints';
 import type { DemoProcesses } from './processes';
 import { Tally } from './tally';
 
-const KEYS = 'F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  F2 close';
-
 export class DemoControls implements Demo {
   private readonly tally = new Tally();
   /** Resolves with the user's nick once they are in a room. */
@@ -19,6 +17,7 @@ export class DemoControls implements Demo {
   /** Keys act one after another, so that nothing fails between the check for a wipe and the wipe. */
   private actions: Promise<unknown>;
   private state: WindowState | undefined;
+  private isReady = false;
   private step = 0;
   private showsHints = true;
   private selected: string;
@@ -46,7 +45,12 @@ export class DemoControls implements Demo {
     const onError = ({ message }: Error) => {
       this.problem = message;
     };
-    this.actions = this.joined.promise.then(setUp).then((talk) => void talk(this.tally).catch(onError), onError);
+    this.actions = this.joined.promise
+      .then(setUp)
+      .then((talk) => void talk(this.tally).catch(onError), onError)
+      .then(() => {
+        this.isReady = true;
+      });
     this.selected = names[0] as string;
   }
 
@@ -63,11 +67,12 @@ export class DemoControls implements Demo {
     if (state.chat.current.wasEntered) this.joined.resolve(state.chat.nick);
     const hint = this.advance();
     const counter = `Bots: ${this.tally}${this.problem && `; stopped: ${this.problem}`}`;
-    return { hint, counter, selected: this.selected, faults: new Map(this.processes.faults), keys: KEYS };
+    return { hint, counter, selected: this.selected, faults: new Map(this.processes.faults) };
   }
 
   /** Goes on to the hint that applies now, and selects its process. @returns its text */
   private advance(): string {
+    if (!this.isReady) return 'Starting three servers, two balancers and three bots.';
     const report = this.state?.cluster?.reports.at(-1);
     if (!this.state || !report || !this.showsHints) return '';
     const isWaiting = unconfirmedIn(this.state.chat) > 0;

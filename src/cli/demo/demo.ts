@@ -16,6 +16,7 @@ import { fileProblem } from '../../lib/system-errors';
 import { type ChatFlags, chat, settingsOf } from '../chat/chat';
 import { signerFor } from '../chat/identity';
 import { configOf } from '../context';
+import { usageError } from '../errors';
 import { rescue } from '../maintain/rescue';
 import { init } from '../run/init';
 import { connectBots, conversation, talk } from './bots';
@@ -38,6 +39,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   for (const variable of ['SYNOD_KEY', 'SYNOD_CONFIG', 'SYNOD_TOKEN']) delete process.env[variable];
   // Check the flags before anything is started.
   const { mode, nick, room } = settingsOf(flags, defaultLimits());
+  if (flags.anonymous) throw usageError("--anonymous: you are the demo's admin; leave it out");
   await removeDeadDemos(tmpdir());
   const folder = await makeDemoFolder(tmpdir());
   const processes = new DemoProcesses(folder);
@@ -62,7 +64,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
     const visitor = { nick: fold(nick) === 'web' ? 'www' : 'web', code: newCode('invite', thisMachine) };
     const link = linkOf(url, { join: visitor.code, nick: visitor.nick });
-    // The rest starts after the user has joined, because the only client of the only balancer is assigned to the leader.
+    // The rest starts after the user has joined. The first client is assigned to the leader, so killing the leader reroutes the user.
     const controls = new DemoControls(processes, [...SERVERS, ...BALANCERS], async (user) => {
       processes.start('balancer 2');
       processes.start('gateway', ['--port', '0', '--web-port', webPort, '--connect', connect]);
@@ -72,7 +74,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
       ]);
       return (tally) => talk(bots, room, conversation(user, link), tally);
     });
-    return await chat({ ...chatFlags, url }, { greeting: [], controls });
+    return await chat({ ...chatFlags, url }, { greeting: [`in a browser: ${link}`], controls });
   } finally {
     await processes.stop();
   }

@@ -26,10 +26,11 @@ const killLeader: Step = ({ report: { leader, server } }, down) => {
   ];
 };
 
-const wipe: Step = ({ report: { leader, server }, faults }, [victim, second]) => {
+const wipe: Step = ({ report: { leader, server, servers }, faults }, [victim, second]) => {
   if (!victim || faults.get(victim) === 'wiped') return undefined;
-  if (second) return [`One server is no majority. Press F8 to restart ${second}.`, second];
-  if (leader === 0 || faults.has(`server ${leader}`) || faults.has(`server ${server}`))
+  if (second) return [`There is no majority. Press F8 to restart ${second}.`, second];
+  const healthy = servers.filter((one) => isInStep(one) && !faults.has(`server ${one.id}`)).map(({ id }) => id);
+  if (healthy.length < 2 || !healthy.includes(leader) || !healthy.includes(server))
     return [`The others are taking over from ${victim}.`, victim];
   return [
     `Now server ${leader} leads, server ${server} serves you, and ${victim} falls behind. Press F7 to wipe its disk too.`,
@@ -40,9 +41,7 @@ const wipe: Step = ({ report: { leader, server }, faults }, [victim, second]) =>
 const restartEmpty: Step = ({ report, faults }, [victim]) => {
   if (victim)
     return [`Press F8 to bring ${victim} back${faults.get(victim) === 'wiped' ? ' with an empty disk' : ''}.`, victim];
-  return report.servers.every(isInStep)
-    ? undefined
-    : ['It learns the log from the others, and does not vote until it has.'];
+  return report.servers.every(isInStep) ? undefined : ['It learns what it lacks of the log from the others.'];
 };
 
 const killTwo: Step = ({ report, faults }, down) => {

@@ -44,9 +44,9 @@ export class DemoProcesses {
     const log = openSync(path.join(this.folder, 'cluster.log'), 'a');
     const child = spawnBound(synod([command, ...(id ? ['--id', id] : []), ...flags, '--config', this.folder]), log);
     closeSync(log);
-    child.once('exit', () => {
+    child.once('exit', (_, signal) => {
       this.children.delete(name);
-      this.faults.set(name, 'killed');
+      this.faults.set(name, signal ? 'killed' : 'exited');
       this.reportGroups();
     });
     this.children.set(name, child);

@@ -1,4 +1,4 @@
-/** Compares what the demo's bots sent with what each of them received. It relies on no count of the client or the servers. Pure. */
+/** Compares what the demo's bots sent with what each of them received. It relies on no count of the client or the servers. */
 
 interface Sent {
   /** The position in the log, once the message is confirmed. */
@@ -13,13 +13,13 @@ export class Tally {
   /** The position of the last message that each bot received. */
   private readonly latest = new Map<string, number>();
 
-  /** @returns the function to call when the message is confirmed */
-  onSent(text: string): (position: number) => void {
+  /** Counts a message, unless the chat refuses it. @returns its confirmation; undefined after a refusal */
+  async track<Posted extends { readonly position: number }>(text: string, posting: Promise<Posted>) {
     const sent: Sent = { position: undefined, receivers: [] };
     this.sent.set(text, sent);
-    return (position) => {
-      sent.position = position;
-    };
+    const posted = await posting.catch(() => void this.sent.delete(text));
+    sent.position = posted?.position;
+    return posted;
   }
 
   onReceived(bot: string, text: string, position: number): void {

@@ -4,17 +4,18 @@ import type { ChatModel, Notice } from '../model/model';
 import { isLooking } from '../model/rooms';
 import { chordOf, type Key } from './input/keys';
 import type { WindowState } from './state';
-import { isBrief, isProblem, noticePage } from './view/notice-rows';
+import { isBrief, noticePage } from './view/notice-rows';
 import { isAlarmShown } from './view/status';
 
 /** For how many ticks, of a second each, brief notices stay in front of the user. */
 const BRIEF_TICKS = 15;
-/** A newer error survives the next input, because somebody who is typing has not read it yet. */
+/** An error younger than this survives the next input, because somebody who is typing has not read it yet. */
 const UNREAD_MS = 2000;
 
 /** Removes the notices of `before`, after the user has entered a line or gone to another room. */
 export function dropOldNotices(before: ChatModel, chat: ChatModel): ChatModel {
-  const stays = (one: Notice) => one.kind === 'secret' || (isProblem(one) && chat.time - one.time < UNREAD_MS);
+  const stays = (one: Notice) =>
+    one.kind === 'secret' || one.kind === 'alarm' || (one.kind === 'error' && chat.time - one.time < UNREAD_MS);
   return { ...chat, notices: chat.notices.filter((one) => stays(one) || !before.notices.includes(one)) };
 }
 

@@ -282,7 +282,7 @@ export class Painter {
     let link = '';
     let isStruck = false;
     let x = left;
-    for (const part of row.split(CODES)) {
+    for (const part of (this.options.unicode ? row : row.replaceAll('…', '~').replaceAll('·', '-')).split(CODES)) {
       isStruck = part === SGR.strike || (isStruck && part !== SGR.reset);
       if (part.startsWith(LINK)) link = this.numberOf(part);
       else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);

@@ -24,8 +24,8 @@ export interface WindowState {
   readonly kills: KillRing;
   /** The unfinished edits, at most one for each room or thread. */
   readonly edits: readonly Edit[];
-  /** The last edit, until it is confirmed: with its command's ID, and the draft that took its place in the input. */
-  readonly sentEdit?: { readonly id: string; readonly edit: Edit; readonly draft: string } | undefined;
+  /** The edits that are not confirmed yet, with the IDs of their commands. */
+  readonly sentEdits: readonly (Edit & { readonly id: string })[];
   /** The pane that covers the messages (help, inbox, search results or switcher), if one is open. */
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
@@ -58,7 +58,7 @@ export interface ClusterPane {
   readonly isRequested: boolean;
 }
 
-export type Fault = 'killed' | 'frozen' | 'wiped';
+export type Fault = 'exited' | 'killed' | 'frozen' | 'wiped';
 
 /** What `synod demo` adds to the pane. Processes are named as in the pane: `server 1`, `balancer 2`. */
 export interface DemoPanel {
@@ -69,7 +69,6 @@ export interface DemoPanel {
   readonly counter: string;
   /** '' once the hints are dismissed. */
   readonly hint: string;
-  readonly keys: string;
 }
 
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
@@ -97,13 +96,13 @@ export function editOf({ chat, edits }: WindowState, room = focusOf(chat)): Edit
   return edits.find(({ key, root }) => key === room.key && root === room.root);
 }
 
-/** Sets or ends the edit of a room or thread. Also drops the edits of closed rooms. */
+/** Sets or ends the edit of a room or thread. */
 export function withEdit(
   state: WindowState,
   edit?: Omit<Edit, 'key' | 'root'>,
   room = focusOf(state.chat),
 ): WindowState {
-  const others = state.edits.filter((one) => one !== editOf(state, room) && state.chat.rooms.has(one.key));
+  const others = state.edits.filter((one) => one !== editOf(state, room));
   const edits = edit ? [...others, { ...edit, key: room.key, root: room.root }] : others;
   return { ...state, edits, chat: { ...state.chat, menu: undefined } };
 }

@@ -15,7 +15,7 @@ import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent } from '../session/events';
 import { nameOf, whoOf } from '../text/names';
 import { CLUSTER_PANE_ID, EMPTY_PANE, onClusterAnswer, queryCluster } from './cluster-pane';
-import { updateEdits } from './input/edit-mode';
+import { endEditsOfClosedRooms, updateEdits } from './input/edit-mode';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
@@ -56,6 +56,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     size,
     editors: new Map(),
     edits: [],
+    sentEdits: [],
     kills: EMPTY_KILL_RING,
     overlay: undefined,
     foundAt: 0,
@@ -73,8 +74,10 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   const now = { ...before, chat: { ...before.chat, time, inputAt } };
   const updated = andThen(handle(now, event), (changed) => {
     const hasMoved = INPUTS.has(event.type) && changed.chat.current.key !== before.chat.current.key;
-    const tidied = hasMoved ? { ...changed, chat: dropOldNotices(before.chat, changed.chat) } : changed;
-    const handled = revealReply(before.chat, tidied);
+    const tidied = hasMoved
+      ? { ...changed, chat: dropOldNotices(before.chat, { ...changed.chat, confirmation: undefined }) }
+      : changed;
+    const handled = revealReply(before.chat, endEditsOfClosedRooms(tidied));
     const isOver = handled.overlay?.type === 'search' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : keepSelection(before, handled);
     const chat = withCoverage(state);

@@ -155,8 +155,7 @@ class ChatWindow {
   /** The demo's keys act only while the pane shows on which process. */
   private onKey(key: Key): void {
     const { cluster, overlay, bareRoom } = this.state;
-    if (cluster && !overlay && !bareRoom)
-      this.parts.demo?.onKey(chordOf(key))?.catch(({ message }) => this.notice(message));
+    if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chordOf(key))?.catch(this.onLocalError);
     this.onInput({ type: 'key', key, time: this.parts.wallMs() });
   }
 
@@ -277,15 +276,15 @@ class ChatWindow {
           break;
         case 'upload':
         case 'picture':
-          this.upload(effect).catch(this.onFileError);
+          this.upload(effect).catch(this.onLocalError);
           break;
         case 'save':
-          this.save(effect.file, effect.path).catch(this.onFileError);
+          this.save(effect.file, effect.path).catch(this.onLocalError);
           break;
         case 'list-files':
           listFiles(effect.folder, effect.start).then(
             (names) => this.handle({ type: 'files-listed', path: effect.folder + effect.start, names }),
-            this.onFileError,
+            this.onLocalError,
           );
           break;
         case 'suspend':
@@ -321,8 +320,8 @@ class ChatWindow {
     this.notice(`saved as ${await saveFile(pathOf(typed), name, this.client.transfers.download(id, 0, bytes))}`);
   }
 
-  private readonly onFileError = ({ message }: Error) =>
-    this.handle({ type: 'client', event: { type: 'error', code: 'bad-file', message }, time: this.parts.wallMs() });
+  private readonly onLocalError = ({ message }: Error) =>
+    this.handle({ type: 'client', event: { type: 'error', code: 'local', message }, time: this.parts.wallMs() });
 
   private notice(text: string): void {
     this.handle({ type: 'notice', text, time: this.parts.wallMs() });

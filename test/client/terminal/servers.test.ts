@@ -71,6 +71,18 @@ test('the cluster pane marks an election, moved clients and a server that caught
   expect(paneOf(story.hear(...Array(40).fill(after))).join()).not.toMatch(/\(|elected|caught up/);
 });
 
+test('a server that the demo has killed counts as down before a report says so', () => {
+  const demo = { selected: '', faults: new Map([['server 2', 'killed'] as const]), counter: '', hint: '' };
+  const rows = paneOf(open().hear(CLUSTER).happen({ type: 'poll', time: TIME, demo }));
+  expect(rows[0]).toContain('posting has stopped');
+  expect(rows[2]).toMatch(/killed +0 clients \(-2\) +rounds/);
+});
+
+test('a server that has been silent since the answering one started is not shown as empty', () => {
+  const servers = CLUSTER.servers.map((one) => (one.id === 3 ? { ...one, committed: 0, lag: 40 } : one));
+  expect(paneOf(open().hear({ ...CLUSTER, servers }))[3]).toMatch(/rounds unknown$/);
+});
+
 test('the answer to /cluster opens the pane', () => {
   expect(paneOf(Story.online().hear({ ...CLUSTER, id: '' }))).toHaveLength(5);
 });
@@ -79,7 +91,7 @@ test('without a server, the cluster pane gives the age of its report and the rea
   const reason = '1 of 3 servers connected, 2 needed';
   const story = open().hear(CLUSTER, { type: 'status', state: 'no-majority', server: 0, reason });
   const rows = paneOf(story.happen({ type: 'poll', time: TIME + 12_000 }));
-  expect(rows[0]).toMatch(/^─ Cluster 12 s ago: /);
+  expect(rows[0]).toBe('─ Cluster: the last report is 12 s old');
   expect(rows.at(-1)).toBe(`  no majority for 12 s: ${reason}`);
 });
 

@@ -131,7 +131,7 @@ test('each room has its own draft and input history', () => {
     .hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
     .press('M-2');
   expect(typed(story)).toBe('|');
-  story.enter('said in dev').press('up');
+  story.enter('said in dev').type('x').press('up');
   expect(typed(story)).toBe('said in dev|');
   expect(typed(story.press('M-1'))).toBe('a draft|');
   expect(typed(story.press('up'))).toBe('said in the lobby|');

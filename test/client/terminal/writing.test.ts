@@ -91,9 +91,37 @@ describe('editing', () => {
     expect(story.chat.current.draft).toBe('');
   });
 
-  test('a refused edit returns, or is kept for Ctrl-Y if the user has typed since', () => {
-    expect(input(refuse(inLobby().press('up').enter('!'))).slice(-2)).toEqual(editing('old!'));
-    expect(typed(refuse(inLobby().press('up').enter('!').type('next ')).press('C-y'))).toBe('> next old!');
+  test('Ctrl-Y inserts the text of a refused or cancelled edit', () => {
+    expect(typed(refuse(inLobby().press('up').enter('!')).press('C-y'))).toBe('> old!');
+    expect(typed(inLobby().press('up').type('!').press('escape', 'C-y'))).toBe('> old!');
+  });
+
+  test('a refused edit is kept although another one was sent after it', () => {
+    const story = inLobby().press('up').enter('!');
+    const id = String(story.chat.posts);
+    story.press('up').enter('?').hear({ type: 'error', code: 'silenced', message: 'no', id });
+    expect(typed(story.press('C-y'))).toBe('> old!');
+  });
+
+  test('Ctrl-Y inserts the edit of a room that was closed meanwhile', () => {
+    const story = inLobby()
+      .press('up')
+      .type('!')
+      .hear(roomEvent({ event: 'leave', nick: 'alice', author: 1, position: 100 }));
+    expect(typed(story.press('C-y'))).toBe('> old!');
+  });
+
+  test('the text of a deleted message leaves an edit that has not changed it', () => {
+    const deletion = roomEvent({ event: 'delete', position: 100, index: 3, target: 3 } as RoomEvent);
+    expect(typed(inLobby().press('up').hear(deletion))).toBe('>');
+  });
+
+  test('Up does not put an unconfirmed message into the input, where it would look like an edit', () => {
+    expect(input(inLobby().enter('typo').press('up'))).toEqual([expect.stringContaining('once it is confirmed'), '>']);
+  });
+
+  test('a question about @channel is asked again after a visit to another room', () => {
+    expect(sent(inLobby().hear(CROWD).enter('@channel hi').press('M-2', 'M-1', 'return'))).toEqual([]);
   });
 
   test('one Esc cancels an edit together with its question', () => {

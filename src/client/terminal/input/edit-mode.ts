@@ -8,8 +8,9 @@ import { enter } from '../../model/run-command';
 import { type ClientEvent, isOtherLog } from '../../session/events';
 import { withChat, withNotice } from '../model-adapter';
 import { dropOldNotices } from '../notices';
-import { type Edit, editOf, focusOf, type WindowState, type WindowUpdated, withEdit } from '../state';
+import { type Edit, type WindowState, type WindowUpdated, withEdit } from '../state';
 import { textOf } from './draft';
+import { addKill, EMPTY_EDITOR } from './editor';
 
 /** The command that has the same effect as an edit; '' if there is nothing to change. */
 export function asCommand(edit: Edit | undefined): string {
@@ -26,28 +27,37 @@ export function submitEdit(state: WindowState, edit: Edit): WindowUpdated {
   if (text.trim() === '') return withNotice(state, `to delete the message: Esc, then /delete #${edit.message.index}`);
   const action = post({ type: 'edit', room, index: edit.message.index, text });
   const { model, effects } = enter(setDraft(state.chat, asCommand(edit), 0), action);
-  const sent = { ...withEdit(state, undefined), sentEdit: { id: String(model.posts), edit, draft } };
+  const sent = { ...withEdit(state, undefined), sentEdits: [...state.sentEdits, { ...edit, id: String(model.posts) }] };
   const chat = setDraft({ ...dropOldNotices(state.chat, model), entered: undefined }, draft, cursor);
   return withChat(model.posts > state.chat.posts ? sent : state, { model: chat, effects });
 }
 
-/** Applies a session event. The edit of a deleted message stays open, or the user's next keys would send a new message. */
-export function updateEdits(before: WindowState, event: ClientEvent): WindowState {
-  const state = restoreRefusedEdit(before, event);
-  if (state.edits.length === 0) return state;
-  const isNewLog = event.type === 'error' && isOtherLog(event.code);
-  const isGone = ({ message }: Edit) => isNewLog || (message && isRemovedBy(changesOf(state.chat, event), message));
-  return { ...state, edits: state.edits.map((edit) => (isGone(edit) ? { ...edit, message: undefined } : edit)) };
+/** Esc: ends the edit, together with any question or error about it. Ctrl-Y inserts its text. */
+export function cancelEdit(state: WindowState, edit: Edit): WindowState {
+  const chat = { ...dropOldNotices(state.chat, state.chat), confirmation: undefined };
+  const kills = asCommand(edit) ? addKill(state.kills, textOf(edit.editor)) : state.kills;
+  return withEdit({ ...state, chat, kills }, undefined);
 }
 
-/** Reopens a refused edit. If the user has gone on to something else, its text is kept for Ctrl-Y instead. */
-function restoreRefusedEdit(before: WindowState, event: ClientEvent): WindowState {
-  if ((event.type !== 'ack' && event.type !== 'error') || !event.id || event.id !== before.sentEdit?.id) return before;
-  const { edit, draft } = before.sentEdit;
-  const state = { ...before, sentEdit: undefined };
-  if (event.type === 'ack') return state;
-  const room = focusOf(state.chat);
-  const isWaiting = room.key === edit.key && room.root === edit.root && room.draft === draft && !editOf(state);
-  if (isWaiting) return withEdit(state, edit);
-  return withChat(state, keepOrphanedDraft(state.chat, edit.message?.room ?? '', textOf(edit.editor))).model;
+/** Applies a session event. The edit of a deleted message stays open, or the user's next keys would send a new message. */
+export function updateEdits(state: WindowState, event: ClientEvent): WindowState {
+  if (state.edits.length + state.sentEdits.length === 0) return state;
+  const isNewLog = event.type === 'error' && isOtherLog(event.code);
+  const edits = state.edits.map((edit) => {
+    const isGone = edit.message && (isNewLog || isRemovedBy(changesOf(state.chat, event), edit.message));
+    return isGone ? { ...edit, message: undefined, editor: asCommand(edit) ? edit.editor : EMPTY_EDITOR } : edit;
+  });
+  const settled = state.sentEdits.find(({ id }) => (event.type === 'ack' || event.type === 'error') && id === event.id);
+  const next = { ...state, edits, sentEdits: state.sentEdits.filter((one) => one !== settled) };
+  return settled && event.type === 'error' ? rescueEdit(next, settled) : next;
+}
+
+export function endEditsOfClosedRooms(state: WindowState): WindowState {
+  return state.edits.filter(({ key }) => !state.chat.rooms.has(key)).reduce(rescueEdit, state);
+}
+
+/** Ends an edit that cannot be saved, and offers its text with Ctrl-Y. */
+function rescueEdit(state: WindowState, edit: Edit): WindowState {
+  const chat = keepOrphanedDraft(state.chat, edit.message?.room ?? '', asCommand(edit) && textOf(edit.editor));
+  return withChat({ ...state, edits: state.edits.filter((one) => one !== edit) }, chat).model;
 }

@@ -21,14 +21,14 @@ import { isInCodeBlock } from '../../text/code';
 import { toggleCluster } from '../cluster-pane';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { dropOldNotices, onNoticeKey } from '../notices';
-import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEdit, withEditor } from '../state';
+import { editOf, editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
 import { onOverlayKey, uncover } from '../view/overlay';
 import { isGapVisible } from '../view/room-view';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
-import { submitEdit } from './edit-mode';
+import { cancelEdit, submitEdit } from './edit-mode';
 import { cleanText, edit, endAction, enterLine, paste, replaceDraft } from './editor';
 import { chordOf, type Key } from './keys';
 import { splitCaption } from './paths';
@@ -101,13 +101,10 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
 
 /** During an edit, Esc cancels it. The keys that would start a command, or that need an empty draft, only edit the text. */
 function onEditModeKey(state: WindowState, key: Key): WindowState | undefined {
-  if (!editOf(state)) return undefined;
+  const edit = editOf(state);
+  if (!edit) return undefined;
   const chord = chordOf(key);
-  if (chord === 'escape')
-    return withEdit(
-      { ...state, chat: { ...dropOldNotices(state.chat, state.chat), confirmation: undefined } },
-      undefined,
-    );
+  if (chord === 'escape') return cancelEdit(state, edit);
   const chords = ['up', 'C-d', 'C-k', ...MESSAGE_COMMANDS.map((one) => `M-${one.key}`)];
   return chords.includes(chord) ? onDraftKey(state, key) : undefined;
 }
@@ -219,8 +216,9 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const { current, person } = chat;
   const last = editorOf(state).history.at(-1) ?? '';
   const wasMessage = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
-  const isReady = current.draft === '' && current.echoes.length === 0 && current.failed.length === 0;
-  if (!isReady || !wasMessage || !lastMessageOf(current, person)) return undefined;
+  if (current.draft !== '' || current.failed.length > 0 || !wasMessage) return undefined;
+  if (current.echoes.length > 0) return withNotice(state, 'you can edit your last message once it is confirmed');
+  if (!lastMessageOf(current, person)) return undefined;
   return withChat(state, beginCommand(pick(chat, undefined), EDIT_COMMAND));
 }
 

@@ -48,7 +48,7 @@ export function onFilesListed(state: WindowState, listed: string, names: readonl
   return withChat(state, openMenu(state.chat, { ...typed, candidates, at: 0 }));
 }
 
-/** The model with the input's text as its draft, which differ during an edit. */
+/** The model with the input's text as its draft. During an edit, the input does not show the room's draft. */
 function withInput(state: WindowState): ChatModel {
   const editor = editOf(state)?.editor;
   return editor ? withDraft(state.chat, { text: textOf(editor), cursor: cursorIn(editor) }) : state.chat;

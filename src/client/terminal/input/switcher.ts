@@ -15,7 +15,7 @@ import type { ClientEvent } from '../../session/events';
 import { answerLines } from '../../text/events';
 import { fuzzyFilter } from '../../text/fuzzy';
 import { searchNames } from '../../text/names';
-import { editorOf, focusOf, type Switcher, type WindowState, type WindowUpdated, withEditor } from '../state';
+import { editOf, editorOf, focusOf, type Switcher, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { graphemes } from '../view/cells';
 import { formatCounts } from '../view/status';
 import { type Choice, generalActions, messageActions, switchTo } from './actions';
@@ -52,7 +52,7 @@ export function onListing(state: WindowState, event: ClientEvent): WindowUpdated
   }
   const choices = choicesIn(chat, event);
   // A late answer becomes a notice instead, so that it does not take the keyboard from what the user does by now.
-  if (choices.length === 0 || overlay || focusOf(chat).draft !== '') return undefined;
+  if (choices.length === 0 || overlay || editOf(state) || focusOf(chat).draft !== '') return undefined;
   const title = (answerLines(event)[0] ?? '').replace(/^./, (first) => first.toUpperCase());
   const opened = show(state, { ...EMPTY, listing: { answer: event, title, choices } });
   if (event.what !== 'names') return opened;

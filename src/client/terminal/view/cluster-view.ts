@@ -14,6 +14,7 @@ const CELLS = { name: 11, role: 13, clients: 22, remark: 12 };
 const MAX_ROUNDS = 16;
 /** A hint takes at least this many rows, so that the conversation does not jump when the hint changes. */
 const HINT_ROWS = 2;
+const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hints  F2 close';
 
 const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   online: '',
@@ -29,14 +30,16 @@ export function clusterRows(state: WindowState, glyphs: Glyphs): readonly string
   const { cluster, overlay, demo, chat, size } = state;
   if (!cluster || overlay) return [];
   const { connection, troubleSince, time } = chat;
-  const report = cluster.reports.at(-1);
-  const isStale = report !== undefined && time - report.time > FRESH_MS;
-  const title = isStale ? `Cluster ${formatDuration(time - report.time)} ago` : 'Cluster';
-  const rows = [rule(report ? `${title}: ${clusterHealth(report)}` : title, size.columns, glyphs)];
+  const latest = cluster.reports.at(-1);
+  const report = latest && { ...latest, servers: latest.servers.map((server) => withFault(server, demo)) };
+  const ageMs = time - (report?.time ?? time);
+  const isStale = ageMs > FRESH_MS;
+  const summary = isStale ? `the last report is ${formatDuration(ageMs)} old` : report && clusterHealth(report);
+  const rows = [rule(summary ? `Cluster: ${summary}` : 'Cluster', size.columns, glyphs)];
   const add = (text: string, style: string) =>
     rows.push((isStale ? SGR.dim : style) + truncate(text, size.columns) + SGR.reset);
   if (report) {
-    for (const server of report.servers) add(serverText(state, report, server, glyphs), styleOf(server, demo));
+    for (const server of report.servers) add(serverText(state, report, server, glyphs), styleOf(server));
     add(balancersText(report, demo, glyphs), '');
   }
   if (troubleSince !== undefined && (!report || isStale)) {
@@ -51,8 +54,15 @@ function rule(text: string, width: number, glyphs: Glyphs): string {
   return heading + glyphs.rule.repeat(width - cellsOf(heading));
 }
 
-function styleOf(server: ServerSummary, demo: DemoPanel | undefined): string {
-  if (demo?.faults.has(`server ${server.id}`) || !isInStep(server)) return SGR.red;
+/** The demo knows of a fault before the other servers do, and they still remember the rounds of a wiped one. */
+function withFault(server: ServerSummary, demo: DemoPanel | undefined): ServerSummary {
+  const fault = demo?.faults.get(`server ${server.id}`);
+  const emptied = fault === 'wiped' && { committed: 0, lag: server.committed + server.lag };
+  return fault ? { ...server, state: 'silent', clients: 0, ...emptied } : server;
+}
+
+function styleOf(server: ServerSummary): string {
+  if (!isInStep(server)) return SGR.red;
   return server.state === 'leader' ? SGR.bold : '';
 }
 
@@ -63,16 +73,14 @@ function serverText(state: WindowState, report: ClusterEvent, server: ServerSumm
   const earlier = cluster?.reports.flatMap(({ servers }) => servers.filter(({ id }) => id === server.id)) ?? [];
   const moved = server.clients - (earlier[0] ?? server).clients;
   const change = moved === 0 ? '' : ` (${moved > 0 ? '+' : ''}${moved})`;
+  const you = server.id === report.server && !fault ? ', you' : '';
   const columns = [
     padTo(`${demo?.selected === name ? glyphs.highlighted : ' '} ${name}`, CELLS.name),
     padTo(fault ?? roleOf(server, report), CELLS.role),
-    padTo(`${counted(server.clients, 'client')}${change}${server.id === report.server ? ', you' : ''}`, CELLS.clients),
+    padTo(`${counted(server.clients, 'client')}${change}${you}`, CELLS.clients),
   ].join('');
-  const latest = server.committed + server.lag;
-  // The other servers still remember how many rounds a wiped server had.
-  const shown = fault === 'wiped' ? { ...server, committed: 0, lag: latest } : server;
-  const rounds = roundsText(shown.committed, latest, size.columns - cellsOf(columns) - CELLS.remark);
-  return `${columns}${rounds} ${remarkOn(shown, earlier)}`;
+  if (server.state === 'silent' && server.committed === 0 && fault !== 'wiped') return `${columns}rounds unknown`;
+  return `${columns}${roundsText(server, size.columns - cellsOf(columns) - CELLS.remark)} ${remarkOn(server, earlier)}`;
 }
 
 function roleOf({ state, silentMs }: ServerSummary, { ballot }: ClusterEvent): string {
@@ -81,7 +89,8 @@ function roleOf({ state, silentMs }: ServerSummary, { ballot }: ClusterEvent): s
 }
 
 /** The numbers of the log's last rounds, with a dash for each that the server has not committed. */
-function roundsText(committed: number, latest: number, width: number): string {
+function roundsText({ committed, lag }: ServerSummary, width: number): string {
+  const latest = committed + lag;
   const label = 'rounds';
   const cells = String(latest).length + 1;
   const length = Math.min(latest, MAX_ROUNDS, Math.max(1, Math.floor((width - label.length) / cells)));
@@ -100,17 +109,17 @@ function balancersText({ balancers }: ClusterEvent, demo: DemoPanel | undefined,
   const texts = balancers.map(({ name, isUp, isOwn }) => {
     const mark = demo?.selected === name ? glyphs.highlighted : ' ';
     const state = demo?.faults.get(name) ?? (isUp ? 'up' : 'silent');
-    return `${mark} ${printableLine(name)} ${state}${isOwn ? ', you' : ''}`;
+    return `${mark} ${printableLine(name)} ${state}${isOwn && state === 'up' ? ', you' : ''}`;
   });
   return texts.join('  ');
 }
 
-function demoRows({ counter, hint, keys }: DemoPanel, width: number, glyphs: Glyphs): readonly string[] {
+function demoRows({ counter, hint }: DemoPanel, width: number, glyphs: Glyphs): readonly string[] {
   const hintRows = hint === '' ? [] : [...wrap(`  ${hint}`, width, '  ')];
   while (hint !== '' && hintRows.length < HINT_ROWS) hintRows.push('');
   return [
     rule(printableLine(counter), width, glyphs),
     ...hintRows.map((row) => SGR.bold + row + SGR.reset),
-    SGR.dim + truncate(`  ${keys}`, width) + SGR.reset,
+    SGR.dim + truncate(DEMO_KEYS, width) + SGR.reset,
   ];
 }

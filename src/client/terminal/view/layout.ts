@@ -35,6 +35,8 @@ const WIDE_WINDOW = 130;
 const WIDE_ROOM_LIST = 24;
 /** The width of the vertical line between two panes, in columns. */
 const SEPARATOR = 1;
+/** The rows that the cluster pane leaves to the conversation, unless the window is tiny. */
+const MIN_ROWS = 4;
 /** One row for the title, one for the status line. */
 const FIXED_ROWS = 2;
 /** Placeholder styling for measuring messages. Their height in rows does not depend on colours or glyphs. */
@@ -58,7 +60,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
   const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const free = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
-  const cluster = Math.min(clusterRows(state, ASCII_GLYPHS).length, free - 1);
+  const cluster = Math.min(clusterRows(state, ASCII_GLYPHS).length, free - Math.min(MIN_ROWS, Math.ceil(free / 4)));
   return { rooms, people, conversation, thread, banner, height: free - cluster, cluster };
 }
 

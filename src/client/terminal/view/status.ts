@@ -39,12 +39,13 @@ function troubleStyle(chat: ChatModel): string {
 }
 
 /** The banner: one row as wide as the window. */
-export function bannerRow({ chat, size }: WindowState): string {
-  return `${troubleStyle(chat)}${padTo(` ${troubleText(chat, '')}`, size.columns)}${SGR.reset}`;
+export function bannerRow(state: WindowState): string {
+  const { chat, size } = state;
+  return `${troubleStyle(chat)}${padTo(` ${troubleText(state, '')}`, size.columns)}${SGR.reset}`;
 }
 
 /** Describes the problem, most important part first, as it may be truncated. @param posts e.g. "2 not confirmed", or '' */
-function troubleText(chat: ChatModel, posts: string): string {
+function troubleText({ chat, cluster }: WindowState, posts: string): string {
   const { connection, alarm, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
   if (connecting && isConnecting(chat)) return `${connecting.what}${waiting}`;
@@ -54,14 +55,15 @@ function troubleText(chat: ChatModel, posts: string): string {
   if (connection.state === 'slowed') return `Sending too fast${waiting}. Your messages will be sent.`;
   // If the client has never been online, the cause may be a wrong address or key, which waiting does not fix.
   if (connecting) return `Cannot connect${waiting}: ${printableLine(connection.reason)}`;
-  return `Reconnecting${waiting}. Your messages will be sent. F2 shows details.`;
+  return `Reconnecting${waiting}. Your messages will be sent.${cluster ? '' : ' F2 shows details.'}`;
 }
 
 /**
  * Renders the status line. If there is no banner, a problem is shown here instead, first and in alert colours.
  * @param where the user's nick and current room
  */
-export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
+export function statusRow(state: WindowState, where: string, hasBanner: boolean): string {
+  const { chat, size, quitWarned } = state;
   const { columns } = size;
   const unconfirmed = unconfirmedIn(chat);
   const posts = unconfirmed > 0 ? `${unconfirmed} not confirmed` : '';
@@ -70,7 +72,7 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   if (chat.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
   if (quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
   if (!hasBanner && hasConnectionProblem(chat))
-    return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
+    return row(troubleStyle(chat), ` ${troubleText(state, posts)} | ${where}`);
   const completeness = completenessOf(chat);
   const line = ` ${where}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
   const shown = cellsOf(line) > columns ? ` ${where}${after}` : line;

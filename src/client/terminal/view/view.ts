@@ -86,7 +86,11 @@ export function view(state: WindowState, glyphs: Glyphs): View {
 /** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
 function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): string {
   const { thread, settings, profiles } = chat;
-  if (!thread) return titleOf(chat, glyphs);
+  if (!thread) {
+    const isCounted = layout.people === 0 && chat.current.people.length > 2;
+    const members = isCounted ? ` ${formatMemberCount(chat.current)} members` : '';
+    return padTo(titleOf(chat, glyphs), Math.max(0, size.columns - members.length)) + members;
+  }
   const room =
     layout.thread > 0
       ? padTo(titleOf(chat, glyphs), size.columns - layout.thread - 1)
