@@ -137,7 +137,7 @@ export interface Peer {
   /** The commit position that the peer last reported. */
   committed: Round;
   clients: number;
-  /** False if the peer's last heartbeat reply said that it is not a voter. */
+  /** Whether the peer is a voter, as far as its messages show. It is only reported, and no decision depends on it. */
   voting: boolean;
   /** Whether the peer's last heartbeat reply said that it is writing or overloaded. */
   busy: boolean;

@@ -342,6 +342,7 @@ export class Replica {
   private onRequest(from: ServerId, message: PaxosRequest, requestId: RequestId): void {
     switch (message.type) {
       case 'PreVote':
+        this.context.peers.get(from).voting = true;
         this.notePeerCommitted(from, message.committed);
         return this.election.onPreVote(from, message, requestId);
       case 'Prepare':
@@ -351,6 +352,8 @@ export class Replica {
       case 'Forward':
         return this.onForward(from, message, requestId);
       case 'Recover':
+        // Without a leader there are no heartbeat replies, so a peer that starts is reported as a voter only once it campaigns.
+        if (this.election.followed.server === 0) this.notePeerServing(from, 0, false);
         this.identity.onRecover(from, message, requestId);
         return this.onVectorChanged();
       default:

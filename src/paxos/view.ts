@@ -11,7 +11,7 @@ export interface PeerView {
   readonly id: ServerId;
   readonly committed: Round;
   readonly clients: number;
-  /** False if the peer's last heartbeat reply said that it is not a voter. */
+  /** Whether the peer is a voter, as far as its messages show. It is only reported, and no decision depends on it. */
   readonly voting: boolean;
   /** False if the transport reported that the connection to the peer closed. */
   readonly connected: boolean;

@@ -21,7 +21,7 @@ type Line = readonly [bot: number, text: string, kind?: 'reply'];
 /** @param link the invitation for a browser */
 export function* conversation(user: string, link: string): Generator<Line> {
   yield [ADA, `Welcome, @${user}. Break what you like, we keep talking.`];
-  yield [LIN, 'All that we need is a majority:\n```\nconst quorum = Math.floor(servers / 2) + 1;\n```'];
+  yield [LIN, 'All that we need is a majority:\n```\nconst quorum = Math.floor(n / 2) + 1;\n```'];
   yield [ADA, 'So of our three servers, one may fail.', 'reply'];
   yield [LIN, `You can be somebody else in a browser: ${link}`];
   for (let build = 1; build <= BUILDS; build += 1) {

@@ -42,9 +42,7 @@ function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, context: S
   const { paxos, server } = context.options.limits;
   const timeoutMs = peer.connected ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
   if (silentMs >= timeoutMs) return 'silent';
-  // Only replies to a leader's heartbeats say whether a peer votes. Without a leader, its empty log is the only sign of a wipe.
-  const isEmpty = view.leader === 0 && peer.committed === 0 && view.committed > 0;
-  if (!peer.voting || isEmpty) return 'recovering';
+  if (!peer.voting) return 'recovering';
   if (context.differing().includes(peer.id)) return 'differs';
   if (view.leader === peer.id) return 'leader';
   return peer.committed + server.servingLagRounds < view.committed ? 'catching-up' : 'follower';
