@@ -159,7 +159,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'gateway/slack': {
     lib: 'all',
     'lib/generated': ['slack-emoji-names'],
-    chat: NAMES_AND_SAID,
+    chat: [...NAMES_AND_SAID, 'people/people'],
     config: ['client-limits'],
     client: ['session/', 'text/', 'commands/history-location'],
     'client/library': ['arguments'],
@@ -255,7 +255,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'gateway/webhooks': {
     lib: ['format'],
     gateway: ['http-error'],
-    chat: ['messages/text'],
+    chat: ['messages/text', 'notifications/mentions'],
     client: ['text/emoji', 'text/folding', 'text/markdown', 'text/sanitize'],
   },
   'backup/import': {

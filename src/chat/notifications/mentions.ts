@@ -38,6 +38,9 @@ const IS_INSIDE = new RegExp(
   'uy',
 );
 
+/** An invisible character (word joiner). What directly follows it is no mention. */
+export const NO_MENTION = '\u2060';
+
 const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
 /** `@name` anywhere, or `name:` at the start, as on IRC. Chinese and Japanese keyboards type the wide forms. */
 const CANDIDATE = new RegExp(String.raw`[@＠](?:(${NAME})|(?=[\p{S}\p{P}]))|^(${NAME})[:：](?![:/\\\d\0])`, 'gu');
@@ -72,6 +75,11 @@ export function proseOf(text: string): string {
   return parts.join('').replace(QUOTATION, blank).replace(URL_TAIL, blank);
 }
 
+/** The `name` of a text that begins with `name:`, which mentions anybody of that name. */
+export function leadingName(text: string): string | undefined {
+  return text.matchAll(CANDIDATE).next().value?.[2];
+}
+
 /** A fast test on UTF-8 that most texts fail: it looks for `@`, `:` and the first byte of their wide forms. */
 export function mayMention(bytes: Uint8Array): boolean {
   return bytes.includes(0x40) || bytes.includes(0x3a) || bytes.includes(0xef);
@@ -94,7 +102,7 @@ export function findMentions(
   for (const { index: from, 1: word = '', 2: leading = '' } of prose === '' ? [] : prose.matchAll(CANDIDATE)) {
     const addressed = leading && numberOf(leading);
     if (addressed) mentions.push({ person: addressed, from, to: leading.length });
-    if (leading || mentions.length >= MAX_MENTIONS) continue;
+    if (leading || text[from - 1] === NO_MENTION || mentions.length >= MAX_MENTIONS) continue;
     // `@ann/@bob` is no path.
     if (!isWordStart(prose, from) && mentions.at(-1)?.to !== from - 1) continue;
     const end = from + 1 + word.length;

@@ -1,12 +1,16 @@
 /** One call of the Web API: its arguments, and the commands that it submits. Its methods throw HttpError. */
-import type { Command } from '../../chat/commands';
+
+import type { Command, PlainCommand } from '../../chat/commands';
+import { leadingName, NO_MENTION } from '../../chat/notifications/mentions';
 import type { MessageEvent } from '../../client/session/events';
+import { hexOf } from '../../lib/format';
 import type { Caller } from '../http/api/callers';
 import { orThrow } from '../http/api/responses';
-import type { PendingRequest } from '../http/requests';
+import { HOLD_MS, type PendingRequest } from '../http/requests';
 import { fail } from '../http-error';
-import { type Fields, stringOf, truncateJson } from '../webhooks/json';
+import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../webhooks/json';
 import { cleanText } from '../webhooks/parse';
+import { markPlain, PARSING_FIELDS, trimMarks } from '../webhooks/plain-text';
 import { plainMessage } from '../webhooks/slack-message';
 import { personOf, roomQueryOf } from './ids';
 import { Lookup, whichRoom } from './lookup';
@@ -58,12 +62,19 @@ export class Call extends Lookup {
     }
   }
 
+  /** Refuses arguments that would change what the call does, and have no equivalent here. */
+  refuse(...names: readonly string[]): void {
+    const given = names.find((name) => !/^(?:|0|false|\[\])$/i.test(this.text(name)));
+    if (given) fail('invalid_arguments', `${given} is not supported by Synod`);
+  }
+
   channel() {
     return this.room(this.text('channel'));
   }
 
   /** The message that `channel` and a timestamp name, and the fields by which a command names it. */
   async target(argument: string) {
+    this.refuse('file', 'file_comment');
     const room = await this.channel();
     const message = await this.message(room, this.text(argument));
     if (message.deleted) fail('message_not_found', 'the message was deleted');
@@ -72,8 +83,19 @@ export class Call extends Lookup {
 
   /** The Markdown for a text argument together with `blocks` and `attachments`; '' if they show nothing. */
   async content(argument = 'text'): Promise<string> {
-    if (this.text('markdown_text')) return cleanText(this.text('markdown_text'));
-    const sent = { text: this.text(argument), blocks: this.json('blocks'), attachments: this.json('attachments') };
+    const [text, markdown, blocks] = [this.text(argument), this.text('markdown_text'), this.json('blocks')];
+    if (markdown && (text || listOf(blocks).length > 0))
+      fail('markdown_text_conflict', 'send markdown_text without text and blocks');
+    return this.markdownOf({
+      ...Object.fromEntries(PARSING_FIELDS.map((name) => [name, this.text(name)])),
+      text,
+      blocks: markdown ? [{ type: 'markdown', text: markdown }] : blocks,
+      attachments: this.json('attachments'),
+    });
+  }
+
+  /** Converts a message in Slack's format. It mentions only those whom it would mention at Slack. */
+  async markdownOf(sent: Fields): Promise<string> {
     const { value, isCut } = truncateJson(sent, []);
     const ids = new Set(JSON.stringify(value).match(/(?<=<[@#]|_id":")[UC]0[\dA-Z]{9,11}/g));
     if (isCut || ids.size > MAX_REFERENCES)
@@ -83,13 +105,31 @@ export class Call extends Lookup {
       if (personOf(id)) names.set(id, (await this.rows('users', { person: personOf(id) }))?.[0]?.nick);
       else names.set(id, (await this.rows('own-rooms', roomQueryOf(id)))?.[0]?.name);
     }
-    return cleanText(plainMessage(value, { nameOf: (id) => names.get(id), mayQuote: () => true, leaveOut() {} }));
+    const workspace = { nameOf: (id: string) => names.get(id), mayQuote: () => true, leaveOut() {} };
+    const text = trimMarks(cleanText(plainMessage(markPlain(fieldsOf(value)), workspace)));
+    const name = leadingName(text);
+    return name && (await this.rows('own-rooms', { room: `@${name}` })) ? NO_MENTION + text : text;
   }
 
   /** Submit only after all lookups: one that failed afterwards would make the client repeat the call. */
   async submit(command: Command): Promise<void> {
     this.request.markSubmitted();
     orThrow(await this.caller.session.post(command));
+  }
+
+  /** Like `submit`, unless another call has just submitted a command with this key, at any gateway. @returns whether this was the first */
+  async submitFirst(key: string, command: PlainCommand): Promise<boolean> {
+    const { caller } = this;
+    const once = {
+      key: caller.hashOf(key),
+      keepMs: 2 * HOLD_MS,
+      request: hexOf(caller.connection.machine.randomBytes(16)),
+    };
+    this.request.markSubmitted();
+    const outcome = await caller.session.post({ type: 'once', ...once, command });
+    if (outcome.type === 'error' && outcome.code === 'key-reused') return false;
+    orThrow(outcome);
+    return true;
   }
 
   /** Like `submit`, for a command that posts a message. */

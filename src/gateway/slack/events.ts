@@ -1,4 +1,5 @@
 /** Translates our events to those of Slack's Events API. */
+
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { channelId, channelType, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import type { Lookup } from './lookup';
@@ -28,7 +29,8 @@ export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: L
     const isMention = channel_type !== 'im' && event.mentions?.some(({ person }) => person === lookup.self);
     return isMention ? [message, { ...message, type: 'app_mention', subtype: undefined }] : [message];
   }
-  const event_ts = (event.time / 1000).toFixed(6);
+  // All events of a round have the same time.
+  const event_ts = (event.time / 1000).toFixed(3) + String(event.position % 1000).padStart(3, '0');
   if (event.event === 'join' || event.event === 'leave') {
     const type = event.event === 'join' ? 'member_joined_channel' : 'member_left_channel';
     return [{ type, user, channel, channel_type: room.private ? 'G' : 'C', team: TEAM_ID, event_ts }];

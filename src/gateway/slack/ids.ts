@@ -1,13 +1,14 @@
 /** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
 import type { Attachment } from '../../chat/messages/attachments';
 import type { ArgsOf, RowOf } from '../../chat/queries';
+import type { MessageEvent } from '../../client/session/events';
 
 export type RoomRow = RowOf<'own-rooms'>;
 
 export const TEAM_ID = 'T0000000001';
 /** The consumer that records which events a bot has received. */
 export const CONSUMER = 'slack';
-/** The fraction of a `ts` is the message's index modulo this. */
+/** The fraction of a `ts` repeats after this many messages of a room. */
 export const TS_INDEXES = 1_000_000;
 
 /** The lengths leave a leading zero, which tells an ID from a name in capitals. */
@@ -43,21 +44,31 @@ export function roomQueryOf(channel: string): ArgsOf<'own-rooms'> {
     : { room: channel };
 }
 
-/** A message's `ts`: its time in whole seconds, and its index as the fraction. */
-export function tsOf({ time, index }: { readonly time: number; readonly index: number }): string {
-  return `${Math.floor(time / 1000)}.${String(index % TS_INDEXES).padStart(6, '0')}`;
+/**
+ * Where the fractions of a room's `ts` begin. Some bots tell messages apart by `ts` alone, so the factor (a golden section) puts
+ * rooms far apart. Only the lower half is used, so that no young room wraps around.
+ */
+const tsOffset = (roomId = 0) => ((roomId % TS_INDEXES) * 309_017) % (TS_INDEXES / 2);
+
+/** A message's `ts`: its time in whole seconds, and a fraction that counts the messages of its room. */
+export function tsOf({ time, index, roomId }: Pick<MessageEvent, 'time' | 'index' | 'roomId'>): string {
+  return `${Math.floor(time / 1000)}.${String((tsOffset(roomId) + index) % TS_INDEXES).padStart(6, '0')}`;
 }
 
-/** @returns undefined unless the text is a number of seconds */
-export function parseTs(ts: string): { readonly seconds: number; readonly fraction: number } | undefined {
-  const [, seconds, fraction = ''] = /^(\d{1,12})(?:\.(\d*))?$/.exec(ts) ?? [];
-  return seconds ? { seconds: Number(seconds), fraction: Number(fraction.slice(0, 6).padEnd(6, '0')) } : undefined;
+/** @returns undefined unless the text is a number of seconds. `lowestIndex` is the first index of the room with this fraction */
+export function parseTs(ts: string, room: RoomRow) {
+  const [, seconds, digits = ''] = /^(\d{1,12})(?:\.(\d*))?$/.exec(ts) ?? [];
+  const fraction = Number(digits.slice(0, 6).padEnd(6, '0'));
+  const lowestIndex = (fraction + TS_INDEXES - tsOffset(room.id)) % TS_INDEXES;
+  return seconds ? { seconds: Number(seconds), fraction, lowestIndex } : undefined;
 }
 
-/** The ID of a Socket Mode envelope. The event at a position of the log has at most two envelopes. */
-export const envelopeId = (position: number, isLast: boolean) => 2 * position - (isLast ? 0 : 1);
+/** The event at a position of the log has at most this many Socket Mode envelopes. */
+const MAX_ENVELOPES = 3;
+/** @param following how many more envelopes the event has */
+export const envelopeId = (position: number, following: number) => MAX_ENVELOPES * position - following;
 /** The position up to which a bot has all envelopes once it has this one. */
-export const positionOfEnvelope = (id: number) => Math.floor(id / 2);
+export const positionOfEnvelope = (id: number) => Math.floor(id / MAX_ENVELOPES);
 
 type NamedFile = Pick<Attachment, 'id' | 'name'>;
 

@@ -58,9 +58,14 @@ export class Lookup {
   }
 
   /** The message or tombstone with a `ts`. In a room with millions of messages, several indexes have to be tried. */
-  async message(room: RoomRow, ts: string, error = 'message_not_found'): Promise<MessageEvent> {
-    for (let index = parseTs(ts)?.fraction ?? Infinity; index <= room.messages + TS_INDEXES; index += TS_INDEXES) {
-      // The bot may have the `ts` from a server that is ahead of ours.
+  async message(known: RoomRow, ts: string, error = 'message_not_found'): Promise<MessageEvent> {
+    // The bot may have the `ts` from a server that is ahead of ours, and knows more conversations and messages.
+    const room = known.id ? known : await this.pause().then(() => this.room(known.name));
+    for (
+      let index = parseTs(ts, room)?.lowestIndex ?? Infinity;
+      index <= room.messages + TS_INDEXES;
+      index += TS_INDEXES
+    ) {
       if (index > room.messages) await this.pause();
       const found = await this.messageAt(room, index);
       if (found && Number(tsOf(found)) === Number(ts)) return found;
@@ -70,13 +75,14 @@ export class Lookup {
 
   /** Locates `oldest` or `latest` among the indexes of a room. The two bounds differ only if a message has exactly this `ts`. */
   async boundsOf(room: RoomRow, ts: string, error: string): Promise<{ firstAtOrAfter: number; firstAfter: number }> {
-    const { seconds, fraction } = parseTs(ts) ?? fail(error, 'a timestamp is a number of seconds since 1970');
+    const { seconds, fraction, lowestIndex } =
+      parseTs(ts, room) ?? fail(error, 'a timestamp is a number of seconds since 1970');
     const firstFrom = async (ms: number) => {
       const query = { type: 'place', room: whichRoom(room), time: 1000 * seconds + ms, position: 0 } as const;
       return (room.messages && orThrow(await this.caller.session.sendQuery(query)).index) || room.messages + 1;
     };
     const [first, end] = [await firstFrom(0), await firstFrom(1000)];
-    const index = fraction + TS_INDEXES * Math.round((first - fraction) / TS_INDEXES);
+    const index = lowestIndex + TS_INDEXES * Math.round((first - lowestIndex) / TS_INDEXES);
     // Some bots add or subtract a microsecond to include or exclude a message.
     const isIndex = index >= first - 1 && index <= end;
     const firstAtOrAfter = isIndex ? Math.max(index, first) : await firstFrom(Math.floor(fraction / 1000));

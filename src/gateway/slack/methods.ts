@@ -17,6 +17,8 @@ import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TE
 import { whichRoom } from './lookup';
 import { emojiName } from './mrkdwn';
 import { channelObject, fileObject, messageObject, userObject } from './objects';
+import { checkConsumers } from './socket';
+import { continueStream, streamText } from './streams';
 
 /** The largest page of channels, users or members. */
 const MAX_LISTED = 1000;
@@ -25,16 +27,31 @@ const MAX_READS = 10;
 /** No further page is read once the texts of a response have this many UTF-16 units. */
 const MAX_PAGE_UNITS = 256 * 1024;
 const LIST_TYPES = { channel: 'public_channel', group: 'private_channel', im: 'im', mpim: 'mpim' };
+/** The scopes that Slack requires for these methods and our events. Some frameworks check them. */
+export const SCOPES = [
+  ...['channels', 'groups', 'im', 'mpim'].flatMap((kind) => [`${kind}:history`, `${kind}:read`]),
+  ...['app_mentions', 'files', 'pins', 'reactions', 'team', 'users', 'users.profile'].map((kind) => `${kind}:read`),
+  ...['assistant', 'chat', 'files', 'im', 'mpim', 'pins', 'reactions'].map((kind) => `${kind}:write`),
+].join();
 
 /** Each method returns the fields of its response, without `ok`, or throws HttpError. */
 export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>> = {
-  'api.test': async () => {},
+  'api.test': async (call) => call.text('error') && { ok: false, error: call.text('error') },
   'auth.test': async ({ self, url, caller }) => {
-    const ids = { team_id: TEAM_ID, user_id: userId(self), bot_id: userId(self, 'B') };
-    return { url, team: caller.connection.cluster, user: caller.session.nick, ...ids, is_enterprise_install: false };
+    const ids = { team_id: TEAM_ID, user_id: userId(self), bot_id: userId(self, 'B'), is_enterprise_install: false };
+    // Some programs send their further calls to `url` plus `api/`.
+    return { url: `${url}slack/`, team: caller.connection.cluster, user: caller.session.nick, ...ids };
   },
-  'team.info': async ({ url, caller }) => ({ team: { id: TEAM_ID, name: caller.connection.cluster, url } }),
-  'apps.connections.open': async (call) => ({ url: call.grant('socket', {}).replace('http', 'ws') }),
+  'team.info': async (call) => {
+    const { cluster: name } = call.caller.connection;
+    if ((call.text('team') || TEAM_ID) !== TEAM_ID || (call.text('domain') || name) !== name)
+      fail('team_not_found', 'a chat has only one team');
+    return { team: { id: TEAM_ID, name, domain: name, url: `${call.url}slack/` } };
+  },
+  'apps.connections.open': async (call) => {
+    await checkConsumers(call);
+    return { url: call.grant('socket', {}).replace('http', 'ws') };
+  },
 
   'chat.postMessage': (call) => postMessage(call, 'message'),
   'chat.meMessage': (call) => postMessage(call, 'action'),
@@ -46,6 +63,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     return { message_ts: tsOf(await call.post({ type: 'say', room: to, text: await textOf(call), kind: 'message' })) };
   },
   'chat.update': async (call) => {
+    call.refuse('file_ids', 'reply_broadcast');
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('cant_update_message', 'a bot can edit only its own messages');
     const text = await textOf(call);
@@ -65,6 +83,14 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     const { room, message } = await call.target('message_ts');
     return { channel: channelId(room), permalink: linkTo(message.room, message.position, call.caller.session.nick) };
   },
+  'chat.startStream': (call) => postMessage(call, 'message', streamText),
+  'chat.appendStream': (call) => continueStream(call, 'append'),
+  'chat.stopStream': (call) => continueStream(call, 'stop'),
+  'assistant.threads.setStatus': async (call) =>
+    call.caller.session.typing(whichRoom(await call.room(call.text('channel_id'))), call.text('status') !== ''),
+  // Threads have no titles or prompts, but a refusal would end the bot's listener before it answers.
+  'assistant.threads.setTitle': async (call) => void (await call.room(call.text('channel_id'))),
+  'assistant.threads.setSuggestedPrompts': async (call) => void (await call.room(call.text('channel_id'))),
 
   'reactions.add': (call) => react(call, true),
   'reactions.remove': (call) => react(call, false),
@@ -98,6 +124,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     if (call.text('channel')) return { channel: channelObject(await call.channel()) };
     const people = call.text('users').split(/, */).map(personOf);
     const [room] = (await call.rows('own-rooms', { people })) ?? [];
+    if (call.flag('prevent_creation') && room?.id === 0) fail('channel_not_found', 'there is no such conversation yet');
     return { channel: channelObject(room ?? fail('user_not_found', 'users has to list IDs of people in the chat')) };
   },
   'conversations.members': async (call) => {
@@ -117,7 +144,10 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'conversations.history': history,
   'conversations.replies': replies,
 
-  'users.info': async (call) => ({ user: userObject(await call.user(call.text('user'))) }),
+  'users.info': async (call) => {
+    call.refuse('users');
+    return { user: userObject(await call.user(call.text('user'))) };
+  },
   'users.profile.get': async (call) => ({
     profile: userObject(await call.user(call.text('user') || userId(call.self))).profile,
   }),
@@ -129,7 +159,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'users.lookupByEmail': async () =>
     fail('missing_scope', 'this is not supported, as only admins see e-mail addresses'),
   'bots.info': async (call) => {
-    const { person, nick } = await call.user(call.text('bot'), 'bot_not_found');
+    const { person, nick, bot } = await call.user(call.text('bot'), 'bot_not_found');
+    if (!bot) fail('bot_not_found', 'this is the ID of a person');
     return { bot: { id: userId(person, 'B'), user_id: userId(person), app_id: userId(person, 'A'), name: nick } };
   },
 
@@ -154,9 +185,9 @@ async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undef
   return (await call.messageAt(room, rootOf(named))) ?? named;
 }
 
-async function postMessage(call: Call, kind: 'message' | 'action') {
+async function postMessage(call: Call, kind: 'message' | 'action', readText = textOf) {
   const room = await call.channel();
-  const [root, text] = [await threadOf(call, room), await textOf(call)];
+  const [root, text] = [await threadOf(call, room), await readText(call)];
   const reply = root && { target: root.index, inRoom: call.flag('reply_broadcast') };
   const posted = await call.post({ ...messageCommandOf(room.name, text, reply), room: whichRoom(room), kind });
   return { channel: channelId(room), ts: tsOf(posted), message: messageObject(posted, root, call.url) };
@@ -180,14 +211,17 @@ async function membersOf(call: Call, { name, people }: RoomRow): Promise<readonl
 
 async function listChannels(call: Call) {
   const types = (call.text('types') || LIST_TYPES.channel).split(/, */);
+  if (!types.every((type) => Object.values(LIST_TYPES).includes(type)))
+    fail('invalid_types', 'types has an unknown type');
   const isWanted = (room: RoomRow) =>
-    types.includes(LIST_TYPES[channelType(room)]) && !(room.archived && call.flag('exclude_archived'));
+    types.includes(LIST_TYPES[channelType(room)]) && !(call.flag('exclude_archived') && room.archived);
   return pageOf(call, 'channels', (await call.rows('own-rooms'))?.filter(isWanted).map(channelObject), ({ id }) => id);
 }
 
 /** A page of a list. The cursor is an ID, so that a change of the list between two calls skips nothing. */
 function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf: (item: Item) => string) {
   const [cursor, limit] = [call.text('cursor'), Math.min(call.count('limit') || MAX_LISTED, MAX_LISTED)];
+  if (!/^(?:[CDGU]0[\dA-Z]+)?$/.test(cursor)) fail('invalid_cursor', 'cursor has to be a next_cursor');
   const rest = all.filter((one) => idOf(one) >= cursor).sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
   return { [field]: rest.slice(0, limit), response_metadata: { next_cursor: rest[limit] ? idOf(rest[limit]) : '' } };
 }
@@ -199,7 +233,7 @@ async function rangeOf(call: Call, room: RoomRow) {
   const [oldest, latest, isInclusive] = [await boundsOf('oldest'), await boundsOf('latest'), call.flag('inclusive')];
   const after = ((isInclusive ? oldest?.firstAtOrAfter : oldest?.firstAfter) ?? 1) - 1;
   const before = (isInclusive ? latest?.firstAfter : latest?.firstAtOrAfter) ?? room.messages + 1;
-  return { after, before, cursor: call.count('cursor', 'invalid_cursor') };
+  return { after, before, isForward: Boolean(oldest && !latest), cursor: call.count('cursor', 'invalid_cursor') };
 }
 
 /** @param cursor 0 on the last page */
@@ -212,8 +246,9 @@ const isShown = ({ deleted, thread }: MessageEvent) => !deleted || Boolean(threa
 
 async function history(call: Call) {
   const room = await call.channel();
-  const { after, before, cursor } = await rangeOf(call, room);
+  const { after, before, cursor, isForward } = await rangeOf(call, room);
   const limit = Math.min(call.count('limit') || 100, MAX_PAGE_MESSAGES);
+  if (isForward) return historyFrom(call, room, cursor || after + 1, limit);
   const found: MessageEvent[] = [];
   let [next, units] = [cursor || before, 0];
   for (let reads = 0; reads < MAX_READS && units < MAX_PAGE_UNITS && next > 0 && found.length <= limit; reads += 1) {
@@ -225,10 +260,31 @@ async function history(call: Call) {
   return messagePage(call, room, found.slice(0, limit), found[limit] ? found[limit].index + 1 : next);
 }
 
+/** With `oldest` and no `latest`, Slack's pages go forward in time. Each still lists its newest message first. */
+async function historyFrom(call: Call, room: RoomRow, first: number, limit: number) {
+  const found: MessageEvent[] = [];
+  let [next, size, units, reads] = [first, Math.min(limit + 1, MAX_PAGE_MESSAGES), 0, 0];
+  while (reads < MAX_READS && units < MAX_PAGE_UNITS && next <= room.messages && found.length <= limit) {
+    const { messages, more } = await call.history(room, next + size, size);
+    // A server drops the oldest messages of a page that has too many bytes.
+    if (more && size > 1 && (messages[0]?.index ?? 0) > next) {
+      size = Math.min(messages.length, Math.floor(size / 2));
+      continue;
+    }
+    found.push(...messages.filter((one) => one.index >= next && !one.threadOnly && isShown(one)));
+    units = found.reduce((sum, { text }) => sum + text.length, 0);
+    [next, size, reads] = [next + size, Math.min(4 * size, MAX_PAGE_MESSAGES), reads + 1];
+  }
+  const cursor = found[limit]?.index ?? (next > room.messages ? 0 : next);
+  return messagePage(call, room, found.slice(0, limit).reverse(), cursor);
+}
+
 async function replies(call: Call) {
   const room = await call.channel();
   const named = await call.message(room, call.text('ts'), 'thread_not_found');
-  const [{ after, before, cursor }, index] = [await rangeOf(call, room), rootOf(named) ?? named.index];
+  if (named.deleted && rootOf(named)) fail('thread_not_found', 'the message was deleted');
+  if (rootOf(named)) return messagePage(call, room, [named], 0);
+  const [{ after, before, cursor }, { index }] = [await rangeOf(call, room), named];
   const limit = Math.min(call.count('limit') || MAX_THREAD_MESSAGES, MAX_THREAD_MESSAGES);
   const query = { type: 'thread', room: whichRoom(room), index, after: Math.max(cursor, after, index), limit } as const;
   const { messages, moreAfter } = orThrow(await call.caller.session.sendQuery(query));

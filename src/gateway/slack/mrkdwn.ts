@@ -1,5 +1,5 @@
 /** Writes texts and emoji as Slack sends them to a bot. webhooks/slack-message.ts converts in the other direction. Pure. */
-import { splitAtCode } from '../../chat/notifications/mentions';
+import { NO_MENTION, splitAtCode } from '../../chat/notifications/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiNamed, emojiOf } from '../../client/text/emoji';
 import { MARKED, markLinks, withScheme } from '../../client/text/links';
@@ -17,12 +17,26 @@ const LABELLED_LINK = /\[([^[\]<>\n]+)\]\(<([^<>|]+)>\)/g;
 const STYLED = /<[^>]*>|(?<![\w*~/\\.])(\*\*?|~~)(?!\s)([^*~\n]+)(?<!\s)\1(?![\w*~])/g;
 const MARKS: Readonly<Record<string, string>> = { '**': '*', '*': '_', '~~': '~' };
 
-export function mrkdwnOf({ text, mentions = [] }: Pick<MessageEvent, 'text' | 'mentions'>): string {
+type Text = Pick<MessageEvent, 'text' | 'mentions'>;
+
+/** The text with each mention as `MENTION`. */
+function withMentions({ text, mentions = [] }: Text): string {
   const marked = mentions.reduceRight((rest, { person, from, to }) => {
     const everyone = /here/i.test(text.slice(from, to)) ? '!here' : '!channel';
     return `${rest.slice(0, from)}\u0003${person ? `@${userId(person)}` : everyone}\u0004${rest.slice(to)}`;
   }, text);
-  const parts = splitAtCode(marked).map((part, at) => (at % 2 === 0 ? proseOf(part) : escaped(part)));
+  return marked.replaceAll(NO_MENTION, '');
+}
+
+/** The `markdown_text` that yields a message. What only looks like a reference stays plain, unless more text can complete it. */
+export function sourceOf(message: Text): string {
+  return withMentions(message)
+    .replace(/<(?=[@#!])(?![^<>\n]*$)/g, `<${NO_MENTION}`)
+    .replace(MENTION, '<$1>');
+}
+
+export function mrkdwnOf(message: Text): string {
+  const parts = splitAtCode(withMentions(message)).map((part, at) => (at % 2 === 0 ? proseOf(part) : escaped(part)));
   return parts.join('').replace(MENTION, '<$1>');
 }
 

@@ -7,16 +7,20 @@ import { emojiName, mrkdwnOf } from './mrkdwn';
 
 export function userObject({ person, nick, name, realName, title, timeZone, admin, bot, guest }: RowOf<'users'>) {
   const real_name = realName || name || nick;
-  const profile = { real_name, display_name: name || nick, title, ...(bot && { bot_id: userId(person, 'B') }) };
-  const flags = { deleted: false, is_admin: admin, is_bot: bot, is_restricted: guest };
+  const display_name = name || nick;
+  const names = { real_name, display_name, real_name_normalized: real_name, display_name_normalized: display_name };
+  const profile = { ...names, title, team: TEAM_ID, avatar_hash: '', ...(bot && { bot_id: userId(person, 'B') }) };
+  const flags = { deleted: false, is_admin: admin, is_bot: bot, is_app_user: false, is_restricted: guest, updated: 0 };
   return { id: userId(person), team_id: TEAM_ID, name: nick, real_name, tz: timeZone || 'UTC', ...flags, profile };
 }
 
 export function channelObject(room: RoomRow) {
   const [id, type] = [channelId(room), channelType(room)];
+  const name = type === 'mpim' ? `mpdm-${id}` : room.name;
   return {
     id,
-    ...(type === 'im' ? { user: userId(room.people[0]) } : { name: type === 'mpim' ? `mpdm-${id}` : room.name }),
+    ...(type === 'im' ? { user: userId(room.people[0]) } : { name, name_normalized: name }),
+    created: 0,
     is_channel: room.people.length === 0,
     is_group: type === 'group',
     is_im: type === 'im',
@@ -24,9 +28,12 @@ export function channelObject(room: RoomRow) {
     is_private: room.private,
     is_archived: room.archived,
     is_member: true,
+    is_shared: false,
+    is_ext_shared: false,
+    is_org_shared: false,
     num_members: room.members,
-    topic: { value: room.topic },
-    purpose: { value: '' },
+    topic: { value: room.topic, creator: '', last_set: 0 },
+    purpose: { value: '', creator: '', last_set: 0 },
   };
 }
 
@@ -53,7 +60,7 @@ export function messageObject(message: MessageEvent, root: MessageEvent | undefi
     ...(thread && {
       thread_ts: tsOf(message),
       reply_count: thread.count,
-      latest_reply: tsOf({ time: thread.lastTime, index: thread.lastIndex }),
+      latest_reply: tsOf({ ...message, time: thread.lastTime, index: thread.lastIndex }),
     }),
     ...(root && { thread_ts: tsOf(root), parent_user_id: userId(root.author) }),
     ...(reactions.length > 0 && {

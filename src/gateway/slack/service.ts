@@ -29,8 +29,8 @@ import type { OnWebSocket, WebSocket } from '../websockets';
 import { Call, type Grants } from './call';
 import { slackError } from './errors';
 import { Lookup } from './lookup';
-import { METHODS } from './methods';
-import { SlackSocket } from './socket';
+import { METHODS, SCOPES } from './methods';
+import { REFUSAL_MS, SlackSocket } from './socket';
 
 /** How long the URL of a WebSocket or an upload is valid. */
 export const TICKET_MS = 300_000;
@@ -82,7 +82,8 @@ export class SlackService {
     };
     const onError = (error: Error) => {
       if (!(error instanceof HttpError)) this.log.error(`internal error in a Slack connection: ${error.stack}`);
-      socket.close(1008, error instanceof HttpError ? error.code : 'gateway-fault');
+      const reason = error instanceof HttpError ? error.code : 'gateway-fault';
+      this.machine.timers.after(REFUSAL_MS, () => socket.close(1008, reason));
     };
     this.sockets.set(
       socket,
@@ -130,7 +131,10 @@ export class SlackService {
       const queue = this.queues.get(caller) ?? new FairQueue(MAX_RUNNING_CALLS);
       this.queues.set(caller, queue);
       const [result, withdraw] = queue.add('', '', () => method(new Call(caller, url, request, args, grant)));
-      return json({ ok: true, ...fieldsOf(await request.wait(result).finally(withdraw)) });
+      return json(
+        { ok: true, ...fieldsOf(await request.wait(result).finally(withdraw)) },
+        { 'x-oauth-scopes': SCOPES },
+      );
     });
   }
 

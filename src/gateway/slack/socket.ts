@@ -2,7 +2,10 @@
  * One Socket Mode connection (ADR 59). It sends the events after the bot's consumer, and advances the consumer past those that the
  * bot has received. Of several connections only one sends: the one that last added a marker to the bot's list of consumers.
  */
+
+import { MAX_CONSUMERS } from '../../chat/people/people';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
+import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
 import { orThrow, statusOf } from '../http/api/responses';
@@ -12,6 +15,7 @@ import type { WebSocket } from '../websockets';
 import { envelopeOf, type LoggedEvent, slackEventsOf } from './events';
 import { CONSUMER, envelopeId, positionOfEnvelope, type RoomRow, userId } from './ids';
 import type { Lookup } from './lookup';
+import { userObject } from './objects';
 
 /** The interval of pings, and the least time that a bot gets to acknowledge an event. Slack allows the same. */
 export const PING_MS = 3000;
@@ -29,11 +33,24 @@ const RETRY_MS = 50;
 /** While a bot has this many calls in progress, each event is delayed. An asynchronous bot would start on its whole backlog at once. */
 const BUSY_CALLS = 32;
 export const BUSY_PAUSE_MS = 500;
+/** A connection remembers this many people, and introduces others again. */
+const MAX_INTRODUCED = 1000;
 const MARKER = `${CONSUMER}-socket.`;
+/** A connection that cannot be served stays open for this long, because some clients reconnect without a pause. */
+export const REFUSAL_MS = 900;
+
+/** @throws HttpError unless the bot may add the consumer and the marker of a connection */
+export async function checkConsumers(lookup: Lookup): Promise<void> {
+  const others = (await lookup.rows('consumers'))?.filter(({ name }) => name !== CONSUMER && !name.startsWith(MARKER));
+  if (others && others.length + 2 > MAX_CONSUMERS)
+    fail('too_many_consumers', `Socket Mode needs two of the bot's ${MAX_CONSUMERS} consumers; remove others`);
+}
 
 export class SlackSocket {
   private readonly marker: string;
   private readonly queue: LoggedEvent[] = [];
+  /** The usernames of the people whom this connection has sent to the bot. */
+  private readonly introduced = new Map<number, string>();
   private arrived = deferred();
   private drained = deferred();
   /** The position up to which events were sent, now and at the last ping. */
@@ -99,7 +116,8 @@ export class SlackSocket {
     if (event.type === 'ended' || (event.type === 'error' && isOtherLog(event.code))) {
       // Positions may have lost their meaning, so none is saved any more.
       this.saved = Infinity;
-      this.socket.close();
+      if (event.type === 'ended') void this.lookup.pause(REFUSAL_MS).then(() => this.socket.close());
+      else this.socket.close();
     }
     const isLogged = event.type === 'message' || (event.type === 'room-event' && event.room !== '' && !event.again);
     if (!isLogged || !this.isOpen) return;
@@ -121,13 +139,23 @@ export class SlackSocket {
     for (const event of events.filter((one) => one.position > position)) {
       if (!rooms.has(event.roomId) || event.type === 'room-event') rooms.set(event.roomId, await this.roomOf(event));
       const room = rooms.get(event.roomId);
-      const all = room ? await this.retry(() => slackEventsOf(event, room, this.lookup)) : [];
+      const all = room ? await this.retry(() => this.translate(event, room)) : [];
       if (all.length > 0 && this.caller.requestCount >= BUSY_CALLS) await this.lookup.pause(BUSY_PAUSE_MS);
       if (!this.isOpen) return;
       this.sent = event.position;
-      const idOf = (at: number) => envelopeId(event.position, at === all.length - 1);
+      const idOf = (at: number) => envelopeId(event.position, all.length - 1 - at);
       await this.send(...all.map((one, at) => envelopeOf(idOf(at), one, event.time, this.lookup.self)));
     }
+  }
+
+  /** Some bots list the users only once, so a person precedes their first event. It is no `team_join`, which bots answer with a greeting. */
+  private async translate(event: LoggedEvent, room: RoomRow): Promise<readonly object[]> {
+    const all = await slackEventsOf(event, room, this.lookup);
+    const { author: person = 0, nick } = event;
+    if (all.length === 0 || this.introduced.get(person) === nick) return all;
+    const users = (await this.lookup.rows('users', { person })) ?? [];
+    setBounded(this.introduced, person, nick, MAX_INTRODUCED);
+    return [...users.map((one) => ({ type: 'user_change', user: userObject(one) })), ...all];
   }
 
   /**

@@ -1,9 +1,11 @@
 /** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
+
 import { clipped } from '../../chat/messages/text';
 import { folded } from '../../client/text/folding';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { literal, literalUrl } from './literal';
+import { markPlain, PARSING_FIELDS } from './plain-text';
 import { plainMessage, type Workspace } from './slack-message';
 import { labelled, lines, link, named } from './text-layout';
 
@@ -22,7 +24,7 @@ const FORMATS: readonly Format[] = [
   // Slack and Mattermost.
   {
     keys: ['text', 'blocks', 'attachments'],
-    read: ({ text, blocks, attachments }) => plainMessage({ text, blocks, attachments }, NO_WORKSPACE),
+    read: (fields) => plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields }), NO_WORKSPACE),
   },
   // Discord. Its Markdown needs no conversion.
   { keys: ['content'], read: ({ content }) => stringOf(content) },
@@ -45,6 +47,12 @@ const SUMMARY_FIELDS = [
   /(?<!(?:avatar|icon|image|callback)_?)(?:url|link)$/i,
 ];
 const MAX_KEY_UNITS = 40;
+
+/** Whether a payload has fields that only Slack knows. Senders of a mere `text` expect `@ann` to be a mention, as at Mattermost. */
+export function isForSlack(fields: Fields): boolean {
+  const hasBlocks = [fields, ...listOf(fields.attachments)].some((one) => listOf(fieldsOf(one).blocks).length > 0);
+  return hasBlocks || PARSING_FIELDS.some((key) => key in fields);
+}
 
 export function jsonText(json: unknown): string {
   const fields = fieldsOf(json);

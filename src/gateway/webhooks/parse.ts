@@ -2,13 +2,16 @@
  * Turns the body of a webhook into a message. Pure. A sender's `Content-Type` is often wrong, and `curl -d` labels everything as
  * a form, so the format is mostly detected from the body: JSON, a URL-encoded form, or bare text.
  */
+
 import { isLongerThan, shorten, utf8Length } from '../../chat/messages/text';
+import { leadingName, NO_MENTION } from '../../chat/notifications/mentions';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { fail } from '../http-error';
 import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
-import { jsonText, TEXT_FIELDS } from './formats';
+import { isForSlack, jsonText, TEXT_FIELDS } from './formats';
 import { fieldsOf, listOf, parseJson, truncateJson } from './json';
+import { marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
 /** Replaces the end of a message that is too long. */
 const TRUNCATION_NOTE = '\n[the rest was left out]';
@@ -111,9 +114,13 @@ function unescaped(value: string, contentType: string): string {
 
 /** @returns '' if the content has no text */
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
-  const { value, isCut } = truncateJson(content, TEXT_FIELDS);
+  const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const text = cleanText(isJson ? jsonText(value) : (value as string));
-  return text && truncateText(text, maxBytes, isCut);
+  const { allowed_mentions: allowed } = fieldsOf(content);
+  // This is how a sender for Discord says that its text is plain.
+  const isPlain = allowed && listOf(fieldsOf(allowed).parse).length === 0;
+  const mark = (isPlain || isForSlack(fieldsOf(value))) && leadingName(text) ? NO_MENTION : '';
+  return text && trimMarks(truncateText(mark + marked(text, isPlain ? 'none' : 'all'), maxBytes, isCut));
 }
 
 function nonEmpty(text: string): string {

@@ -4,6 +4,7 @@
  * It accepts any JSON, because exports and webhook senders differ in what they write, and Slack keeps adding block types.
  * Everything that Slack would display, except the content of files, is either kept or reported to `leaveOut`.
  */
+import { splitAtCode } from '../../chat/notifications/mentions';
 import { emojiOf } from '../../client/text/emoji';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { labelled, lines, link, named } from './text-layout';
@@ -98,18 +99,26 @@ class MessageReader {
   private mrkdwn(value: unknown): string {
     // Fast path: every pattern below needs one of these characters.
     if (!/[:*~<&]/.test(stringOf(value))) return stringOf(value);
-    const text = stringOf(value).replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number, all: string) => {
-      // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji.
-      const isInWord = /^[\w:]{2}$/.test(`${all[at - 1] ?? ''}${all[at + whole.length] ?? ''}`);
-      return names === undefined || isInWord ? whole : emojiOf(names);
-    });
     return unescaped(
-      text
+      withEmoji(stringOf(value))
         .replace(BOLD_OR_CODE, (whole, bold) => (bold ? `*${whole}*` : whole))
         .replace(STRUCK_OR_CODE, (whole, struck) => (struck ? `~${whole}~` : whole))
         .replace(BESIDE_BROADCAST, ' ')
         .replace(REFERENCE, (_, sign: string, to: string, label = '') => this.reference(sign, to, label)),
     );
+  }
+
+  /** Slack's Markdown has the references and emoji of mrkdwn. */
+  private markdown(text: string): string {
+    const convert = (prose: string) =>
+      withEmoji(prose)
+        .replace(BESIDE_BROADCAST, ' ')
+        .replace(REFERENCE, (whole, sign, to, label = '') =>
+          label || (sign && /^\w+$/.test(to)) ? this.reference(sign, to, label) : whole,
+        );
+    return splitAtCode(text)
+      .map((part, at) => (at % 2 === 0 ? convert(part) : part))
+      .join('');
   }
 
   private reference(sign: string, to: string, label: string): string {
@@ -155,6 +164,7 @@ class MessageReader {
       case 'plain_text':
         return this.mrkdwn(block.text);
       case 'markdown':
+        return this.markdown(stringOf(block.text));
       case 'raw_text':
       case 'raw_number':
         return stringOf(block.text ?? block.value);
@@ -279,6 +289,14 @@ class MessageReader {
 
 // ---- Plain text ---------------------------------------------------------------------------------------------------
 
+function withEmoji(text: string): string {
+  return text.replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number) => {
+    // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji. At the end of an open stream, the word may go on.
+    const isInWord = /^[\w:][\w:\u2060]$/.test(`${text[at - 1] ?? ''}${text[at + whole.length] ?? ''}`);
+    return names === undefined || isInWord ? whole : emojiOf(names);
+  });
+}
+
 function unescaped(text: string): string {
   return text.replace(/&(?:amp|lt|gt);/g, (entity) => ENTITIES[entity] as string);
 }
@@ -311,10 +329,10 @@ function covers(text: string, other: string, wordsOfText?: readonly string[]): b
   });
 }
 
-/** Splits a text into words and emoji. Drops list numbers and style marks, in which a message's text and blocks may differ. */
+/** Splits a text into words, emoji and the `@` of mentions. Drops list numbers and style marks, in which a message's text and blocks may differ. */
 function wordsOf(text: string): readonly string[] {
   const bare = text.replace(/^[ >]*(?:\d+|[a-z]|[ivx]+)\. |[`*_~]/gm, '');
-  return bare.match(/[\p{L}\p{N}]+|\p{Extended_Pictographic}|\p{RI}/gu) ?? [];
+  return bare.match(/[\p{L}\p{N}]+|\p{Extended_Pictographic}|\p{RI}|(?<![\w\u2060])@/gu) ?? [];
 }
 
 function countOf(value: unknown): number {

@@ -5,20 +5,24 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { WebSocket } from 'ws';
 import type { Command } from '../../../src/chat/commands';
+import { MAX_CONSUMERS } from '../../../src/chat/people/people';
 import type { ChatSession } from '../../../src/client/session/chat-session';
 import type { InvitedEvent } from '../../../src/client/session/events';
 import { HOLD_MS, PendingRequest } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
+import { Call } from '../../../src/gateway/slack/call';
 import { slackError } from '../../../src/gateway/slack/errors';
-import { userId } from '../../../src/gateway/slack/ids';
+import { positionOfEnvelope, userId } from '../../../src/gateway/slack/ids';
 import { Lookup } from '../../../src/gateway/slack/lookup';
 import { METHODS } from '../../../src/gateway/slack/methods';
 import { MAX_RUNNING_CALLS, TICKET_MS } from '../../../src/gateway/slack/service';
-import { BUSY_PAUSE_MS, PING_MS, SILENT_PINGS } from '../../../src/gateway/slack/socket';
+import { BUSY_PAUSE_MS, PING_MS, REFUSAL_MS, SILENT_PINGS } from '../../../src/gateway/slack/socket';
+import { APPEND_MS } from '../../../src/gateway/slack/streams';
 import { deferred } from '../../../src/lib/deferred';
 import { TokenBucket } from '../../../src/lib/rate';
 import { until } from '../../protocol/transport/until';
 import { runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
+import { slackArguments } from './reference';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
 type Json = any;
@@ -48,9 +52,9 @@ async function sceneOf(
   const nick = `bot${runs}`;
   const token = await addBot(nick);
   const headers = { authorization: `Bearer ${token}` };
-  const call = async (method: string, args: Json = {}, more = {}): Promise<Json> => {
+  const call = async (method: string, args: Json = {}, more = {}, base = url): Promise<Json> => {
     const body = new URLSearchParams({ channel: `#${room}`, ...args });
-    const response = await fetch(`${url}/slack/api/${method}`, {
+    const response = await fetch(`${base}/slack/api/${method}`, {
       method: 'POST',
       headers: { ...headers, ...more },
       body,
@@ -60,13 +64,20 @@ async function sceneOf(
   const connect = async (at = (link: string) => link, autoPong = true) => {
     const socket = new WebSocket(at((await call('apps.connections.open')).url), { autoPong });
     const all: Json[] = [];
-    socket.on('message', (data) => all.push(JSON.parse(String(data))));
+    /** Each `user_change`, as a username and the number of other events before it. */
+    const introduced: string[] = [];
+    socket.on('message', (data) => {
+      const envelope = JSON.parse(String(data));
+      const { type, user } = envelope.payload?.event ?? {};
+      if (type === 'user_change') introduced.push(`${user.name} ${all.length - 1}`);
+      else all.push(envelope);
+    });
     await until('hello', () => all[0]?.type === 'hello');
     const events = () => all.slice(1).map(({ payload }) => payload.event);
     const texts = () => events().map(({ text }) => text);
     const gets = (text: string) => until(text, () => texts().includes(text));
     const ack = (at = -1) => socket.send(JSON.stringify({ envelope_id: all.at(at).envelope_id }));
-    return { socket, all, events, texts, gets, ack };
+    return { socket, all, introduced, events, texts, gets, ack };
   };
   const consumers = async () => ((await (await fetch(`${url}/api/consumers`, { headers })).json()) as Json).rows;
   const hangUp = async ({ socket }: { socket: WebSocket }) => {
@@ -109,12 +120,13 @@ function story(name: string, run: (scene: Awaited<ReturnType<typeof sceneOf>>) =
   );
 }
 
+const page = readFileSync(path.join(__dirname, '../../../docs/reference/slack.md'), 'utf8');
+const argumentsOf = slackArguments();
 const textsOf = ({ messages }: Json) => messages.map(({ text }: Json) => text).join(' ');
 
 afterEach(() => jest.restoreAllMocks());
 
 test('docs/reference/slack.md lists exactly the Slack API methods that the gateway serves', () => {
-  const page = readFileSync(path.join(__dirname, '../../../docs/reference/slack.md'), 'utf8');
   const listed = page
     .match(/^\| `\w+\.[^|]*/gm)
     ?.join()
@@ -152,7 +164,7 @@ story(
   },
 );
 
-story("errors have Slack's error codes and a readable explanation", async ({ call, say, does, room }) => {
+story("errors have Slack's error codes and a readable explanation", async ({ call, say, does, room, user }) => {
   await say('not yours');
   await does({ type: 'join', room: `${room}-other` });
   const [{ ts }] = (await call('conversations.history')).messages;
@@ -177,6 +189,16 @@ story("errors have Slack's error codes and a readable explanation", async ({ cal
     ['user_not_found', 'conversations.open', { channel: '' }],
     ['user_not_found', 'chat.postEphemeral', { text: 'x' }],
     ['missing_scope', 'users.lookupByEmail'],
+    ['markdown_text_conflict', 'chat.postMessage', { text: 'x', markdown_text: 'x' }],
+    ['invalid_arguments', 'chat.update', { ts, text: 'x', reply_broadcast: true }],
+    ['invalid_arguments', 'reactions.get', { file: 'F1' }],
+    ['invalid_arguments', 'users.info', { users: user }],
+    ['invalid_types', 'conversations.list', { types: 'public' }],
+    ['invalid_cursor', 'users.list', { cursor: 'x' }],
+    ['team_not_found', 'team.info', { team: 'T2' }],
+    ['bot_not_found', 'bots.info', { bot: user }],
+    ['channel_not_found', 'conversations.open', { channel: '', users: user, prevent_creation: true }],
+    ['message_not_owned_by_app', 'chat.appendStream', { ts, markdown_text: 'x' }],
   ] as Json) {
     const response_metadata = { messages: [expect.stringMatching(/ \w+ \w+/)] };
     expect(await call(method, args, headers)).toEqual({ status: 200, ok: false, error, response_metadata });
@@ -210,7 +232,8 @@ story('history and replies are selected by time, and paged', async ({ call }) =>
   };
   for (const [args, expected] of [
     [{ limit: 1 }, 'd|c|b|a'],
-    [{ limit: 2, oldest: a }, 'd c|b'],
+    [{ limit: 2, oldest: a }, 'c b|d'],
+    [{ limit: 1, oldest: a, inclusive: true }, 'a|b|c|d'],
     [{ oldest: a, latest: c }, 'b'],
     [{ oldest: b, latest: c, inclusive: true }, 'c b'],
     [{ latest: (Number(b) + 1e-6).toFixed(6) }, 'b a'],
@@ -220,7 +243,8 @@ story('history and replies are selected by time, and paged', async ({ call }) =>
   ] as const)
     expect([args, await pages('history', args)]).toEqual([args, expected]);
   expect(await pages('replies', { ts: a, limit: 2 })).toBe('a r1 r2|c');
-  expect(await pages('replies', { ts: r2, oldest: r1, latest: c })).toBe('a r2');
+  expect(await pages('replies', { ts: a, oldest: r1, latest: c })).toBe('a r2');
+  expect(await pages('replies', { ts: r2 })).toBe('r2');
   expect(await pages('replies', { ts: b })).toBe('b');
   const root = { ts: a, thread_ts: a, reply_count: 3, latest_reply: c };
   expect((await call('conversations.history')).messages).toMatchObject([
@@ -404,6 +428,7 @@ story(
     await bot.gets('last');
     const { ts } = (await call('conversations.history')).messages.at(-1);
     const mention = { channel, user, ts, text: `<@${(await call('auth.test')).user_id}> hi` };
+    expect(bot.introduced).toEqual([`${nick}b 0`, 'op 1']);
     expect(bot.events()).toMatchObject([
       { type: 'member_joined_channel', channel, user: (await call('auth.test', {}, asOther)).user_id },
       { type: 'message', channel_type: 'channel', ...mention },
@@ -498,7 +523,10 @@ story("a bot's newest socket gets the events, and another takes over if it stall
   const confirm = async (bot: typeof older, text: string) => {
     await bot.gets(text);
     bot.ack();
-    await until('it is saved', async () => (await consumers())[0].position === bot.all.at(-1).envelope_id / 2);
+    await until(
+      'it is saved',
+      async () => (await consumers())[0].position === positionOfEnvelope(bot.all.at(-1).envelope_id),
+    );
   };
   await say('one');
   await confirm(newer, 'one');
@@ -543,4 +571,105 @@ story('a bot that calls one host directly gets a socket URL for that host, not t
   scene.gateway.gateways = [`${own}/`];
   const { url } = await scene.call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
   expect(url).toContain(`${own.replace('http', 'ws')}/slack/socket`);
+});
+
+story("each argument of Slack's own client is either read, or documented as ignored", async ({ call, user, room }) => {
+  const spies = [jest.spyOn(Call.prototype, 'text'), jest.spyOn(Call.prototype, 'json')];
+  const files = JSON.stringify([{ id: (await call('files.getUploadURLExternal', { length: 1 })).file_id }]);
+  const special: Json = { 'conversations.open': { channel: '' }, 'users.conversations': { user: '' } };
+  const rows = page.match(/^\| `\w+\..*/gm)?.map((row) => row.split('|').map((cell) => cell.match(/[\w.]+/g) ?? []));
+  const isLast = (methods: readonly string[] = []) => Number(methods.includes('conversations.leave'));
+  for (const [, methods = [], , ignored = []] of rows?.sort((a, b) => isLast(a[1]) - isLast(b[1])) ?? []) {
+    const unread: string[] = [];
+    for (const method of methods) {
+      const { ts } = await call('chat.startStream');
+      for (const spy of spies) spy.mockClear();
+      const args = { ts, thread_ts: ts, timestamp: ts, user, files, channel_id: room, text: 'x', name: 'x', length: 1 };
+      await call(method, { ...args, ...special[method] });
+      const read = ['token', ...spies.flatMap((spy) => spy.mock.calls.map(([name]) => name))];
+      unread.push(...argumentsOf(method).filter((name) => !read.includes(name)));
+    }
+    expect([methods, new Set(unread)]).toEqual([methods, new Set(ignored)]);
+  }
+});
+
+story('responses have the fields that frameworks need to start', async ({ call, headers }) => {
+  const response = await fetch(`${(await call('auth.test')).url}api/team.info`, { headers });
+  expect(response.headers.get('x-oauth-scopes')?.split(',')).toContain('files:read');
+  expect(await response.json()).toHaveProperty('team.domain');
+  expect((await call('users.list')).members[0]).toMatchObject({ updated: 0, profile: { avatar_hash: '' } });
+  const { channel } = await call('conversations.info');
+  expect(channel).toMatchObject({ name_normalized: channel.name, created: 0, topic: { last_set: 0 } });
+  expect(await call('api.test', { error: 'mine' })).toMatchObject({ ok: false, error: 'mine' });
+});
+
+story('the first messages of two rooms differ in the fraction of their ts', async ({ call, user }) => {
+  const fractionOf = async (args = {}) => (await call('chat.postMessage', { text: 'x', ...args })).ts.split('.')[1];
+  expect(await fractionOf({ channel: user })).not.toBe(await fractionOf());
+});
+
+story('paging forward skips nothing when the server shortens its pages', async ({ call, say }) => {
+  for (const text of 'abcdef') await say(text.repeat(60_000));
+  let [letters, cursor] = ['', ''];
+  do {
+    const { messages, response_metadata } = await call('conversations.history', { oldest: 1, cursor });
+    for (const { text } of messages.reverse()) letters += text[0];
+    cursor = response_metadata.next_cursor;
+  } while (cursor);
+  expect(letters).toBe('abcdef');
+});
+
+story('plain text mentions nobody by any method, and is read back unchanged', async ({ call, room, user }) => {
+  const text = `op: @op @channel <@${user}>`;
+  const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { length: 1 });
+  await fetch(upload_url, { method: 'POST', body: 'x' });
+  await call('files.completeUploadExternal', {
+    files: JSON.stringify([{ id }]),
+    channel_id: room,
+    initial_comment: text,
+  });
+  for (const args of [{ text }, { markdown_text: text }, { attachments: JSON.stringify([{ text }]) }])
+    await call('chat.postMessage', args);
+  await call('chat.meMessage', { text });
+  await call('chat.update', { ts: (await call('chat.postMessage', { text: `${'é'.repeat(128)}: x` })).ts, text });
+  await call('chat.stopStream', { ts: (await call('chat.startStream', { markdown_text: text })).ts });
+  expect(textsOf(await call('conversations.history'))).toBe(Array(7).fill(text).join(' '));
+  expect((await call('chat.postMessage', { text: '@op', link_names: true })).message.text).toBe(`<@${user}>`);
+});
+
+story('a stream is one message, whichever gateway gets a chunk and wherever that ends', async (scene) => {
+  const { call, user, url, atOther } = scene;
+  const blocks = [{ type: 'mrkdwn', text: '&lt;!here&gt;' }];
+  const { ts } = await call('chat.startStream', { chunks: JSON.stringify([{ type: 'blocks', blocks }]) });
+  const chunks = ['<@U0', `${user.slice(2)}> @`, 'channel std::thread:', ':id\n```\n', '<!here> @Test\n```'];
+  const pause = jest.spyOn(Lookup.prototype, 'pause');
+  for (const [at, markdown_text] of chunks.entries())
+    await call('chat.appendStream', { ts, markdown_text }, {}, at % 2 ? url : atOther(url));
+  expect(pause.mock.calls.filter(([ms]) => ms === APPEND_MS)).toHaveLength(chunks.length);
+  await call('chat.stopStream', { ts, blocks: JSON.stringify([{ type: 'plain_text', text: '@op' }]) });
+  expect(textsOf(await call('conversations.history'))).toBe(
+    `&lt;!here&gt;\n${chunks.join('').replace('<!here>', '&lt;!here&gt;')}\n@op`,
+  );
+  expect((await call('chat.appendStream', { ts, markdown_text: 'x' })).error).toBe('message_not_in_streaming_state');
+});
+
+story('simultaneous appends at two gateways all arrive, and one that is too long is refused', async (scene) => {
+  const { call, url, atOther } = scene;
+  const { ts } = await call('chat.startStream');
+  expect((await call('chat.appendStream', { ts, markdown_text: 'x'.repeat(70_000) })).error).toBe('msg_too_long');
+  await Promise.all(
+    [url, url, atOther(url)].map((base) => call('chat.appendStream', { ts, markdown_text: 'a' }, {}, base)),
+  );
+  expect((await call('chat.stopStream', { ts })).message.text).toBe('aaa');
+});
+
+story('a bot without free consumers gets no socket URL, and an earlier URL is closed after a pause', async (scene) => {
+  const { call, gateway, token } = scene;
+  const { url } = await call('apps.connections.open');
+  const { session, connection } = gateway.http.callers.get(token, '');
+  for (let at = 1; at < MAX_CONSUMERS; at += 1) await session.post({ type: 'add-consumer', name: `c${at}` });
+  expect((await call('apps.connections.open')).error).toBe('too_many_consumers');
+  const after = jest.spyOn(connection.machine.timers, 'after');
+  await once(new WebSocket(url), 'close');
+  expect(after).toHaveBeenCalledWith(REFUSAL_MS, expect.anything());
 });

@@ -1,0 +1,55 @@
+/** A streamed answer is one message that each call edits. That message is the stream's only state, so any gateway can continue it (ADR 59). */
+import { NO_MENTION } from '../../chat/notifications/mentions';
+import { tooMany } from '../http/api/responses';
+import { fail } from '../http-error';
+import { fieldsOf, listOf, stringOf } from '../webhooks/json';
+import type { Call } from './call';
+import { channelId } from './ids';
+import { sourceOf } from './mrkdwn';
+
+/** Ends the message while its stream is open. It also keeps the spaces at the end of a chunk. */
+const OPEN_END = `${NO_MENTION}…`;
+/** The least time between two appends to a stream. Each sends the whole text to every reader. */
+export const APPEND_MS = 250;
+/** How often a call starts over because the message was changed through another gateway. */
+const MAX_CONFLICTS = 8;
+
+/** The text of a stream after a call. Earlier text is converted again, because a chunk can end inside a mention or code. */
+export function streamText(call: Call, earlier = '', end = OPEN_END): Promise<string> {
+  const blocks: unknown[] = [];
+  let text = earlier + call.text('markdown_text');
+  for (const chunk of [...listOf(call.json('chunks')), { blocks: call.json('blocks') }].map(fieldsOf)) {
+    if (chunk.type === 'markdown_text') text += stringOf(chunk.text);
+    if (listOf(chunk.blocks).length === 0) continue;
+    blocks.push({ type: 'markdown', text }, chunk.blocks);
+    text = '';
+  }
+  return call.markdownOf({ blocks: [...blocks, { type: 'markdown', text: text + end }] });
+}
+
+/** The latest call in progress for each stream. Calls that a bot makes without waiting take effect in their order. */
+const latestCalls = new Map<string, Promise<unknown>>();
+
+export function continueStream(call: Call, action: 'append' | 'stop'): Promise<unknown> {
+  const key = call.caller.hashOf(call.url, call.text('channel'), call.text('ts'));
+  const result = Promise.allSettled([latestCalls.get(key)]).then(() => edit(call, action));
+  latestCalls.set(key, result);
+  return result.finally(() => latestCalls.get(key) === result && latestCalls.delete(key));
+}
+
+async function edit(call: Call, action: 'append' | 'stop') {
+  for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
+    const { room, message, at } = await call.target('ts');
+    if (message.author !== call.self) fail('message_not_owned_by_app', 'a bot can continue only its own streams');
+    if (!message.text.endsWith(OPEN_END)) fail('message_not_in_streaming_state', 'the message is no open stream');
+    const earlier = sourceOf({ ...message, text: message.text.slice(0, -OPEN_END.length) });
+    const text = (await streamText(call, earlier, action === 'stop' ? '' : OPEN_END)) || '…';
+    const edited = await call.toSlackMessage(room, { ...message, text, mentions: [] });
+    const response = { channel: channelId(room), ts: edited.ts, ...(action === 'stop' && { message: edited }) };
+    if (text === message.text) return response;
+    // Each version is replaced only once, so a pause between reading and replacing it limits all gateways together.
+    if (action === 'append' || conflicts > 0) await call.pause(APPEND_MS);
+    if (await call.submitFirst(`${message.position} ${message.text}`, { type: 'edit', ...at, text })) return response;
+  }
+  throw tooMany('other calls are changing this stream');
+}
