@@ -609,11 +609,15 @@ story('the first messages of two rooms differ in the fraction of their ts', asyn
 });
 
 story('paging forward skips nothing when the server shortens its pages', async ({ call, say }) => {
-  for (const text of 'abcdef') await say(text.repeat(60_000));
+  for (const text of 'abcdef') await say(text);
+  const { history } = Lookup.prototype;
+  jest.spyOn(Lookup.prototype, 'history').mockImplementation(function (this: Lookup, room, before, limit) {
+    return history.call(this, room, before, Math.min(limit, 2));
+  });
   let [letters, cursor] = ['', ''];
   do {
     const { messages, response_metadata } = await call('conversations.history', { oldest: 1, cursor });
-    for (const { text } of messages.reverse()) letters += text[0];
+    for (const { text } of messages.reverse()) letters += text;
     cursor = response_metadata.next_cursor;
   } while (cursor);
   expect(letters).toBe('abcdef');
