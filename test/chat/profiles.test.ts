@@ -192,7 +192,7 @@ test('a status stays while its person is offline, until its end', () => {
   const world = World.withTwo();
   const status = () => runQuery(restored(world.state), keyFor(ALICE), 'profile', { nick: 'bob' })?.[0]?.status;
   expect(verdicts(world.does(BOB, { type: 'away', text: 'Off', until: 2 ** 52 }))).toEqual(['not-allowed']);
-  world.does(BOB, { type: 'away', text: 'Off', minutes: 2 }, { type: 'close' });
+  world.does(BOB, { type: 'away', text: 'Off', until: world.state.time + 120_000 }, { type: 'close' });
   world.sweep(60_000);
   expect(status()).toBe('Off');
   expect([1000, 61_000].map((ms) => world.state.sweepDue(world.state.monotonicTime + ms))).toEqual([false, true]);

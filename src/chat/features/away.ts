@@ -18,18 +18,17 @@ import { formatProfile, formatProfiles, namedLike, PROFILE_ROW, profileRow } fro
 
 const setAway = command(
   'away',
-  { text, until: optional(count), minutes: optional(count) },
-  ({ application, state, person }, { text, until, minutes }): Result => {
+  { text, until: optional(count) },
+  ({ application, state, person }, { text, until }): Result => {
     const refusal = refuseNote(text, state.limits) ?? (text === '' ? undefined : refuseMuted(state, person.key));
     if (refusal) return refusal;
-    const end = minutes ? application.time + 60_000 * minutes : until;
-    const badEnd = refuseEndDate(application, end ?? 0);
+    const badEnd = refuseEndDate(application, until ?? 0);
     if (badEnd) return badEnd;
     if (person.away !== text) application.onChanged(person);
     person.away = text;
-    person.awayUntil = text && end ? end : undefined;
+    person.awayUntil = text && until ? until : undefined;
   },
-).publish('set your status, optionally `until` a time or for some `minutes`; an empty text clears it');
+).publish('set your status, optionally `until` a time; an empty text clears it');
 
 /** The people whose status has ended. @param monotonicTime now, on the log's monotonic clock */
 export function withEndedStatus(state: ChatState, monotonicTime: number): readonly Person[] {

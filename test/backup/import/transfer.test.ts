@@ -155,7 +155,7 @@ describe('in JSON Lines exports and imports,', () => {
       { type: 'invite-to-room', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
       { type: 'set-profile', who: '', ...profile },
-      { type: 'away', text: 'Off', minutes: 60 },
+      { type: 'away', text: 'Off', until: world.state.time + 3_600_000 },
       { type: 'retain', room: 'secret', ageMs: 10, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
       { type: 'invite-person', nick: 'carol', code: code('x') },
