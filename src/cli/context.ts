@@ -5,11 +5,11 @@ import { formatRefusal } from '../client/text/refusal';
 import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
 import { type ClusterConfig, listeningAddresses, type ServerConfig } from '../config/schema';
+import { attempt } from '../lib/attempt';
 import { shellWord } from '../lib/format';
-import { announce, type Logger, logOf } from '../lib/log';
-import { freshRandom, systemClock } from '../lib/machine';
+import { announce, type Logger, logOf, warnEvery } from '../lib/log';
+import { freshRandom } from '../lib/machine';
 import { ownName } from '../lib/processes';
-import { Throttle } from '../lib/rate';
 import { ROOT } from '../lib/version';
 import type { OnName } from '../protocol/transport/names';
 import type { Security } from '../protocol/transport/security';
@@ -42,16 +42,9 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
       'no configuration: name one with --config, create one with synod init, or join with synod chat LINK',
     ]);
   }
-  return loadConfig(isFolder(named) ? path.join(named, 'cluster.json') : named);
-}
-
-/** Returns false if `stat` fails, so that the caller goes on to read the path and reports that clearer error. */
-function isFolder(file: string): boolean {
-  try {
-    return statSync(file).isDirectory();
-  } catch {
-    return false;
-  }
+  // If `stat` fails, reading the path reports a clearer error.
+  const isFolder = attempt(() => statSync(named).isDirectory());
+  return loadConfig(isFolder ? path.join(named, 'cluster.json') : named);
 }
 
 /** The shell command that opens a chat on this cluster when run in the current working directory. */
@@ -117,15 +110,5 @@ export function namesTo(log: Logger): OnName {
       return log.warn(`the name ${name} is unknown${meanwhile}; check its spelling, or add it to DNS or /etc/hosts`);
     const what = error === undefined ? 'is slow' : `failed with ${error}${meanwhile}`;
     log.warn(`the lookup of the name ${name} ${what}; check the name server, or add the name to /etc/hosts`);
-  };
-}
-
-/** Logs at most one warning every `intervalMs`, with the number of warnings suppressed in between. */
-function warnEvery(intervalMs: number, log: Logger): (text: string) => void {
-  const throttle = new Throttle(intervalMs);
-  return (text) => {
-    const heldBack = throttle.pass(systemClock.monotonicMs());
-    if (heldBack === undefined) return;
-    log.warn(heldBack > 0 ? `${text} (and ${heldBack} more since)` : text);
   };
 }

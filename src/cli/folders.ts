@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
+import { attempt } from '../lib/attempt';
 import { EXIT, ExitError } from '../lib/exit';
 import { ownerOf, refuseOldFormat } from '../store/journal/folder';
 import { FolderDisk } from '../store/journal/folder-disk';
@@ -57,11 +58,7 @@ export function withoutOwner(dataDir: string, cause: unknown): ExitError {
 
 /** Whether the folder does not exist. False on other `stat` errors, which are reported more clearly when it is opened. */
 export function isMissing(folder: string): boolean {
-  try {
-    return statSync(folder, { throwIfNoEntry: false }) === undefined;
-  } catch {
-    return false;
-  }
+  return attempt(() => statSync(folder, { throwIfNoEntry: false }) === undefined) ?? false;
 }
 
 /** Opens the data folder of a server. Does not create one. @throws ExitError, StorageError */

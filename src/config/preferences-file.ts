@@ -2,10 +2,9 @@
  * The file with a person's preferences: JSON, read at the start and written with each change. Invalid values are
  * reported and ignored. Unknown keys stay in the file, because another version may use them.
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { makeFolder } from '../lib/directories';
+import { replaceFile } from '../lib/directories';
 import { xdgFolder } from '../lib/files';
 import { parseJson } from './json';
 import {
@@ -19,7 +18,6 @@ import { showProblem, showUnknownKey } from './problems';
 
 /** The size limit for the preferences file, far above any real one. */
 const MAX_FILE_BYTES = 256 * 1024;
-const FILE_MODE = 0o600;
 /** The maximum number of problems reported for one file. */
 const MAX_PROBLEMS = 8;
 /** A user who types this as the value of a preference resets it to its default. */
@@ -78,7 +76,9 @@ function update(file: string, changes: object): string {
   const written = contentOf(file);
   if ('problem' in written) return written.problem;
   try {
-    write(file, { ...written.content, ...changes });
+    // If the file is a symlink, as in a dotfiles repository, replace its target and keep the symlink.
+    const target = existsSync(file) ? realpathSync(file) : file;
+    replaceFile(target, `${JSON.stringify({ ...written.content, ...changes }, null, 2)}\n`, { flush: true });
     return '';
   } catch (error) {
     return `${file}: cannot be written (${(error as NodeJS.ErrnoException).code})`;
@@ -113,18 +113,4 @@ function contentOf(file: string): Content {
   const { value } = parsed;
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { content: { ...value } };
   return { problem: `${file}: ${showProblem('the whole file', value, 'an object')}` };
-}
-
-/** Replaces the file atomically, so that readers never see partial content. */
-function write(named: string, content: Readonly<Record<string, unknown>>): void {
-  // If the file is a symlink, as in a dotfiles repository, replace its target and keep the symlink.
-  const file = existsSync(named) ? realpathSync(named) : named;
-  makeFolder(path.dirname(file));
-  const next = `${file}.${randomBytes(4).toString('hex')}`;
-  try {
-    writeFileSync(next, `${JSON.stringify(content, null, 2)}\n`, { mode: FILE_MODE, flag: 'wx', flush: true });
-    renameSync(next, file);
-  } finally {
-    rmSync(next, { force: true });
-  }
 }

@@ -1,5 +1,6 @@
-/** Creates and syncs directories so that they survive a power failure. */
-import { closeSync, fsyncSync, mkdirSync, openSync, statSync } from 'node:fs';
+/** Creates and syncs directories so that they survive a power failure, and replaces files in them. */
+import { randomBytes } from 'node:crypto';
+import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCode } from './files';
@@ -30,7 +31,7 @@ function makeOne(folder: string, mode: number, above: number, hasParent = false)
       makeOne(parent, above, above);
       return makeOne(folder, mode, above, true);
     }
-    if (errorCode(error) === 'EEXIST' && isDirectory(folder)) isNew = false;
+    if (errorCode(error) === 'EEXIST' && statSync(folder, { throwIfNoEntry: false })?.isDirectory()) isNew = false;
     else throw error;
   }
   try {
@@ -43,10 +44,6 @@ function makeOne(folder: string, mode: number, above: number, hasParent = false)
   }
 }
 
-function isDirectory(folder: string): boolean {
-  return statSync(folder, { throwIfNoEntry: false })?.isDirectory() ?? false;
-}
-
 /** Fsyncs a directory, which makes creations, renames and removals in it durable. @throws the system's error */
 export async function syncDirectory(directory: string): Promise<void> {
   const opened = await open(directory, 'r');
@@ -54,5 +51,17 @@ export async function syncDirectory(directory: string): Promise<void> {
     await opened.sync();
   } finally {
     await opened.close();
+  }
+}
+
+/** Replaces a private file atomically, so that readers never see partial content. Creates its folder. @throws the system's error */
+export function replaceFile(file: string, text: string, { flush = false } = {}): void {
+  makeFolder(path.dirname(file));
+  const next = `${file}.${randomBytes(4).toString('hex')}`;
+  try {
+    writeFileSync(next, text, { mode: 0o600, flag: 'wx', flush });
+    renameSync(next, file);
+  } finally {
+    rmSync(next, { force: true });
   }
 }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { homedir, userInfo } from 'node:os';
 import path from 'node:path';
+import { attempt } from './attempt';
 
 /** The system's code for an error, such as `ENOENT`. For any other error, its text. */
 export function errorCode(error: unknown): string {
@@ -11,11 +12,9 @@ export function errorCode(error: unknown): string {
 /** The user's home folder; `/` for a user without one, as in Docker. */
 export function homeFolder(): string {
   for (const find of [homedir, () => userInfo().homedir]) {
-    try {
-      const folder = find();
-      // With an empty HOME, files would end up wherever the command was started.
-      if (path.isAbsolute(folder)) return folder;
-    } catch {}
+    const folder = attempt(find) ?? '';
+    // With an empty HOME, files would end up wherever the command was started.
+    if (path.isAbsolute(folder)) return folder;
   }
   return '/';
 }

@@ -4,6 +4,7 @@
  */
 import type { Writable } from 'node:stream';
 import { thisMachine } from './machine';
+import { Throttle } from './rate';
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LEVELS)[number];
@@ -120,4 +121,14 @@ export function announce(part: string, level: LogLevel, text: string): void {
 /** A log on standard error. SYNOD_LOG sets the lowest level. */
 export function logOf(part: string): Logger {
   return createLogger(part, parseLogLevel(process.env.SYNOD_LOG) ?? 'info', writeError);
+}
+
+/** Logs at most one warning every `intervalMs`, with the number of warnings suppressed in between. */
+export function warnEvery(intervalMs: number, log: Logger, clock = thisMachine.clock): (text: string) => void {
+  const throttle = new Throttle(intervalMs);
+  return (text) => {
+    const heldBack = throttle.pass(clock.monotonicMs());
+    if (heldBack === undefined) return;
+    log.warn(heldBack > 0 ? `${text} (and ${heldBack} more since)` : text);
+  };
 }

@@ -1,4 +1,4 @@
-/** Helpers for maps whose values are sets, lists or counts. A key is deleted when its value becomes empty or zero. */
+/** Helpers for maps, mostly those whose values are sets, lists or counts. A key is deleted when its value becomes empty or zero. */
 
 export function addTo<Key, Value>(map: Map<Key, Set<Value>>, key: Key, value: Value): void {
   map.set(key, (map.get(key) ?? new Set<Value>()).add(value));
@@ -18,4 +18,17 @@ export function addCount<Key>(map: Map<Key, number>, key: Key, change: number): 
   const count = (map.get(key) ?? 0) + change;
   if (count > 0) map.set(key, count);
   else map.delete(key);
+}
+
+/** The value of a key, which is made first if there is none. Like `Map.getOrInsertComputed`, which Node 20 lacks. */
+export function getOrInsert<Key, Value>(
+  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
+  key: Key,
+  make: (key: Key) => NoInfer<Value>,
+): Value {
+  const known = map.get(key);
+  if (known !== undefined) return known;
+  const made = make(key);
+  map.set(key, made);
+  return made;
 }

@@ -9,6 +9,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
+import { attempt } from './attempt';
 
 /** A string that identifies a local process even if its PID is reused: a hash of boot and namespace, the PID, the start time. */
 export function processMark(pid: number): string {
@@ -62,7 +63,7 @@ export function allProcesses(): readonly { readonly pid: number; readonly parent
 
 /** Whether a process was started with this environment variable; false if /proc does not provide its environment. */
 export function hasVariable(pid: number, name: string): boolean {
-  return `\0${readOrEmpty(() => readFileSync(`/proc/${pid}/environ`, 'latin1'))}`.includes(`\0${name}=`);
+  return `\0${attempt(() => readFileSync(`/proc/${pid}/environ`, 'latin1')) ?? ''}`.includes(`\0${name}=`);
 }
 
 let ownSpace: string | undefined;
@@ -70,8 +71,8 @@ let ownSpace: string | undefined;
 /** A hash of the boot ID and the PID namespace. On systems without /proc it is a constant. */
 function pidSpace(): string {
   ownSpace ??= createHash('sha256')
-    .update(readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1')))
-    .update(readOrEmpty(() => readlinkSync('/proc/self/ns/pid')))
+    .update(attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1')) ?? '')
+    .update(attempt(() => readlinkSync('/proc/self/ns/pid')) ?? '')
     .digest('hex')
     .slice(0, 12);
   return ownSpace;
@@ -84,17 +85,9 @@ function startOf(pid: number): number {
 
 /** The fields of /proc/PID/stat from the process state on (proc(5)). */
 function statOf(pid: number): readonly string[] {
-  const stat = readOrEmpty(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, 'latin1')) ?? '';
   // The second field is the program's name in brackets, which may contain anything.
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-}
-
-function readOrEmpty(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return '';
-  }
 }
 
 /** How hints spell this program: `npx synod`, or `synod` after a global install (npx would then fetch an unrelated package). */

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import path from 'node:path';
+import { attempt } from './attempt';
 import { errorCode } from './files';
 
 const DISK_FULL = 'the disk is full; free some space';
@@ -59,9 +60,5 @@ function nearest(file: string): { place: string; uid: number; mode: number } {
 
 /** The user's name in the system; '' if there is none. */
 export function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return '';
-  }
+  return attempt(() => userInfo().username) ?? '';
 }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { type Port, portsOf } from '../config/keys/holders';
 import { readPublicKeys } from '../config/keys/public-keys';
 import type { ClusterConfig } from '../config/schema';
+import { attempt } from '../lib/attempt';
 import { VERSION } from '../lib/version';
 import { answered, lookUp } from '../protocol/transport/lookup';
 import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../protocol/transport/names';
@@ -79,11 +80,7 @@ function tryHandshake({ address, publishes }: Port, transport: Transport): Promi
 }
 
 function keysDigest(config: ClusterConfig): string {
-  try {
-    return digestOf([...readPublicKeys(config, [])].sort());
-  } catch {
-    return '';
-  }
+  return attempt(() => digestOf([...readPublicKeys(config, [])].sort())) ?? '';
 }
 
 function digestOf(value: unknown): string {

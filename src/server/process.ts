@@ -7,10 +7,9 @@ import { deferred } from '../lib/deferred';
 import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
 import { balancerName } from '../lib/format';
-import type { Logger } from '../lib/log';
+import { type Logger, warnEvery } from '../lib/log';
 import { Alarm, type Cancel, type Clock, type Machine, settledWithin } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
-import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
 import type {
   Closable,
@@ -107,7 +106,7 @@ class ServerProcess implements RunningServer {
   private readonly subscribers = new Map<number, Closable>();
   private readonly peerCodec;
   private readonly clientCodec;
-  private readonly badInput = new Throttle(1000);
+  private readonly warnOfBadInput: (text: string) => void;
   private readonly requests: PeerRequests;
   private readonly tools = new ToolRequests(
     () => this.options.checkHost?.(),
@@ -136,6 +135,7 @@ class ServerProcess implements RunningServer {
     private readonly publisher: Publisher,
   ) {
     const { config, storage, machine } = options;
+    this.warnOfBadInput = warnEvery(1000, options.log, machine.clock);
     this.peerCodec = createPeerCodec(config.cluster, options.maxVersion);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the peer's request timeout, so that the peer can retry once before it gives up.
@@ -234,7 +234,7 @@ class ServerProcess implements RunningServer {
   }
 
   private subscribe(peer: ServerConfig): Closable {
-    const onMessage = (payload: Uint8Array) => this.onPublished(peer.id, payload);
+    const onMessage = (payload: Uint8Array) => this.onPayload(peer.id, payload);
     this.unreached.set(`server ${peer.id}`, peer.pub);
     const onConnectionChange: OnConnectionChange = (state, refused) => {
       this.requests.forget(peer.id);
@@ -341,7 +341,7 @@ class ServerProcess implements RunningServer {
     if (answer?.length === 0) answer = await requester?.sendRequest(payload, requestTimeoutMs);
     if (!answer?.length) return;
     if (this.unanswered.get(key)?.requestId === requestId) this.unanswered.delete(key);
-    this.onAnswer(to, answer, requestId);
+    this.onPayload(to, answer, requestId);
   }
 
   /** The number to send a request under. A retry reuses its number, so that the peer can return the reply that it has cached. */
@@ -353,21 +353,14 @@ class ServerProcess implements RunningServer {
     return this.requestId;
   }
 
-  private onPublished(from: number, payload: Uint8Array): void {
+  /** Handles a peer's broadcast, or with `requestId` its reply to that request. */
+  private onPayload(from: number, payload: Uint8Array, requestId?: number): void {
     const envelope = this.peerCodec.decodePeer(payload);
-    if ('bad' in envelope) return this.onBadInput(`PUB of server ${from}`, envelope.bad);
-    if (envelope.from !== from)
-      return this.onBadInput(`PUB of server ${from}`, `it claims to be server ${envelope.from}`);
-    this.core.members.onPeerVersion(from, envelope.requestId);
-    this.toCore(envelope);
-  }
-
-  private onAnswer(from: number, payload: Uint8Array, requestId: number): void {
-    const envelope = this.peerCodec.decodePeer(payload);
-    if ('bad' in envelope) return this.onBadInput(`REP of server ${from}`, envelope.bad);
-    if (envelope.from !== from)
-      return this.onBadInput(`REP of server ${from}`, `it claims to be server ${envelope.from}`);
-    if (envelope.requestId !== requestId) return this.onBadInput(`REP of server ${from}`, 'it answers another request');
+    const drop = (why: string) => this.onBadInput(`${requestId === undefined ? 'PUB' : 'REP'} of server ${from}`, why);
+    if ('bad' in envelope) return drop(envelope.bad);
+    if (envelope.from !== from) return drop(`it claims to be server ${envelope.from}`);
+    if (requestId === undefined) this.core.members.onPeerVersion(from, envelope.requestId);
+    else if (envelope.requestId !== requestId) return drop('it answers another request');
     this.toCore(envelope);
   }
 
@@ -447,10 +440,7 @@ class ServerProcess implements RunningServer {
   /** Drops bad input. Logs it at most once a second, with a count. */
   private onBadInput(source: string, why: string): void {
     this.core.counters.badMessages += 1;
-    const heldBack = this.badInput.pass(this.options.machine.clock.monotonicMs());
-    if (heldBack === undefined) return;
-    const more = heldBack > 0 ? ` (and ${heldBack} more since)` : '';
-    this.options.log.warn(`dropped a message from ${source}: ${why}${more}`);
+    this.warnOfBadInput(`dropped a message from ${source}: ${why}`);
   }
 
   private onDiskFailure(error: unknown): void {

@@ -27,7 +27,7 @@ import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, opening } from '../client/model/update';
 import { Client, type ConnectOptions } from '../client/session/client';
-import { type AnswerEvent, type ClientEvent, type ErrorEvent, UNCONFIRMED } from '../client/session/events';
+import { type AnswerEvent, type ClientEvent, type ErrorEvent, errorEvent, UNCONFIRMED } from '../client/session/events';
 import type { Greeting } from '../client/session/gateway-dealer';
 import type { DeviceKey } from '../client/session/identity';
 import { Requests } from '../client/session/requests';
@@ -62,11 +62,7 @@ export interface ChatOptions {
   readonly onChange: () => void;
 }
 
-const CLOSED: ErrorEvent = {
-  type: 'error',
-  code: 'closed',
-  message: 'You have closed the chat. You stay in your rooms.',
-};
+const CLOSED = errorEvent('closed', 'You have closed the chat. You stay in your rooms.');
 /** How many recent messages stay in the screen reader's live region, so that a screen reader that lags behind misses none. */
 const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;

@@ -5,6 +5,7 @@ import type { Drafts } from '../client/model/model';
 import { fromOldDrafts, fromOldOutbox } from '../client/model/old-drafts';
 import type { DeviceKey } from '../client/session/identity';
 import { type Outbox, SavedSession } from '../client/session/saved-session';
+import { attempt } from '../lib/attempt';
 import { fromRow, toRow } from '../lib/schema';
 
 /** Increment the number in a storage key when the format of its value changes. */
@@ -77,11 +78,7 @@ function storageOf(name: string): Storage {
 
 /** Reads a stored JSON value. @returns undefined if it is missing or invalid */
 export function load<Value>(name: string, read = (value: unknown) => value as Value): Value | undefined {
-  try {
-    return read(JSON.parse(storageOf(name)[name]));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => read(JSON.parse(storageOf(name)[name])));
 }
 
 /** Stores a JSON value, or deletes it if `value` is undefined. @returns an error message; '' on success */

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { shareIdentity } from '../../src/config/keys/identity';
-import { makeFolder } from '../../src/lib/directories';
+import { makeFolder, replaceFile } from '../../src/lib/directories';
 
 const { linkSync, mkdirSync } = fs;
 let folder: string;
@@ -41,4 +41,13 @@ test('shareIdentity succeeds if another process creates the same link to the key
   });
   shareIdentity(file, other);
   expect(fs.readFileSync(other, 'utf8')).toBe('key');
+});
+
+test('replaceFile writes a private file, and leaves nothing else behind even if it fails', () => {
+  const file = path.join(folder, 'a/file');
+  for (const text of ['old', 'new']) replaceFile(file, text);
+  expect(fs.readFileSync(file, 'utf8')).toBe('new');
+  expect(fs.statSync(file).mode & 0o777).toBe(0o600);
+  expect(() => replaceFile(path.dirname(file), 'over a folder')).toThrow();
+  expect(fs.readdirSync(folder, { recursive: true })).toEqual(['a', 'a/file']);
 });

@@ -10,6 +10,7 @@ import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
 import { OWNER_ONLY } from '../../config/keys/text-file';
 import type { ClusterConfig } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
 import { usageError } from '../errors';
 import type { GatewayFlags } from './gateway';
 import { FILE } from './host-folders';
@@ -64,13 +65,8 @@ export class GatewayUser {
 
   /** Copies the files that have changed, such as a renewed certificate. */
   refresh(): void {
-    for (const [name, original] of this.originals) {
-      try {
-        this.write(name, readFileSync(original, 'utf8'));
-      } catch {
-        // The gateway keeps the earlier copy, or reports that there is none.
-      }
-    }
+    // After a failure the gateway keeps the earlier copy, or reports that there is none.
+    for (const [name, original] of this.originals) attempt(() => this.write(name, readFileSync(original, 'utf8')));
   }
 
   private write(name: string, text: string): void {

@@ -7,6 +7,7 @@ import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
 import type { ProcessLimits } from '../../config/limits';
+import { attempt } from '../../lib/attempt';
 import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
@@ -84,22 +85,14 @@ function watchMemory(
   let counted = 0;
   return setInterval(() => {
     counted = Math.max(clients(), counted * LEFT_CLIENTS_SHARE);
-    const native = nativeMemory();
+    // The usage cannot be read while the process is out of file descriptors.
+    const usage = attempt(() => process.memoryUsage());
+    const native = usage ? usage.rss - usage.heapTotal - usage.external : 0;
     if (native <= nativeBytes + clientBytes * counted) return;
     const megabytes = Math.round(native / MIB);
     const text = `ZeroMQ uses ${megabytes} MiB, far more than it should: exiting so that this process can be restarted`;
     onExceeded(new ExitError(EXIT.memory, text));
   }, memoryCheckMs).unref();
-}
-
-/** The memory used outside of JavaScript, in bytes; 0 if it cannot be read because the process is out of file descriptors. */
-function nativeMemory(): number {
-  try {
-    const { rss, heapTotal, external } = process.memoryUsage();
-    return rss - heapTotal - external;
-  } catch {
-    return 0;
-  }
 }
 
 // ---- signals, and detecting that the parent process is gone --------------------------------------------------------

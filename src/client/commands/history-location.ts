@@ -2,6 +2,7 @@
 
 import { clipped } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
+import { attempt } from '../../lib/attempt';
 import { toDate } from '../../lib/format';
 
 /** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */
@@ -56,12 +57,8 @@ export function placeProblem(text: string): string {
 /** @returns undefined if it is not a link */
 export function parseLink(text: string): Link | undefined {
   const [, encoded = '', position = '0'] = /^synod:\/\/([^/\s]+)\/(\d{1,15})$/.exec(text) ?? [];
-  if (Number(position) === 0) return undefined;
-  try {
-    return { type: 'position', position: Number(position), room: decodeURIComponent(encoded) };
-  } catch {
-    return undefined; // The room name has invalid percent-encoding.
-  }
+  const room = attempt(() => decodeURIComponent(encoded));
+  return room && Number(position) > 0 ? { type: 'position', position: Number(position), room } : undefined;
 }
 
 /** Parses a date or time in the user's time zone. A bare time of day that is later than now refers to yesterday. */

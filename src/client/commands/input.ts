@@ -4,6 +4,7 @@ import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { clipped } from '../../chat/messages/text';
 import { PUBLIC_QUERIES } from '../../chat/queries';
 import type { ByName } from '../../chat/rooms/address';
+import { attempt } from '../../lib/attempt';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, queryRows, say, sendQuery } from './actions';
 import { BOTS_JSON } from './bots-and-locks';
@@ -113,12 +114,8 @@ export const JSON_FORMS: readonly JsonForm[] = [
 /** Parses a line of `--json` input: a JSON object, or else ordinary typed input. @param room the current room */
 export function parseJsonInput(line: string, room: string): JsonRequest {
   if (!line.trimStart().startsWith('{')) return { action: parseInput(line, room, 'json'), id: '' };
-  let value: Readonly<Record<string, unknown>>;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return refuse('a line that begins with { has to be a JSON object');
-  }
+  const value: Readonly<Record<string, unknown>> | undefined = attempt(() => JSON.parse(line));
+  if (!value) return refuse('a line that begins with { has to be a JSON object');
   const { type, id: rawId = '', ...fields } = value;
   if (typeof rawId !== 'string' && typeof rawId !== 'number') return refuse('id has to be a string or a number');
   const id = String(rawId);

@@ -17,7 +17,14 @@ import { effectOf, reviewBefore } from '../commands/people';
 import { withStatusEnd } from '../commands/settings';
 import { type DisplayedMessages, withTargetMessage } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
-import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
+import {
+  type ClientEvent,
+  type ErrorEvent,
+  errorEvent,
+  type Origin,
+  SESSION_GONE,
+  UNCONFIRMED,
+} from '../session/events';
 import { RecentMessages } from '../text/recent-messages';
 import { NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
@@ -124,7 +131,7 @@ class Headless {
     for (const name of readsAllRooms ? [] : [...otherRooms, room]) this.client.post({ type: 'join', room: name });
     readLines(input, {
       onLine: (line, number) => this.onLine(line, number),
-      onBadLine: (code, message, line) => this.refuse(code, message, { id: '', line }),
+      onBadLine: (code, message, line) => this.onError(errorEvent(code, message, { id: '', line })),
       onEnd: () => this.onInputEnd(),
     });
     const status = await this.exitStatus.promise;
@@ -177,7 +184,7 @@ class Headless {
       case 'window':
         return;
       case 'problem':
-        return this.refuse('bad-input', action.message, origin);
+        return this.onError(errorEvent('bad-input', action.message, origin));
     }
   }
 
@@ -219,11 +226,6 @@ class Headless {
     if (command.type === 'join') this.currentRoom.join(command.room, line);
     this.client.post(command, id, line);
     if (this.client.state.unconfirmed >= MAX_UNCONFIRMED) this.options.input.pause();
-  }
-
-  private refuse(code: string, message: string, origin: Origin): void {
-    const { line } = origin;
-    this.onError({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { line }) });
   }
 
   private onEvent(event: ClientEvent): void {

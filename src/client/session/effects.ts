@@ -1,7 +1,7 @@
 /** The side effects that a session returns to its caller: frames to send, events to emit and state to save. */
 import type { ClientRequest } from '../../protocol/wire/client';
 import type { ClientFrame } from '../../protocol/wire/frames';
-import { type ClientEvent, type ConnectionState, idOf, NO_ORIGIN } from './events';
+import { type ClientEvent, type ConnectionState, errorEvent, NO_ORIGIN } from './events';
 import type { SavedSession } from './saved-session';
 
 /** `client.ts` performs these effects in order. */
@@ -41,8 +41,7 @@ export class EffectQueue {
 
   /** @param origin the source of the command or query that failed */
   emitError(code: string, message: string, origin = NO_ORIGIN): void {
-    const { line } = origin;
-    this.emit({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { line }) });
+    this.emit(errorEvent(code, message, origin));
   }
 
   /** Emits a `status` event if the connection's state has changed. */

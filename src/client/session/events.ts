@@ -203,6 +203,10 @@ export interface ErrorEvent {
   readonly uploadedTo?: WhichRoom;
 }
 
+export function errorEvent(code: string, message: string, origin = NO_ORIGIN): ErrorEvent {
+  return { type: 'error', code, message, ...idOf(origin), ...(origin.line !== 0 && { line: origin.line }) };
+}
+
 export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
 
 export const SESSION_ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
@@ -344,9 +348,7 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<
   readonly refusal?: string;
   /** In a change of `profiles`: the person shares no room with the user. */
   readonly outside?: boolean;
-  /** The ID of the query. */
-  readonly id?: string;
-};
+} & Reply;
 
 /** The state of all servers, as far as the server of this client knows it. */
 export interface ClusterEvent extends Reply {

@@ -3,6 +3,7 @@
  * Each dealer is a WebSocket that reconnects with backoff. Detecting silence and choosing a gateway is left to balancers.ts.
  */
 import type { ClientLimits } from '../../config/client-limits';
+import { attempt } from '../../lib/attempt';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import type { GatewayGreeting } from '../../protocol/wire/greeting';
@@ -137,11 +138,7 @@ export class GatewayDealer implements Dealer {
 
 /** @returns undefined if something other than a gateway has answered */
 function parse(line: string): Greeting | Uint8Array[] | undefined {
-  try {
-    return line.startsWith('{') ? JSON.parse(line) : line.split(' ').map(fromBase64);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => (line.startsWith('{') ? JSON.parse(line) : line.split(' ').map(fromBase64)));
 }
 
 function toBase64(bytes: Uint8Array): string {

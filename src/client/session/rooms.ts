@@ -8,6 +8,7 @@ import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { fold, isConversation } from '../../chat/names';
 import { nameIn } from '../../chat/rooms/address';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
+import { getOrInsert } from '../../lib/multimap';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
 import type { MessageEvent, RoomEvent } from './events';
@@ -48,14 +49,6 @@ export interface RoomsOptions {
 
 /** Clients on a shared connection receive the same log event objects, so each event is converted once and cached. */
 const sharedEvents = new WeakMap<WireEvent, MessageEvent | RoomEvent | undefined>();
-
-function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
-  const known = sharedEvents.get(event);
-  if (known) return known;
-  const made = eventOf(event);
-  sharedEvents.set(event, made);
-  return made;
-}
 
 export class Rooms {
   /** The names of the rooms that the person is in, by ID. All numeric keys below are room IDs too. */
@@ -279,7 +272,7 @@ export class Rooms {
   /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
   private show(event: WireEvent | SyntheticJoin, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showSyntheticJoin(event);
-    const shown = this.options.isOnSharedConnection ? sharedEventOf(event) : eventOf(event);
+    const shown = this.options.isOnSharedConnection ? getOrInsert(sharedEvents, event, eventOf) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Other events do not prove that the messages before them were shown: a replay omits those of a room that was lost.
     const isProof = shown.type === 'message' || event.kind === 'join';

@@ -11,7 +11,14 @@ import { idOfSecret } from '../../chat/messages/attachments';
 import type { ReplyFields } from '../../chat/messages/replies';
 import type { Recipients, WhichRoom } from '../../chat/rooms/address';
 import { hexOf } from '../../lib/format';
-import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
+import {
+  type AckEvent,
+  type ClientEvent,
+  type ErrorEvent,
+  errorEvent,
+  SESSION_ENDED,
+  type UploadEvent,
+} from './events';
 import { PendingReplies } from './pending-replies';
 import type { QueryReply, SingleQuery } from './queries';
 
@@ -105,11 +112,7 @@ export class Transfers {
     if (!upload) return false;
     upload.isCancelled = true;
     if (upload === this.uploads[0]) this.interrupt();
-    this.end(upload, {
-      type: 'error',
-      code: 'cancelled',
-      message: `${upload.file.name} was not sent: the upload was cancelled`,
-    });
+    this.end(upload, errorEvent('cancelled', `${upload.file.name} was not sent: the upload was cancelled`));
     return true;
   }
 

@@ -4,9 +4,10 @@
  *
  * One file serves all chats. A key that was made for a link is kept beside that file, and takes its place in that chat only.
  */
-import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, linkSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { attempt } from '../../lib/attempt';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, fileName, xdgFolder } from '../../lib/files';
 import { type Signer, signerOf } from '../../lib/signer';
@@ -76,7 +77,7 @@ export function dropIdentityForLink(chat: KeyTarget, file: string): void {
 export function readOrMakeIdentity(file: string): Signer {
   if (!existsSync(file)) makeIdentity(file);
   const text = textOf(file, 'it was deleted while being created; run the command again');
-  const secret = parse(text);
+  const secret = attempt(() => createPrivateKey(text));
   if (secret?.asymmetricKeyType !== 'ed25519')
     throw new ConfigError([`${file}: not an Ed25519 private key in PEM; ${REMEDY}`]);
   requireOwnerOnly(file);
@@ -97,14 +98,6 @@ export function shareIdentity(file: string, other: string): void {
 export function makeSigner(): Signer {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   return signerOf(privateKey, publicKey);
-}
-
-function parse(text: string): KeyObject | undefined {
-  try {
-    return createPrivateKey(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Creates the key file atomically. If two processes race, the first one's key is kept. */

@@ -3,11 +3,12 @@
  * configuration, and those that the cluster last reported. The given ones are kept, as they may be the only way through a NAT.
  */
 
-import { createHash, randomUUID } from 'node:crypto';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { makeFolder } from '../../lib/directories';
+import { attempt } from '../../lib/attempt';
+import { replaceFile } from '../../lib/directories';
 import { xdgFolder } from '../../lib/files';
 import { baseUrlOf } from '../../lib/format';
 import type { Addresses } from '../../protocol/wire/frames';
@@ -30,7 +31,7 @@ export class KnownAddresses {
     private readonly given: Addresses,
     private readonly file?: string,
   ) {
-    this.reported = (file && read(file)) || given;
+    this.reported = (file && attempt(() => schema.parse(JSON.parse(readFileSync(file, 'utf8'))))) || given;
   }
 
   get url(): string | undefined {
@@ -58,35 +59,14 @@ export class KnownAddresses {
     const { data } = schema.safeParse(addresses);
     if (!data || JSON.stringify(data) === JSON.stringify(this.reported)) return;
     this.reported = data;
-    if (this.file) write(this.file, data);
-  }
-}
-
-/** The file for the addresses of the cluster whose balancers have this public key; undefined if the user has no home folder. */
-export function addressesFile(balancerKey: string): string | undefined {
-  const name = `addresses-${createHash('sha256').update(balancerKey).digest('hex').slice(0, 16)}.json`;
-  try {
-    return path.join(xdgFolder(process.env, 'XDG_STATE_HOME', '.local/state'), 'synod', name);
-  } catch {
-    return undefined;
-  }
-}
-
-function read(file: string): Addresses | undefined {
-  try {
-    return schema.parse(JSON.parse(readFileSync(file, 'utf8')));
-  } catch {
-    return undefined;
-  }
-}
-
-function write(file: string, addresses: Addresses): void {
-  const partial = `${file}.${randomUUID()}`;
-  try {
-    makeFolder(path.dirname(file));
-    writeFileSync(partial, JSON.stringify(addresses));
-    renameSync(partial, file);
-  } catch {
+    const { file } = this;
     // With a read-only home folder, each process learns the addresses anew.
+    if (file) attempt(() => replaceFile(file, JSON.stringify(data)));
   }
+}
+
+/** The file for the addresses of the cluster whose balancers have this public key. */
+export function addressesFile(balancerKey: string): string {
+  const name = `addresses-${createHash('sha256').update(balancerKey).digest('hex').slice(0, 16)}.json`;
+  return path.join(xdgFolder(process.env, 'XDG_STATE_HOME', '.local/state'), 'synod', name);
 }

@@ -5,6 +5,7 @@ import { existsSync, linkSync, readFileSync, rmSync, statSync, writeFileSync } f
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type * as z from 'zod';
+import { attempt } from '../../lib/attempt';
 import { syncDirectory } from '../../lib/directories';
 import { errorCode } from '../../lib/files';
 import { shellWord } from '../../lib/format';
@@ -77,13 +78,7 @@ export function parsed<Schema extends z.ZodType>(
   wrong: string,
   remedy: string,
 ): z.output<Schema> {
-  let content: unknown;
-  try {
-    content = JSON.parse(text);
-  } catch {
-    throw new ConfigError([`${file}: ${wrong}; ${remedy}`]);
-  }
-  const checked = schema.safeParse(content);
+  const checked = schema.safeParse(attempt(() => JSON.parse(text)));
   if (checked.success) return checked.data;
   const [issue] = checked.error.issues;
   const where = issue && issue.path.length > 0 ? `: see ${issue.path.join('.')}` : '';

@@ -1,6 +1,7 @@
 /** The transport on ZeroMQ: options, opening and closing of sockets. `sockets.ts` has the queues and receive loops. */
 import { Context, Dealer, Publisher, Reply, Request, Router, type Socket, Subscriber } from 'zeromq';
 import { settledWithin } from '../../lib/machine';
+import { getOrInsert } from '../../lib/multimap';
 import { type Random, randomInt } from '../../lib/prng';
 import {
   Binding,
@@ -249,22 +250,15 @@ class ZeroMqTransport implements Transport {
     onConnectionChange: OnConnectionChange,
     wrapper: OpenSocket['wrapper'] = socket,
   ): void {
-    const { limits, security } = this.options;
+    const { limits, security, onName = () => {} } = this.options;
     const connection = new Connection(socket, address, {
       security,
       retryMs: REFUSED_BACKOFF_FACTOR * limits.reconnectMaxMs,
-      nameOf: (host) => this.nameOf(host),
+      nameOf: (host) => getOrInsert(this.names, host, () => new Name(host, this.options.lookUp ?? lookUp, onName)),
       onConnectionChange,
     });
     this.register(address, { socket, wrapper, connection }, connectionEvents(socket, onConnectionChange));
     connection.connect();
-  }
-
-  private nameOf(host: string): Name {
-    const name =
-      this.names.get(host) ?? new Name(host, this.options.lookUp ?? lookUp, this.options.onName ?? (() => {}));
-    this.names.set(host, name);
-    return name;
   }
 
   /** @throws TransportError */

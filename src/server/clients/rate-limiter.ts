@@ -9,6 +9,7 @@
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { COMMAND_BYTES } from '../../chat/quotas/work-budget';
 import type { RateLimits } from '../../config/server-limits';
+import { getOrInsert } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';
 
 /** A person's rate limit is this multiple of one session's. */
@@ -86,22 +87,15 @@ export class RateLimiter {
   }
 
   private bucketOf(session: SessionId, nowMs: number): TokenBucket {
-    let bucket = this.buckets.get(session);
-    if (!bucket) {
-      bucket = new TokenBucket(this.limits.postsPerSecond, this.limits.postBurst, nowMs);
-      this.buckets.set(session, bucket);
-    }
-    return bucket;
+    const { postsPerSecond, postBurst } = this.limits;
+    return getOrInsert(this.buckets, session, () => new TokenBucket(postsPerSecond, postBurst, nowMs));
   }
 
   private accountOf(person: PersonKey, nowMs: number): Account {
-    let account = this.accounts.get(person);
-    if (!account) {
-      const { postsPerSecond, postBurst } = this.limits;
-      const bucket = new TokenBucket(SESSIONS_AT_FULL_RATE * postsPerSecond, SESSIONS_AT_FULL_RATE * postBurst, nowMs);
-      account = { bucket, lastDueMs: Number.NEGATIVE_INFINITY };
-      this.accounts.set(person, account);
-    }
-    return account;
+    const { postsPerSecond, postBurst } = this.limits;
+    return getOrInsert(this.accounts, person, () => ({
+      bucket: new TokenBucket(SESSIONS_AT_FULL_RATE * postsPerSecond, SESSIONS_AT_FULL_RATE * postBurst, nowMs),
+      lastDueMs: Number.NEGATIVE_INFINITY,
+    }));
   }
 }

@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks';
 import type { ArgsOf } from '../../chat/queries';
 import { findRoom } from '../../client/model/rooms';
+import { errorEvent } from '../../client/session/events';
 import { endOfDay } from '../../client/text/dates';
 import { answerLines } from '../../client/text/events';
 import { sentence } from '../notice-text';
@@ -33,11 +34,7 @@ export function Invite() {
   };
   const inviteByName = async (name: string, room: string, until?: number): Promise<Outcome> => {
     if (/.@/.test(name))
-      return {
-        type: 'error',
-        code: 'bad-nick',
-        message: 'Enter their name, not an e-mail address. You send them the link yourself',
-      };
+      return errorEvent('bad-nick', 'Enter their name, not an e-mail address. You send them the link yourself');
     const who = usernameOf(name);
     const invited = await invite(who, room, until);
     if (invited.type !== 'error' && name.includes(' ')) await requests.post({ type: 'set-profile', who, name });

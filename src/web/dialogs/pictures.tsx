@@ -1,5 +1,6 @@
 /** Chooses the user's photo, and the chat's name and icon. */
 
+import { errorEvent } from '../../client/session/events';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { Button, Field, type Outcome, SaveForm } from './controls';
@@ -52,12 +53,7 @@ async function choosePicture(chat: Chat, use: PictureUse): Promise<Outcome> {
   const file = input.files?.[0];
   if (!file) return undefined;
   const content = await cropped(file, use).catch(() => undefined);
-  if (!content)
-    return {
-      type: 'error',
-      code: 'bad-file',
-      message: 'this file cannot be read as a picture; choose a PNG or JPEG file',
-    };
+  if (!content) return errorEvent('bad-file', 'this file cannot be read as a picture; choose a PNG or JPEG file');
   const read = async (offset: number, length: number) => content.subarray(offset, offset + length);
   return chat.requests.upload({ room: '', use, name: file.name, bytes: content.length, read });
 }
