@@ -7,11 +7,10 @@ import { Alarm, type Machine } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
 import { bundled, type Message, unbundled } from '../protocol/wire/bundles';
-import { decodeClient, decodeServer, encodeToClient, encodeToServer } from '../protocol/wire/frames';
+import { decodeClient, decodeServer, encodeToClient, encodeToServer, NO_PAYLOAD } from '../protocol/wire/frames';
 import { Balancer, type BalancerFigures } from './core';
 import type { BalancerEffect } from './effects';
 
-const NO_PAYLOAD = new Uint8Array(0);
 const LINGER_MS = 100;
 /** The size of a flow-control token. Six bytes fit exactly in a JavaScript number. */
 const TOKEN_BYTES = 6;

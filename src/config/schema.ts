@@ -21,7 +21,7 @@ export const CLUSTER_SIZES: readonly number[] = [1, 3, 5, 7];
 export const MAX_BALANCERS = 7;
 
 const MAX_ID = 65_535;
-const MAX_PORT = 65_535;
+export const MAX_PORT = 65_535;
 /** An address to connect to: a host name, an IPv4 address, or an IPv6 address in brackets. The wildcard `*` is not allowed. */
 const ADDRESS = /^tcp:\/\/(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9_.-]+):([1-9]\d{0,4})$/;
 

@@ -3,6 +3,7 @@
 import { hostname } from 'node:os';
 import path from 'node:path';
 import { DEFAULT_ROOM, fold } from '../../chat/names';
+import type { Mode } from '../../client/commands/entry';
 import { parseLink } from '../../client/commands/history-location';
 import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
@@ -43,8 +44,6 @@ export interface ChatFlags extends SessionFlags {
   readonly history?: number;
   readonly timeout?: number;
 }
-
-type Mode = 'window' | 'plain' | 'json';
 
 const DEFAULT_TIMEOUT_S = 30;
 const DEFAULT_CONNECT_TIMEOUT_S = 10;

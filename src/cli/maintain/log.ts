@@ -3,7 +3,7 @@ import type { Entry } from '../../chat/commands';
 import { showBallot } from '../../paxos/ballot';
 import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
-import { configOf, print, type ReportFlags, serverOf, tell } from '../context';
+import { configOf, printResult, type ReportFlags, serverOf, tell } from '../context';
 import { usageError } from '../errors';
 import { checkDataFolders, openFolderOf } from '../folders';
 
@@ -11,18 +11,6 @@ export interface LogFlags extends ReportFlags {
   readonly id: number;
   readonly from?: number;
   readonly to?: number;
-}
-
-/** A round as `--json` prints it. */
-interface Line {
-  readonly round: number;
-  readonly ballot: string;
-  /** Whether this server had recorded on disk that the round is committed. */
-  readonly committed: boolean;
-  readonly bytes: number;
-  /** Milliseconds since 1970; 0 for a no-op round. */
-  readonly time: number;
-  readonly entries: readonly string[];
 }
 
 export async function log(flags: LogFlags): Promise<void> {
@@ -42,14 +30,15 @@ export async function log(flags: LogFlags): Promise<void> {
     for (const value of accepted) {
       if (value.round < from || value.round > to) continue;
       const line = lineOf(value, state.committed);
-      print(flags.json ? JSON.stringify(line) : textOf(line));
+      printResult(flags, line, textOf(line));
     }
   } finally {
     await storage.close();
   }
 }
 
-function lineOf({ round, ballot, value }: AcceptedValue, committed: number): Line {
+/** A round as `--json` prints it. `committed`: this server had recorded that on disk. `time` is 0 for a no-op round. */
+function lineOf({ round, ballot, value }: AcceptedValue, committed: number) {
   const common = { round, ballot: showBallot(ballot), committed: round < committed, bytes: value.length };
   if (value.length === 0) return { ...common, time: 0, entries: ['nop'] };
   const batch = decodeBatch(value);
@@ -101,7 +90,7 @@ function entryOf(entry: Entry): string {
   }
 }
 
-function textOf({ round, ballot, committed, bytes, time, entries }: Line): string {
+function textOf({ round, ballot, committed, bytes, time, entries }: ReturnType<typeof lineOf>): string {
   const at = time === 0 ? '-' : new Date(time).toISOString();
   return `${round}  ${ballot}  ${committed ? 'committed' : 'accepted'}  ${at}  ${bytes} B  ${entries.join('; ')}`;
 }

@@ -17,7 +17,7 @@ import {
   type ServerReport,
 } from '../../monitor/checks';
 import { fails, showFindings } from '../../monitor/findings';
-import { decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import { latestOf } from '../../server/peers/member-change';
 import { configOf, idsOf, print, type ReportFlags, transportOf } from '../context';
@@ -134,7 +134,7 @@ function requestBalancerStatus(config: ClusterConfig, address: string, transport
       dealer.close();
       resolve(info);
     };
-    dealer.send([encodeClient({ type: 'info-request' }), new Uint8Array(0)]);
+    dealer.send([encodeClient({ type: 'info-request' }), NO_PAYLOAD]);
   });
 }
 

@@ -19,6 +19,7 @@ import {
   isAddress,
   isLoopbackHost,
   isWebAppUrl,
+  MAX_PORT,
 } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -65,7 +66,6 @@ export interface InitFlags extends IdentityFlags {
 const THIS_HOST = '127.0.0.1';
 /** Each balancer and each server has two addresses. */
 const PORTS_EACH = 2;
-const MAX_PORT = 65_535;
 /** With the default base port, the gateway gets its standard IRC and web ports. */
 const DEFAULTS = { basePort: 7400, port: 6667, webPort: 6680 };
 /** Matches URLs without characters that are special in a Caddyfile or in a folder name. */

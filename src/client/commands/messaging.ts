@@ -2,6 +2,7 @@
 
 import { LEVELS, usualLevel } from '../../chat/notifications/notification-levels';
 import { count, countFrom, optional, text } from '../../lib/schema';
+import { UNIT_MS } from '../text/dates';
 import { emojiOf, withEmoji } from '../text/emoji';
 import {
   type Action,
@@ -267,13 +268,11 @@ function react(words: string, room: string): Action {
   return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
 }
 
-const AGE_UNITS_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
-
 /** @param typed an age such as `30d`, or `forever` */
 function setRetention(room: string, typed: string): Action {
   const match = /^(?:forever|([1-9]\d{0,7}) *([mhd]))$/.exec(typed.trim().toLowerCase());
   if (!match) return needs('retain', 'an age, such as 30d, 12h or 90m, or forever');
   const [, number = 0, unit = ''] = match;
-  const ageMs = Number(number) * (AGE_UNITS_MS[unit] ?? 0);
+  const ageMs = Number(number) * (UNIT_MS[unit] ?? 0);
   return roomOnly('retention', room, (name) => post({ type: 'retain', room: name, ageMs, confirmed: true }));
 }

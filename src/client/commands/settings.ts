@@ -1,11 +1,10 @@
 /** Slash commands for the settings that follow a person to all their devices. */
 import { MAX_PAUSE_MINUTES } from '../../chat/limits';
-import { endOfDay, localTimeZone, parseFutureTime } from '../text/dates';
+import { endOfDay, localTimeZone, parseFutureTime, UNIT_MS } from '../text/dates';
 import { type Action, bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import type { CommandEntry } from './entry';
 
 const SHOW = queryRows('own-settings');
-const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
 const STATUS_WITH_END = /^(.+) (?:for (\d+ ?[a-z]+)|until (?!\d+ ?[a-z])(.+))$/is;
 
 /** Turns a trailing "for 2h" or "until 2027-01-31" into the expiry of a status. A date includes that whole day. */
@@ -74,7 +73,7 @@ export const SETTINGS: readonly CommandEntry[] = [
     help: 'pause notifications on all your devices, by default for an hour',
     action: (typed) => {
       const [, number, unit = ''] = /^(\d+) ?([mhd])$/.exec(typed || '1h') ?? [];
-      const minutes = typed === 'off' ? 0 : Number(number) * (MINUTES_IN[unit] ?? 0);
+      const minutes = typed === 'off' ? 0 : (Number(number) * (UNIT_MS[unit] ?? 0)) / 60_000;
       return minutes <= MAX_PAUSE_MINUTES
         ? post({ type: 'pause', minutes })
         : needs('pause', 'a time from 1m to 90d, or off');

@@ -101,13 +101,9 @@ export interface Lock {
   release(): Promise<void>;
 }
 
-export interface UploadOptions {
+export interface UploadOptions extends Pick<PostOptions, 'target' | 'inRoom'> {
   /** The text of the message that carries the file. Defaults to the file's name. */
   readonly text?: string;
-  /** The index of the message to reply to. */
-  readonly target?: number;
-  /** Shows the reply in the room as well. By default it stays in its thread. */
-  readonly inRoom?: boolean;
   /** Called with the number of bytes that a majority of the servers has stored so far. */
   readonly onProgress?: (sent: number) => void;
   readonly signal?: AbortSignal;

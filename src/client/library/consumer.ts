@@ -5,6 +5,7 @@
  */
 
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
+import { deferred } from '../../lib/deferred';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
 import { withRoomId } from '../session/posts';
@@ -45,7 +46,7 @@ export class Consumer {
   private uncommitted: ChatEvent[] = [];
   private isOvertaken = false;
   private isStopped = false;
-  private wake: () => void = () => {};
+  private wake = deferred();
 
   constructor(
     private readonly name: string,
@@ -81,7 +82,7 @@ export class Consumer {
     this.isStopped = true;
     void this.advance([]);
     this.queue.end(failure);
-    this.wake();
+    this.wake.resolve();
   }
 
   private async *handle(): AsyncGenerator<ChatEvent & Answers, void, undefined> {
@@ -143,10 +144,8 @@ export class Consumer {
         this.queue.shift();
         continue;
       }
-      const stopped = new Promise<void>((resolve) => {
-        this.wake = resolve;
-      });
-      await settledWithin(POLL_MS, stopped, this.source.machine);
+      this.wake = deferred();
+      await settledWithin(POLL_MS, this.wake.promise, this.source.machine);
       const position = await this.storedPosition();
       polls = position > this.position ? 0 : polls + 1;
       this.position = Math.max(position, this.position);

@@ -245,9 +245,9 @@ class OpenChat implements Chat {
     return this.ended;
   }
 
-  private open(hooks: SessionHooks, after?: number): ChatSession {
+  private open(hooks: SessionHooks): ChatSession {
     const { options, transport } = this;
-    const settings = { device: hostname(), history: 0, limits: options.limits.client, after };
+    const settings = { device: hostname(), history: 0, limits: options.limits.client };
     return new ChatSession(
       (all) => new Client({ ...options, ...settings, ...all, transport, machine: thisMachine }),
       hooks,
@@ -263,7 +263,7 @@ class OpenChat implements Chat {
       if (event) queue.add(event);
       else this.endIfLogReplaced(received);
     };
-    const reader = this.open({ onEvent, ready: () => queue.untilCapacity() }, after);
+    const reader = this.open({ onEvent, ready: () => queue.untilCapacity(), after });
     this.readers.add(reader);
     void reader.ended.then((why) => {
       this.readers.delete(reader);

@@ -17,7 +17,13 @@ import type {
   Frames,
   OnConnectionChange,
 } from '../../protocol/transport/transport';
-import { type Addresses, type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import {
+  type Addresses,
+  type BalancerInfo,
+  decodeToClient,
+  encodeClient,
+  NO_PAYLOAD,
+} from '../../protocol/wire/frames';
 
 /** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
 const TICK_MS = 250;
@@ -40,7 +46,6 @@ const REDIAL_EVERY_TICKS = 16;
 /** How long the client looks for another endpoint after a stall. */
 const STALL_TICKS = 8;
 
-const NO_PAYLOAD = new Uint8Array(0);
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
 const ADDRESSES_REQUEST = [encodeClient({ type: 'addresses-request' }), NO_PAYLOAD];
 

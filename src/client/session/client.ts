@@ -9,7 +9,7 @@ import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
 import type { Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
-import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import { type ClientFrame, decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
 import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
 import { type BalancerConnection, type Balancers, balancerKeyOf, connectBalancers } from './balancers';
@@ -21,8 +21,6 @@ import type { Queries, Query } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
 import { Transfers } from './transfers';
-
-const NO_PAYLOAD = new Uint8Array(0);
 
 // A gateway passes the same payload to many clients in turn, so cache the last result to decode it only once.
 const codecOf = memoizeLast(createClientCodec);

@@ -2,6 +2,7 @@
 
 import type { WhichRoom } from '../../chat/rooms/address';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../config/client-limits';
+import { setBounded } from '../../lib/bounded-map';
 
 export class ReadMarkers {
   /** Read markers still to send: the index of the last message read, by room. Oldest entries first. */
@@ -20,8 +21,8 @@ export class ReadMarkers {
   mark(room: WhichRoom, index: number): void {
     if (index <= (this.unsent.get(room) ?? this.sent.get(room) ?? 0)) return;
     // Updating a room's unsent marker keeps its place in the queue, because a Map preserves insertion order.
-    this.unsent.set(room, index);
-    dropOldest(this.unsent);
+    if (this.unsent.has(room)) this.unsent.set(room, index);
+    else setBounded(this.unsent, room, index, MAX_READ_MARKERS);
   }
 
   /**
@@ -62,16 +63,8 @@ export class ReadMarkers {
     for (const [room, index] of [...this.unsent].slice(0, rooms)) {
       if (!this.post(room, index)) continue;
       this.unsent.delete(room);
-      this.sent.delete(room);
-      this.sent.set(room, index);
-      dropOldest(this.sent);
+      setBounded(this.sent, room, index, MAX_READ_MARKERS);
     }
     return this.unsent.size < before;
   }
-}
-
-function dropOldest(markers: Map<WhichRoom, number>): void {
-  if (markers.size <= MAX_READ_MARKERS) return;
-  const [first] = markers.keys();
-  markers.delete(first as WhichRoom);
 }

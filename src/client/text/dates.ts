@@ -30,7 +30,7 @@ export function endOfDay(day: string): number | undefined {
   return time > 0 && dateOf(time) === day ? time : undefined;
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+export const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
 /**
  * Parses `30m`, `2h`, `3 weeks`, or a day (`tomorrow`, `monday`, `2026-11-24`), a time of day (`14:30`) or both. A day alone means 09:00.

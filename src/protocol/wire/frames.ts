@@ -53,6 +53,8 @@ export type Assignment = number;
 const Token = count;
 export type Token = number;
 
+export const NO_PAYLOAD = new Uint8Array(0);
+
 const ClusterName = textLike(/^[\w.-]{0,64}$/, 'the name of a cluster');
 /** Identifies a running process: 16 random hexadecimal digits. */
 const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');

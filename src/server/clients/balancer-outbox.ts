@@ -2,10 +2,8 @@
 import { pushTo } from '../../lib/multimap';
 import type { Dealer } from '../../protocol/transport/transport';
 import { bundled, type Message } from '../../protocol/wire/bundles';
-import { type Addressee, encodeServer, type ServerFrame } from '../../protocol/wire/frames';
+import { type Addressee, encodeServer, NO_PAYLOAD, type ServerFrame } from '../../protocol/wire/frames';
 import { balancerOf, onWire } from './assigned';
-
-const NO_PAYLOAD = new Uint8Array(0);
 
 export class BalancerOutbox {
   /** The unsent messages, by the index of their balancer. */

@@ -50,11 +50,7 @@ class MemoryFile implements DiskFile {
   async write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
     const content = Buffer.concat(buffers);
     this.end = Math.max(this.end, offset + content.length);
-    if (this.end > this.buffer.length) {
-      const larger = Buffer.alloc(2 * this.end);
-      this.buffer.copy(larger);
-      this.buffer = larger;
-    }
+    if (this.end > this.buffer.length) this.buffer = Buffer.concat([this.buffer], 2 * this.end);
     content.copy(this.buffer, offset);
     // Yield to the event loop, as a write to a real disk does.
     await new Promise(setImmediate);

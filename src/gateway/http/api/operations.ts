@@ -8,7 +8,7 @@ import { MAX_ANSWERS } from '../../../chat/limits';
 import { ConsumerName } from '../../../chat/people/people';
 import { PUBLIC_QUERIES, queryOf } from '../../../chat/queries';
 import { type Action, invite } from '../../../client/commands/actions';
-import type { JsonForm } from '../../../client/commands/entry';
+import { type JsonForm, jsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
 import { refusalOf } from '../../../client/session/sendable';
 import { setBounded } from '../../../lib/bounded-map';
@@ -232,11 +232,8 @@ function invitation(form: JsonForm, summary: string): Operation {
 }
 
 function secretForm(type: 'add-password' | 'add-token'): JsonForm {
-  return {
-    type,
-    fields: { name: withDefault(text, ''), full: withDefault(flag, false) },
-    action: ({ name, full }) => invite({ type, name: name as string, full: full as boolean }),
-  };
+  const fields = { name: withDefault(text, ''), full: withDefault(flag, false) };
+  return jsonForm(type, fields, (values) => invite({ type, ...values }));
 }
 
 const INVITATIONS = [
