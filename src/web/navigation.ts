@@ -79,11 +79,6 @@ export class Navigation {
     return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && screenSize() !== 'wide'));
   }
 
-  /** Whether a panel or overlay of this type is open, or would reappear after pressing Back. */
-  has(type: Layer['type']): boolean {
-    return this.steps.some((step) => step.type === type);
-  }
-
   /** Opens an overlay on top of whatever is open, or opens a panel in place of all open panels and overlays. */
   open(layer: Layer): void {
     this.change(isPanel(layer) ? [layer] : [...this.layers, layer]);
