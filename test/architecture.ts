@@ -268,7 +268,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['problems'],
     'store/data-folder': 'types',
     'gateway/irc': ['text'],
-    client: ['text/emoji', 'session/photo-location', 'session/invitations'],
+    client: ['text/emoji', 'session/photo-location', 'session/invitations', 'commands/history-location'],
     'protocol/wire': ['frames', 'proof'],
   },
   cli: {

@@ -199,6 +199,11 @@ export function clean(text: string): string {
   return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
 }
 
+/** Whether `clean` removes characters from a text. */
+export function hasControls(text: string): boolean {
+  return clean(text).length < text.replaceAll('\r\n', '\n').length;
+}
+
 /** Shortens, sanitizes and quotes a name from an input file, for use in output to the user. */
 export function shown(name: string): string {
   return JSON.stringify(clean(excerpt(name)));

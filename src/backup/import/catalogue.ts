@@ -12,6 +12,8 @@ export interface Origin {
   idOf(written: string): string;
   /** The name that the person or room had in the source. */
   nameOf(written: string): string;
+  /** Full names by ID, for people whom no record describes. */
+  readonly realNames?: ReadonlyMap<string, string>;
 }
 
 export const JSON_LINES: Origin = {
@@ -20,7 +22,7 @@ export const JSON_LINES: Origin = {
   nameOf: (written) => written.replace(/^#(?=.)/, ''),
 };
 
-/** A person, an author without an account, or a room. */
+/** A person, an author, or a room. */
 export interface Entry<Record> {
   /** The identifier as first written in the records. */
   readonly id: string;
@@ -29,8 +31,10 @@ export interface Entry<Record> {
   record: Record | undefined;
 }
 export interface PersonEntry extends Entry<RecordOf<'person'>> {
-  /** Whether the entry gets an account. Otherwise it is only an author, such as an anonymous user or a bot. */
+  /** Whether the entry is described, or belongs to a room or conversation. */
   isPerson?: boolean;
+  /** The role of the removed account that any other author gets. */
+  authorRole?: 'guest' | 'bot';
 }
 export type RoomEntry = Entry<RecordOf<'room'>>;
 
@@ -65,7 +69,11 @@ export class Catalogue {
       describe(this.rooms.add(record.name), record, where);
       for (const list of [record.members, record.moderators, record.invited, record.muted]) this.mention(list);
     } else if (record.type === 'message' || record.type === 'event') {
-      this.people.add(record.nick);
+      const author = this.people.add(record.nick);
+      if (record.type === 'message' && record.bot) author.authorRole = 'bot';
+      // The chat itself writes these kinds, under names such as `sign-in`.
+      else if (!this.isExport || !['audit', 'notice', 'invitation'].includes(record.kind))
+        author.authorRole ??= 'guest';
       if (typeof record.room !== 'string') this.mention(record.room);
       else if (!isAudit(record.room)) this.rooms.add(record.room);
     }

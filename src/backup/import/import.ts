@@ -6,20 +6,22 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { DAY_MS } from '../../chat/limits';
+import { safeName } from '../../chat/messages/attachments';
 import type { EventRun } from '../../chat/messages/events';
+import { isLongerThan } from '../../chat/messages/text';
 import { counted } from '../../lib/format';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { History } from '../../store/history/history';
-import { badInput, type ChatRecord, type RecordOf, readRecords } from '../export/records';
+import { badInput, type ChatRecord, hasControls, type RecordOf, readRecords, shown } from '../export/records';
 import { type Backup, SCRATCH } from '../folder';
 import { isArchive, withArchive } from './archive';
 import { Catalogue, JSON_LINES } from './catalogue';
 import { linesOf, Sorter } from './files';
 import { IMPORT_ROUND, type ImportedMessage, NewChat, type NewChatOptions } from './new-chat';
-import type { ImportReport } from './report';
 import type { Downloads } from './slack/downloads';
 import { SlackExport } from './slack/export';
 import { SlackFiles } from './slack/files';
+import { hasSlackLink, type SlackLinks } from './slack/links';
 
 /** The estimated size of a stored event besides its text. */
 const EVENT_BYTES = 64;
@@ -30,7 +32,6 @@ export interface ImportOptions extends NewChatOptions {
   /** The approximate size of each history segment. */
   readonly segmentBytes: number;
   readonly downloads: Downloads;
-  readonly report: ImportReport;
   /** Called often with what the import is doing. */
   readonly progress: (text: string) => void;
 }
@@ -44,7 +45,8 @@ interface Source {
   /** The time in milliseconds by which a record is sorted. */
   readonly keyOf: (record: RoomRecord) => number;
   /** The contents of files, if they do not come as `chunk` records. */
-  readonly files?: SlackFiles | undefined;
+  readonly files?: SlackFiles;
+  readonly links?: SlackLinks;
 }
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
@@ -61,9 +63,8 @@ export async function importFiles(input: string, backup: Backup, options: Import
   return withSource(input, options, async (source) => {
     await source.files?.download(options.progress);
     const sorter = new Sorter<SortedRecord>(scratch, SORTED_AT_ONCE);
-    const targets = await collect(input, source, sorter);
-    const chat = source.chat ?? new NewChat(source.catalogue, options);
-    const history = await writeHistory(chat, sorter, targets, backup, { ...options, files: source.files });
+    const { chat, targets } = await collect(input, source, options, sorter);
+    const history = await writeHistory(chat, sorter, targets, backup, { ...options, ...source });
     return backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   }).finally(() => rmSync(scratch, { recursive: true, force: true }));
 }
@@ -71,8 +72,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
 /** Reads and reports like `importFiles`, but writes and downloads nothing. @throws ExitError */
 export function dryRun(input: string, options: ImportOptions): Promise<void> {
   return withSource(input, options, async (source) => {
-    await collect(input, source);
-    (source.chat ?? new NewChat(source.catalogue, options)).finish();
+    (await collect(input, source, options)).chat.finish();
   });
 }
 
@@ -102,16 +102,21 @@ async function withSource<Result>(
     // The ID of a Slack message is its time in microseconds, and its events directly follow it.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>
       (record.id ?? record.target ?? 0) / 1000;
-    return use({ catalogue, chat, records: slack.records(chat), photos: slack.photos(), keyOf, files });
+    return use({
+      catalogue,
+      chat,
+      records: slack.records(chat),
+      photos: slack.photos(),
+      keyOf,
+      files,
+      links: slack.links,
+    });
   });
 }
 
 /** Reads all records: people and rooms go into the catalogue, and the rest into the sorter. */
-async function collect(
-  input: string,
-  { catalogue, records, photos, keyOf }: Source,
-  sorter?: Sorter<SortedRecord>,
-): Promise<Targets> {
+async function collect(input: string, source: Source, options: ImportOptions, sorter?: Sorter<SortedRecord>) {
+  const { catalogue, records, photos, keyOf } = source;
   const targets: Targets = new Map();
   let last: { readonly room: string; readonly id: number | undefined; readonly key: number } | undefined;
   for await (const photo of photos ?? []) sorter?.add(0, photo);
@@ -123,6 +128,8 @@ async function collect(
     sorter?.add(key, record);
     if (record.type === 'chunk') continue;
     const room = roomOf(record);
+    for (const what of lossesOf(record, options.limits.textBytes))
+      options.report.skipped('other', what, shown(catalogue.origin.nameOf(room)));
     for (const id of targetsOf(record)) {
       // A record that still follows its target after sorting needs no entry. That is true of all reactions from Slack.
       const isAdjacent = id === last?.id && room === last.room && key === last.key;
@@ -131,7 +138,19 @@ async function collect(
     if (record.type === 'message') last = { room, id: record.id, key };
   }
   if (catalogue.isEmpty) throw badInput(input, 'found nothing to import; see docs/reference/export.md');
-  return targets;
+  const chat = source.chat ?? new NewChat(catalogue, options);
+  for (const entry of catalogue.people.all()) chat.addAuthor(entry);
+  return { chat, targets };
+}
+
+function* lossesOf(record: RecordOf<'message' | 'event'>, textBytes: number): Iterable<string> {
+  const { text = '' } = record;
+  const file = record.type === 'message' && record.file;
+  if (record.type === 'message' && text.trim() === '') yield 'a message without text';
+  if (record.kind === 'edit' && isLongerThan(text, textBytes)) yield 'the end of an edit above limits.textBytes';
+  if (hasControls(text)) yield 'the control characters of a text';
+  if (text.includes('synod://')) yield 'the target of a synod:// link, as messages get new positions';
+  if (file && safeName(file.name) !== file.name) yield "a part of a file's name that is unsafe or too long";
 }
 
 /** Applies the sorted records to the chat, and writes their events to the backup. */
@@ -140,14 +159,15 @@ async function writeHistory(
   sorter: Sorter<SortedRecord>,
   targets: Targets,
   backup: Backup,
-  { progress, tell, segmentBytes, files, machine }: ImportOptions & Pick<Source, 'files'>,
+  { progress, tell, segmentBytes, files, links, catalogue, report, machine }: ImportOptions & Source,
 ): Promise<History> {
   const history = new History([], 0);
   let last:
     | { readonly room: string; readonly id: number | undefined; readonly message: ImportedMessage | undefined }
     | undefined;
   const nowMs = machine.clock.wallMs();
-  let [done, bytes, orphans] = [0, 0, 0];
+  let [done, bytes, orphans, latestMs] = [0, 0, 0, 0];
+  const withSlackLinks: [RecordOf<'message'>, EventRun][] = [];
   const add = (record: SortedRecord, time: number, content?: Uint8Array): readonly EventRun[] => {
     if (record.type === 'chunk') return chat.addChunk(record, time);
     if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
@@ -158,8 +178,13 @@ async function writeHistory(
       .map((id) => (id === last?.id && room === last.room ? last.message : known?.get(id)))
       .find(Boolean);
     if (record.type === 'event') return chat.addEvent(record, time, target);
+    if (record.target !== undefined && !target) report.skipped('other', 'the unknown target of a reply', shown(room));
+    if (links) record.text = links.rewrite(record.text, record.room, chat);
     const runs = chat.addMessage(record, time, target, content);
-    const first = runs.find(({ kind }) => kind !== 'chunk');
+    const parts = runs.filter(({ kind }) => kind !== 'chunk');
+    const [first] = parts;
+    links?.place(record.room, record.id, first?.position);
+    if (links && hasSlackLink(record.text)) for (const part of parts) withSlackLinks.push([record, part]);
     // The further files of a Slack message have its ID, which goes on naming the first.
     const message =
       known?.get(record.id) ??
@@ -170,7 +195,8 @@ async function writeHistory(
   };
   for (const { key, item: record } of sorter.sorted()) {
     const file = record.type === 'message' ? record.file : undefined;
-    const runs = add(record, retentionTimeOf(Math.floor(key), nowMs), file && (await files?.contentOf(file.id)));
+    latestMs = Math.floor(key);
+    const runs = add(record, retentionTimeOf(latestMs, nowMs), file && (await files?.contentOf(file.id)));
     if (record.type === 'event' && runs.length === 0) orphans += 1;
     done += 1;
     history.append(runs);
@@ -180,6 +206,14 @@ async function writeHistory(
     await backup.flush(history);
     bytes = 0;
   }
+  // A link to a later message was added by an edit at Slack, and so it is here.
+  for (const [{ room, nick }, part] of withSlackLinks) {
+    const text = links?.rewrite(part.texts.at(0), room, chat);
+    const edit = { type: 'event', kind: 'edit', room, nick, time: latestMs, target: part.index, text } as const;
+    if (text !== part.texts.at(0)) history.append(chat.addEvent(edit, retentionTimeOf(latestMs, nowMs), part));
+  }
+  if (links)
+    for (const { id } of catalogue.rooms.all()) chat.setTopic(id, links.rewrite(chat.roomOf(id).topic, id, chat));
   if (orphans > 0)
     tell(`left out ${counted(orphans, 'event')}, whose target is not an earlier message of the same room`);
   return history;

@@ -5,6 +5,7 @@ import { EmailAddresses } from '../../chat/access/identity-state';
 import { LINK_MS } from '../../chat/features/invitations';
 import { Profiles } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
+import { endedGuests } from '../../chat/people/guest-end-dates';
 import type { Person } from '../../chat/people/people';
 import type { ChatState } from '../../chat/state/state';
 import { linkOf, newCode } from '../../client/session/invitations';
@@ -30,8 +31,9 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
   const emailOf = (key: PersonKey) => chat.table(EmailAddresses).get(key)?.id ?? '';
   const isAllowed = (email: string) =>
     oidc?.domains?.some((one) => email.endsWith(`@${one.toLowerCase()}`)) ?? email !== '';
+  const ended = endedGuests(chat, chat.monotonicTime).filter((key) => chat.people.get(key)?.state === 'invited');
   const signInMethodOf = ({ key, role, state }: Person) => {
-    if (state !== 'invited') return key === me ? 'link' : undefined;
+    if (state !== 'invited' || ended.includes(key)) return key === me ? 'link' : undefined;
     if (!oidc || role === 'guest') return 'link';
     if (isAllowed(emailOf(key))) return 'sign-on';
     return oidc.required ? 'none' : 'link';
@@ -59,6 +61,8 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
   });
   const [own, stranded] = [rows.find(({ key }) => key === me), withMethod('none').map(({ nick }) => nick)];
   const lines = [
+    ended.length > 0 &&
+      `These guests get no link, as their end date has passed: ${ended.map((key) => chat.nickOf(key)).join(', ')}`,
     oidc &&
       `Single sign-on leads to ${counted(withMethod('sign-on').length, 'account')} by e-mail address, at ${baseLink.split('#')[0]}`,
     stranded.length > 0 &&

@@ -11,6 +11,7 @@ import { EmailAddresses, holderOfId, Identities, UNCHECKED } from '../../chat/ac
 import { Permissions } from '../../chat/access/permissions';
 import { type Application, roomOfKey } from '../../chat/application';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
+import { Pins } from '../../chat/features/pins';
 import { updateProfile } from '../../chat/features/profiles';
 import { setMarker } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
@@ -22,10 +23,10 @@ import { ChatMachine } from '../../chat/machine';
 import { typeOf } from '../../chat/messages/attachments';
 import type { EventRun, Happening } from '../../chat/messages/events';
 import { isLongerThan, shorten } from '../../chat/messages/text';
-import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
+import { AUDIT_ROOM, conversationName, fold, nickName } from '../../chat/names';
 import { resolveMentions } from '../../chat/notifications/named-mentions';
 import { storedDetails } from '../../chat/notifications/notified';
-import { cleanProfileText } from '../../chat/people/display-names';
+import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS } from '../../chat/people/display-names';
 import { GuestEndDates } from '../../chat/people/guest-end-dates';
 import { addHostAdmin } from '../../chat/people/host-admin';
 import { Nicks } from '../../chat/people/nick-index';
@@ -38,7 +39,10 @@ import {
   MAX_AUTO_JOINED,
   ROOM_OPTIONS,
   type RoomOption,
+  Rooms,
 } from '../../chat/rooms/rooms';
+import { messageKey } from '../../chat/state/table';
+import { linkTo } from '../../client/commands/history-location';
 import { splitLine } from '../../gateway/irc/text';
 import { formatBytes, hexOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
@@ -48,6 +52,7 @@ import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
+import type { ImportReport } from './report';
 
 /** The round of all imported messages. */
 export const IMPORT_ROUND = 0;
@@ -60,6 +65,7 @@ export interface NewChatOptions {
   readonly machine: Pick<Machine, 'clock' | 'randomBytes'>;
   /** Called with a notice for each thing that had to be changed or left out. */
   readonly tell: (text: string) => void;
+  readonly report: ImportReport;
 }
 
 /** `author`: a person's number, or 0 for an author without an account. */
@@ -69,6 +75,8 @@ export interface ImportedMessage {
   /** For a reply: the index of the first message of its thread. */
   readonly root?: number | undefined;
 }
+export type RoomRef = RecordOf<'message'>['room'];
+
 export class NewChat {
   private readonly state = new ChatMachine();
   private readonly naming: Naming;
@@ -104,7 +112,7 @@ export class NewChat {
     for (const { record } of people) reserveCredentialIds(state, record);
     for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
       if (entry.isPerson) this.addPerson(entry);
-      else this.nickOf(entry.id);
+      else this.addAuthor(entry);
     }
     for (const [{ record }, key] of this.people) this.setAllowance(this.state.editPerson(key), record ?? {});
     suspendBots(state);
@@ -119,15 +127,40 @@ export class NewChat {
     state.setAccess(access);
   }
 
-  /** The nick in the new chat. Somebody who is not known yet becomes an author without an account. */
+  /** Gives an author who is not among the people a removed account, because erasing and ignoring need one. */
+  addAuthor(entry: PersonEntry): void {
+    if (this.people.has(entry)) return;
+    const { authorRole: role } = entry;
+    // An account would reserve the nick under which an anonymous user returns.
+    const isAnonymous = role === 'guest' && this.catalogue.isExport && this.options.access.anonymousUsers;
+    if (!role || isAnonymous) return void this.nickOf(entry.id);
+    this.addPerson(entry, { role, removed: true });
+    this.options.report.imported('authors', `not among the people, as removed ${role}s`);
+  }
+
+  /** A link to a message. Elsewhere, a private room goes by its ID in the source, so that its name is not disclosed. */
+  linkTo(to: RoomRef, position: number, from: RoomRef): string {
+    if (typeof to !== 'string') {
+      const [own, ...others] = to.map((one) => this.nickOf(one));
+      return linkTo(conversationName(others), position, own);
+    }
+    const { key, name, options } = this.roomOf(to);
+    if (to === from || !options.includes('invite-only')) return linkTo(name, position);
+    if (!this.state.holderOfName(to))
+      this.state.table(Rooms).update(key, { formerNames: [{ name: to, until: 0, isHeld: true }] });
+    return linkTo(to, position);
+  }
+
+  /** The nick in the new chat, also of somebody who is not known yet. */
   nickOf(written: string): string {
     const entry = this.catalogue.people.add(written);
     return this.nicks.get(entry) ?? this.giveNick(entry);
   }
 
-  setTopic(written: string, topic: string): void {
+  setTopic(written: string, topic: string): string {
     const room = this.roomOf(written);
     room.topic = this.fitText(topic, `the topic of #${room.name}`);
+    return room.topic;
   }
 
   /**
@@ -191,6 +224,7 @@ export class NewChat {
   addChat({ name = '', icon, permissions }: RecordOf<'chat'>): readonly EventRun[] {
     if (permissions) this.state.table(Permissions).put(permissions);
     this.state.table(Branding).merge({ name: cleanProfileText(name) });
+    if (name.length > MAX_PROFILE_UNITS) this.options.tell("left out the end of the chat's name, as it is too long");
     return icon ? this.addPicture(icon) : [];
   }
 
@@ -237,6 +271,8 @@ export class NewChat {
     application.addEvent(place, author, happening as Happening);
     const message = { room: place.key, index: target.index, author: target.author };
     state.trigger('eventImported', { kind, author: author.number }, message);
+    if (kind === 'pin' && !state.table(Pins).has(messageKey(message)))
+      this.options.report.skipped('other', 'a pin above the limit', shown(String(room)));
     return application.runs.map((run) => (kind === 'edit' ? this.withMentions(run) : run));
   }
 
@@ -253,6 +289,8 @@ export class NewChat {
         if (index > 0) setMarker(state, person, room, index);
       }
     }
+    for (const { id, use } of state.table(Files).rows())
+      if (use === 'upload') this.options.report.skipped('other', 'a file of no imported message', id);
     const checkQuota = (whose: string, used: number, limit: 'fileQuota' | 'fileQuotaPerPerson') => {
       if (used > state.limits[limit])
         this.options.tell(
@@ -277,15 +315,15 @@ export class NewChat {
     return fits;
   }
 
-  private addPerson(entry: PersonEntry): void {
+  private addPerson(entry: PersonEntry, record: Partial<RecordOf<'person'>> = entry.record ?? {}): void {
     const { state } = this;
-    const record: Partial<RecordOf<'person'>> = entry.record ?? {};
     const { devices = [], inviter = '', role = 'member', otherNicks = [] } = record;
     const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
     if (state.people.has(state.personOf(key))) {
       throw badInput(`the person ${shown(entry.name)}`, 'has a key that appears twice in the import; remove one');
     }
-    const nick = this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
+    const nick =
+      this.nicks.get(entry) ?? this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
     // The export format, which is stable, has both facts in one text.
     const [by = '', reason = ''] = this.fitText(record.muted ?? '', `why ${nick} is muted`).split(/: (.*)/s);
@@ -293,7 +331,14 @@ export class NewChat {
     const status = { away: this.fitText(record.status ?? '', `the status of ${nick}`), awayUntil: record.statusUntil };
     const person = state.addPerson({ ...newPerson(key, nick), role, inviter, formerNicks, muted, ...status });
     addCredentials(state, person, record);
-    const { name, realName, title, timeZone } = record;
+    const { name, realName = this.catalogue.origin.realNames?.get(entry.id), title, timeZone } = record;
+    this.options.report.lost(nick, {
+      'the end of a long name or title': [name, realName, title].some((one = '') => one.length > MAX_PROFILE_UNITS),
+      'the end of a name, from its @': AT_SIGN.test([name, realName].join()),
+      'an earlier username': otherNicks.length - formerNicks.length,
+      'the end date of somebody who is not a guest': record.until !== undefined && role !== 'guest',
+      'the e-mail address of a bot': isBot(person) && record.email,
+    });
     updateProfile(state, key, { name, realName, title });
     if (timeZone) state.table(Settings).merge({ key, timeZone });
     if (record.ownBudget && isBot(person)) state.table(OwnBudgets).put({ key });
@@ -380,6 +425,7 @@ export class NewChat {
     const options = record.options?.map((option) => (option === 'moderated' ? 'announcements' : option));
     const has = (option: RoomOption) => options?.includes(option);
     const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
+    if (has('auto-join') && !mayStart) this.options.tell(`#${name}: new members will not start in this room`);
     this.state.setRoomOptions(
       room,
       ROOM_OPTIONS.filter((option) => has(option) && (option !== 'auto-join' || mayStart)),
@@ -390,7 +436,7 @@ export class NewChat {
     room.retentionMs = record.retention?.ageMs ?? 0;
   }
 
-  roomOf(room: RecordOf<'message'>['room']): EditableRoom {
+  roomOf(room: RoomRef): EditableRoom {
     const key =
       typeof room === 'string'
         ? (this.rooms.get(this.catalogue.rooms.get(room) as RoomEntry) ?? AUDIT_ROOM)

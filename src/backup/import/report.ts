@@ -1,6 +1,7 @@
-/** Accounts for the records of a Slack export: each one is either imported, or skipped for a reason. Pure. */
+/** Accounts for the records of an import: each one is either imported, or skipped for a reason. Pure. */
 
-const KINDS = ['people', 'addresses', 'photos', 'channels', 'messages', 'reactions', 'pins', 'files', 'other'] as const;
+const OF_PEOPLE = ['people', 'authors', 'addresses', 'photos'] as const;
+const KINDS = [...OF_PEOPLE, 'channels', 'messages', 'reactions', 'pins', 'files', 'links', 'other'] as const;
 export type Kind = (typeof KINDS)[number];
 
 interface Outcome {
@@ -20,6 +21,12 @@ export class ImportReport {
 
   skipped(kind: Kind, why: string, first: string, count = 1): undefined {
     if (count > 0) this.add(kind, why, { isImported: false, first, count });
+  }
+
+  /** Counts the parts of an imported record that are lost. @param parts by their descriptions: how many, or whether any */
+  lost(first: string, parts: Readonly<Record<string, unknown>>): void {
+    for (const [what, some] of Object.entries(parts))
+      if (some) this.skipped('other', what, first, typeof some === 'number' ? some : 1);
   }
 
   /** One line with the sums for each kind of record that the export has, followed by a line for each outcome. */

@@ -46,7 +46,9 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   return command(type, fields, (request, { nick: who, room: name, renew, code }): Result => {
     const { application, state, person: owner, author } = request;
     const [known, nick] = [findPerson(state, who), typeof who === 'string' ? who : ''];
-    const existing = known?.role === role && mayManageBot(state, owner, known) ? known : undefined;
+    // An import cannot tell a webhook from a bot, so what it left without an owner may continue as either.
+    const fits = known?.role === role || (known?.state === 'removed' && known.inviter === '');
+    const existing = fits && mayManageBot(state, owner, known) ? known : undefined;
     const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
@@ -63,6 +65,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
     const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
+    state.setRights(bot, role);
     giveToken(request, bot, code);
     application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${role} ${bot.nick}`);
     if (room && isRoomWanted) application.enter(bot, room);

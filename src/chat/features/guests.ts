@@ -24,7 +24,7 @@ import { expel, refuseNonMember } from './people';
 import { refuseAdding, refuseGuestIn } from './room-options';
 
 /** Exports cannot represent later times. */
-const YEAR_10000 = 253_402_300_800_000;
+export const YEAR_10000 = 253_402_300_800_000;
 /** The end date, in milliseconds since the epoch; 0 for none. */
 const until = withDefault(count, 0);
 

@@ -47,24 +47,24 @@ export function Person({ who }: { who: number }) {
           <DialogLink
             to={{ person: who, isAccount: true }}
             title="Manage account"
-            detail="Change their role, or remove them from the chat"
+            detail={person ? 'Change their role, or remove them from the chat' : 'Erase their messages'}
           />
         </Group>
       )}
-      {person && (
-        <Group>
-          {localTime && <Entry title="Local time" detail={`${localTime} (${zone})`} />}
+      <Group>
+        {localTime && <Entry title="Local time" detail={`${localTime} (${zone})`} />}
+        {person && (
           <Entry title="Rooms" detail={person.rooms.map((room) => `#${room}`).join(', ') || 'None that you can see'} />
-          {!isSelf && (
-            <Switch
-              title="Ignore"
-              detail="Hides their messages on all your devices"
-              value={isIgnored(chat.model.settings.ignored, { author: who })}
-              set={(on) => chat.requests.post({ type: 'ignore', nick: who, on })}
-            />
-          )}
-        </Group>
-      )}
+        )}
+        {!isSelf && (
+          <Switch
+            title="Ignore"
+            detail="Hides their messages on all your devices"
+            value={isIgnored(chat.model.settings.ignored, { author: who })}
+            set={(on) => chat.requests.post({ type: 'ignore', nick: who, on })}
+          />
+        )}
+      </Group>
       {person && !isGuest(chat) && <InRoom person={person} isSelf={isSelf} />}
     </>
   );

@@ -39,6 +39,7 @@ export async function imported(
   files: Record<string, string | Buffer | object[]>,
   nick?: string,
   downloads = OPTIONS.downloads,
+  access = OPTIONS.access,
 ) {
   const [from, folder] = [newFolder(), newFolder()];
   for (const [name, content] of Object.entries(files)) {
@@ -49,6 +50,7 @@ export async function imported(
   const options = {
     ...OPTIONS,
     downloads,
+    access,
     report: new ImportReport(),
     me: { ...me, nick },
     tell: (text: string) => told.push(text.replace(`${from}/`, '')),

@@ -1,8 +1,11 @@
 import fc from 'fast-check';
+import { inviteEverybody } from '../../../src/backup/import/invitations';
 import { mayRead } from '../../../src/chat/access/visibility';
 import { Pins } from '../../../src/chat/features/pins';
+import { runQuery } from '../../chat/queries';
+import { ALICE, BOB, code, restored, verdicts, World } from '../../chat/world';
 import { exported, newFolder } from '../folders';
-import { downloadsWith, imported } from './imported';
+import { downloadsWith, imported, jsonl, me } from './imported';
 
 test('imports the people, rooms and messages of a Slack export, and reports what it skipped', async () => {
   const at = (second: number, more: object) => ({ ts: `${1715938200 + second}.001900`, user: 'U1', ...more });
@@ -38,13 +41,15 @@ test('imports the people, rooms and messages of a Slack export, and reports what
   expect(messages.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
   expect(messages[1]).toMatchObject({ threadOnly: true });
   expect(told).toEqual(['the nick "Build Bot" becomes Build-Bot']);
-  expect(report.slice(-6)).toEqual([
+  expect(report.slice(-8)).toEqual([
     'messages: 8 read, 5 imported, 3 skipped',
     '  1 skipped: in a folder of no listed channel (first: stray/2024-05-17.json)',
     '  1 skipped: joins, leaves and other channel events (first: cafe\u0301/2024-05-17.json)',
     '  1 skipped: deleted, or the record of an edit (first: cafe\u0301/2024-05-17.json)',
     'files: 1 read, 0 imported, 1 skipped',
     '  1 skipped: without an ID (first: cafe\u0301/2024-05-17.json)',
+    'other: 1 read, 0 imported, 1 skipped',
+    '  1 skipped: the membership of a bot, or of a deactivated or unlisted user (first: "café")',
   ]);
   expect((await exported(folder)).filter(({ type }) => type === 'room')).toMatchObject([
     { name: 'café', topic: 'Q&A', options: [], members: ['ann'], moderators: ['ann'] },
@@ -343,4 +348,164 @@ test('a repeated Slack import reuses the finished downloads, even without a toke
   await imported(files, 'ann', downloadsWith({ folder, token: 'secret', fetch: async () => new Response('one') }));
   const { report } = await imported(files, 'ann', downloadsWith({ folder }));
   expect(report).toContain('files: 1 read, 1 imported, 0 skipped');
+});
+
+const skippedIn = (report: readonly string[]) =>
+  report.filter((line) => line.includes('skipped:')).map((line) => line.replace(/^ +| skipped:| \(first.*/g, ''));
+
+function worldOf(state: World['state']): World {
+  const world = Object.assign(new World(), { state, timeMs: state.monotonicTime });
+  world.open(ALICE, 'ann', { named: true });
+  return world;
+}
+
+test('a good copy of a file is found in any attachments folder, and a failed one is downloaded or reported', async () => {
+  const page = '\n<!DOCTYPE html><p>Sign in';
+  const file = (size: number, at: number) => ({
+    id: `F${at}`,
+    name: `F${at}`,
+    size,
+    url_private: 'https://files.slack.com/F',
+  });
+  const files = {
+    'users.json': users,
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'a/2024-05-17.json': day({ files: [3, 3, 3, page.length, 9].map(file) }),
+    'a/attachments/F0-x': page,
+    'attachments/F0-x': 'one',
+    'attachments/F1-x': page,
+    'attachments/F2-x': '',
+    'attachments/F3-x': page,
+    'attachments/F4-x': 'cut',
+  };
+  const contents = async (folder: string) =>
+    (await exported(folder)).flatMap((one) => ('data' in one ? atob(one.data) : []));
+  const { folder, report } = await imported(files);
+  expect(await contents(folder)).toEqual(['one', page, 'cut']);
+  expect(skippedIn(report)).toEqual([expect.stringMatching(/^1 the export has a web page/), '1 empty in the export']);
+  expect(report).toContain('  1 smaller than at Slack, so perhaps cut off');
+  const online = await imported(files, 'ann', downloadsWith({ token: 't', fetch: async () => new Response('new') }));
+  expect(await contents(online.folder)).toEqual(['one', 'new', 'new', page, 'cut']);
+});
+
+test('guests keep their end dates, and one whose date has passed gets no link', async () => {
+  const guest = (id: string, guest_expiration_ts: number) => ({
+    id,
+    is_restricted: true,
+    profile: { guest_expiration_ts },
+  });
+  const guests = [guest('gus', 1e10), guest('past', 1e9), guest('ever', 0)];
+  const { chat } = await imported({ 'users.json': [...users, ...guests], 'channels.json': [] }, 'ann');
+  expect(runQuery(chat, chat.personOf(me.key), 'guests')).toMatchObject([
+    { until: 1e13 },
+    { until: 1e12 },
+    { until: 0 },
+  ]);
+  const { csv, lines } = inviteEverybody(chat, { device: me.key, baseLink: 'https://x/#', file: '', oidc: undefined });
+  expect(csv.match(/^\w+/gm)).toEqual(['username', 'ann', 'gus', 'ever']);
+  expect(lines[0]).toMatch(/end date has passed: past$/);
+});
+
+test('links to imported messages lead to them without disclosing private names, and the others are counted', async () => {
+  const link = (channel: string, at: number) => `https://x.slack.com/archives/${channel}/p171593820${at}000000`;
+  const post = (at: number, text: string) => ({ user: 'U1', ts: `171593820${at}.000000`, text });
+  const { messages, folder, chat, report } = await imported(
+    {
+      'users.json': [...users, { id: 'U2', name: 'eve' }],
+      'channels.json': [{ id: 'C1', name: 'a', topic: { value: link('a', 4) } }],
+      'groups.json': [{ id: 'G1', name: 'secret', members: ['U1'] }],
+      'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
+      'secret/2024-05-17.json': [post(1, `later: ${link('C1', 4)}.`)],
+      'D1/2024-05-17.json': [post(2, 'hi'), post(3, link('D1', 2))],
+      'a/2024-05-17.json': [
+        post(4, `<${link('G1', 1)}?thread_ts=1.2&amp;cid=G1|see>`),
+        post(5, link('D1', 2)),
+        post(6, link('C1', 9)),
+      ],
+    },
+    'ann',
+  );
+  expect(messages.slice(2).map(({ text }) => text)).toEqual([
+    'synod://ann+eve/2',
+    'see (synod://G1/1)',
+    link('D1', 2),
+    link('C1', 9),
+  ]);
+  expect((await exported(folder)).filter(({ type }) => type === 'event')).toMatchObject([
+    { kind: 'edit', room: 'secret', target: 1, text: 'later: synod://a/4.' },
+  ]);
+  expect(chat.roomNamed('a')?.topic).toBe('synod://a/4');
+  expect(report).toContain('links: 6 read, 4 imported, 2 skipped');
+  const seenBy = (nick: string) =>
+    runQuery(restored(chat), chat.nicks.holderOf(nick) ?? '', 'rooms', { room: 'G1', position: 1 });
+  expect([seenBy('ann'), seenBy('eve')]).toMatchObject([[{ name: 'secret' }], []]);
+  const world = worldOf(chat);
+  world.open(BOB, 'bob');
+  expect(JSON.stringify(world.join(BOB, 'G1'))).not.toContain('secret');
+});
+
+describe('of the authors in a Slack export,', () => {
+  const files = {
+    'users.json': [...users, { id: 'U2', name: 'gone', deleted: true }, { id: 'U3', name: 'app', is_bot: true }],
+    'channels.json': [{ id: 'C1', name: 'a', members: ['U1'] }],
+    'a/2024-05-17.json': day(
+      { user: 'U2', reactions: [{ name: 'tada', users: ['U9'] }] },
+      { user: 'U3' },
+      { bot_id: 'B1', username: 'hook' },
+      { user: 'U8', user_profile: { name: 'visitor', real_name: 'Vi Sitor' } },
+    ),
+  };
+
+  test('each can be ignored and erased, also after a further export', async () => {
+    const first = await imported(files, 'ann');
+    const records = await exported(first.folder);
+    expect(records).toContainEqual(expect.objectContaining({ realName: 'Vi Sitor', role: 'guest', removed: true }));
+    for (const { chat } of [first, await imported({ all: jsonl(...records) })]) {
+      const world = worldOf(chat);
+      for (const nick of ['gone', 'app', 'hook', 'visitor', 'U9']) {
+        expect(chat.personNamed(nick)).toMatchObject({ state: 'removed', messages: nick === 'U9' ? 0 : 1 });
+        expect(verdicts(world.does(ALICE, { type: 'ignore', nick, on: true }))).toEqual(['ok']);
+        expect(verdicts(world.does(ALICE, { type: 'erase-person', who: nick, confirmed: true }))).toEqual(['ok']);
+      }
+    }
+  });
+
+  test('all lose their old messages to retention', async () => {
+    const world = worldOf((await imported(files, 'ann')).chat);
+    world.does(ALICE, { type: 'retain', room: 'a', ageMs: 86_400_000, confirmed: true });
+    world.sweep(1);
+    expect(world.state.roomNamed('a')?.floor.index).toBe(4);
+  });
+
+  test('only an integration can continue as a webhook', async () => {
+    const world = worldOf((await imported(files, 'ann')).chat);
+    const add = (nick: string) =>
+      verdicts(world.does(ALICE, { type: 'add-webhook', nick, room: 'a', renew: false, code: code(nick) }));
+    expect(['hook', 'visitor'].flatMap(add)).toEqual(['ok', 'nick-in-use']);
+    expect(world.state.personNamed('hook')).toMatchObject({ role: 'webhook', state: 'active', messages: 1 });
+  });
+});
+
+test('the reactions to a file in an old export are kept, and details that Synod has no place for are counted', async () => {
+  const file = { id: 'F1', name: 'a.txt', title: 'Plan', reactions: [{ name: 'tada', users: ['U1'] }] };
+  const properties = { posting_restricted_to: { type: ['admin'] } };
+  const { report } = await imported({
+    'users.json': [{ id: 'U1', tz: 'Nowhere', profile: { phone: '1', skype: '', fields: { X: {} } } }],
+    'channels.json': [{ id: 'C1', name: 'a', is_archived: true, members: ['U1'], properties }],
+    'dms.json': [{ id: 'D1', members: ['U1'], topic: { value: 'notes' } }],
+    'a/2024-05-17.json': day({ file, edited: {}, text: 'a\x07', thread_ts: '1815938200.0' }),
+    'attachments/F1-a.txt': 'one',
+  });
+  expect(report).toContain('reactions: 1 read, 1 imported, 0 skipped');
+  expect(skippedIn(report)).toEqual([
+    '1 an unknown time zone',
+    '2 a status, phone number or other field of a profile',
+    '1 a membership in an archived public channel',
+    "1 a channel's canvas, tabs or posting permissions",
+    '1 the mark that a message was edited',
+    '1 the control characters of a text',
+    '1 the thread of a reply that is older than it',
+    "1 a file's title, as its message has a text",
+    '1 the topic of a direct message',
+  ]);
 });

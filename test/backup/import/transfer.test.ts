@@ -389,7 +389,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(messages.map((one) => one.text.length)).toEqual([2, 2048, 952]);
   });
 
-  test('authors without an account get nicks that differ from each other and from those of accounts', async () => {
+  test('unlisted authors get nicks that differ from each other and from those of accounts', async () => {
     const long = 'x'.repeat(32);
     const nicks = [
       'Bob',
@@ -413,7 +413,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(messages.at(-1)?.nick).toMatch(/^NickServ/);
   });
 
-  test('two lookalike nicks from a Synod export are both imported unchanged', async () => {
+  test('an unlisted author in an export keeps a lookalike nick, and gets no account, only if anonymous users are allowed', async () => {
     const all = jsonl(
       { type: 'synod', version: 1 },
       { type: 'person', nick: 'bob' },
@@ -423,7 +423,10 @@ describe('in JSON Lines exports and imports,', () => {
         type: 'end',
       },
     );
-    expect((await imported({ all })).said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
+    const { said, chat } = await imported({ all }, undefined, undefined, { ...OPTIONS.access, anonymousUsers: true });
+    expect(said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
+    expect(chat.people.size).toBe(1);
+    expect((await imported({ all })).chat.personNamed('b0b-2')).toMatchObject({ role: 'guest', state: 'removed' });
     await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody in the import has this username');
   });
 
@@ -433,6 +436,30 @@ describe('in JSON Lines exports and imports,', () => {
     const { messages, privateRooms } = await imported(files);
     expect(messages.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);
     expect(privateRooms).toEqual(['strasse', 'strasse-2']);
+  });
+
+  const event = (more: object) => message({ type: 'event', target: 0, ...more });
+  const chunk = { type: 'chunk', text: undefined, file: 'a'.repeat(32), bytes: 1, chunkBytes: 1, data: 'YQ==' };
+  test.each([
+    ['a message without text', [message({ text: ' ' })]],
+    ['the control characters', [message({ text: 'a\x07' })]],
+    ['the target of a synod:// link', [message({ text: 'synod://lobby/7' })]],
+    ['the unknown target of a reply', [message({ target: 7 })]],
+    ['the end of an edit', [message({ id: 0 }), event({ kind: 'edit', text: 'x'.repeat(5000) })]],
+    [
+      'a pin above',
+      Array.from({ length: 51 }, (_, id) => [message({ id }), event({ kind: 'pin', target: id })]).flat(),
+    ],
+    ['a file of no imported message', [message(chunk), message({})]],
+    ["a part of a file's name", [message(chunk), message({ file: { id: chunk.file, name: '../a' } })]],
+    ['the end of a long name', [{ type: 'person', nick: 'a', title: 'x'.repeat(81) }]],
+    ['the end of a name', [{ type: 'person', nick: 'a', name: 'Ann @ home' }]],
+    ['an earlier username', [{ type: 'person', nick: 'a', otherNicks: [...'bcdef'] }]],
+    ['the end date', [{ type: 'person', nick: 'a', until: time }]],
+    ['the e-mail address of a bot', [{ type: 'person', nick: 'a', role: 'bot', email: 'a@example.org' }]],
+  ])('the report counts "%s"', async (what, records) => {
+    const { report } = await imported({ all: jsonl(...records) });
+    expect(report.filter((line) => line.includes('skipped:'))).toEqual([expect.stringContaining(`1 skipped: ${what}`)]);
   });
 
   test('a truncated topic is reported, and a lone carriage return stays a line break', async () => {

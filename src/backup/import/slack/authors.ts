@@ -7,7 +7,7 @@ import * as z from 'zod';
 export const maybeText = z.string().min(1).optional().catch(undefined);
 export const flag = z.boolean().nullish();
 export const SLACKBOT = 'USLACKBOT';
-const named = z.object({ name: maybeText }).optional().catch(undefined);
+const named = z.object({ name: maybeText, real_name: maybeText }).optional().catch(undefined);
 
 export const User = z.object({
   id: z.string(),
@@ -25,7 +25,8 @@ export const User = z.object({
   is_ultra_restricted: flag,
   is_stranger: flag,
   profile: z
-    .object({
+    .looseObject({
+      guest_expiration_ts: z.coerce.number().optional().catch(undefined),
       bot_id: maybeText,
       display_name: maybeText,
       real_name: maybeText,
@@ -41,12 +42,18 @@ export const User = z.object({
 });
 export type User = z.infer<typeof User>;
 
+const Reaction = z.object({ name: maybeText, users: z.array(z.string().min(1)).catch([]), count: z.int().catch(1) });
+export const Reactions = z.array(Reaction).nullish();
+
 export const AuthorFields = z.object({
   subtype: maybeText,
   text: maybeText,
   user: maybeText,
   user_profile: named,
-  comment: z.looseObject({ user: maybeText }).optional().catch(undefined),
+  comment: z
+    .looseObject({ user: maybeText, reactions: Reactions.catch(undefined) })
+    .optional()
+    .catch(undefined),
   bot_id: maybeText,
   bot_link: maybeText,
   bot_profile: named,
@@ -61,6 +68,8 @@ const AS = ' as ';
 
 /** Maps messages to author IDs. An integration may post under many names, and each name is a separate author. */
 export class Authors {
+  /** The full names that messages give for their authors. */
+  readonly realNames = new Map<string, string>();
   private readonly names = new Map([[SLACKBOT, 'slackbot']]);
   /** Maps a bot ID to the ID of the Slack user that represents the app. */
   private readonly apps = new Map<string, string>();
@@ -81,6 +90,7 @@ export class Authors {
     const [, service, name] = (isAboutBot(subtype) && SERVICE_LINK.exec(bot_link ?? text ?? '')) || [];
     this.learn(bot_id ?? service, name ?? bot_profile?.name);
     this.learn(user, user_profile?.name);
+    if (user && user_profile?.real_name) this.realNames.set(user, user_profile.real_name);
   }
 
   of({ user, comment, bot_id, bot_profile, username }: AuthorFields): string {

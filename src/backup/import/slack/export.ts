@@ -19,6 +19,7 @@ import type { ImportReport } from '../report';
 import { Authors, flag, maybeText, User } from './authors';
 import type { SlackFiles } from './files';
 import { ChannelHistory, filesOf, Pin, refuseMessage, SlackMessage } from './history';
+import { SlackLinks } from './links';
 import { peopleOf } from './people';
 
 /** Captures the top folder of an export from the path of its list of users. */
@@ -47,6 +48,7 @@ const Channel = z.object({
   topic: note,
   purpose: note,
   pins: z.array(Pin).nullish(),
+  properties: z.looseObject({}).nullish().catch(undefined),
 });
 type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly isDirect: boolean };
 
@@ -60,6 +62,7 @@ export interface SlackOptions {
 /** Converts a Slack export to records, which refer to people, rooms and files by their Slack IDs. */
 export class SlackExport {
   readonly origin: Origin;
+  readonly links = new SlackLinks();
   private readonly users = new Map<string, User>();
   private readonly people: Map<string, RecordOf<'person'>>;
   private readonly authors: Authors;
@@ -100,7 +103,7 @@ export class SlackExport {
       for (const list of LISTS)
         for (const channel of take(folder + list, Channel)) this.addChannel(channel, list, folder);
     const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
-    this.origin = { kind: 'slack', idOf: (id) => id, nameOf };
+    this.origin = { kind: 'slack', idOf: (id) => id, nameOf, realNames: this.authors.realNames };
     this.findDays(entries);
     this.scan();
   }
@@ -114,6 +117,8 @@ export class SlackExport {
     for (const channel of channels) {
       const people = participantsOf(channel);
       if (!people) yield this.roomOf(channel);
+      for (const name of [channel.id, channel.name ?? channel.id]) this.links.rooms.set(name, people ?? channel.id);
+      this.links.scan(`${channel.topic?.value} ${channel.purpose?.value}`);
       const kind = `${channel.is_archived ? 'archived ' : ''}${channel.isOpen ? 'public' : 'private'} rooms`;
       const grid = this.workspaces.length > 1 ? ', since the export has several workspaces' : '';
       const why = channel.isDirect ? `, since a direct conversation has 1 to ${MAX_IN_CONVERSATION} people` : grid;
@@ -130,8 +135,10 @@ export class SlackExport {
     for (const channel of this.channels.values()) {
       const room = participantsOf(channel) ?? channel.id;
       const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
-      if (room === channel.id) chat.setTopic(room, plainMessage({ text }, this.workspaceFor(chat, channel, room)));
-      const history = new ChannelHistory({ ...this.options, authors: this.authors, channel, room });
+      const topic = plainMessage({ text }, this.workspaceFor(chat, channel, channel.id));
+      if (room === channel.id) this.links.count(chat.setTopic(room, topic), room, room);
+      else this.options.report.lost(channel.id, { 'the topic of a direct message': channel.topic?.value });
+      const history = new ChannelHistory({ ...this.options, authors: this.authors, links: this.links, channel, room });
       for (const file of this.days.get(channel) ?? []) {
         const where = clean(file.name);
         const workspace = this.workspaceFor(chat, channel, where);
@@ -143,6 +150,7 @@ export class SlackExport {
       }
       yield* history.finish(shown(channel.name ?? channel.id));
     }
+    this.links.reportTo(this.options.report);
   }
 
   private addChannel(one: z.infer<typeof Channel>, list: (typeof LISTS)[number], folder: string): void {
@@ -181,11 +189,12 @@ export class SlackExport {
     const maxBytes = Math.min(maxFileBytes, MAX_ENTRY_BYTES);
     for (const user of this.users.values()) {
       const url = photoOf(user);
-      if (url || files.unused.has(user.id)) files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
+      if (url || files.stored.has(user.id)) files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
     }
     // Parsing is slow, and only a message with a file, a bot or an unlisted user has anything for this pass.
     const isWanted = (json: string) => {
       this.messages += 1;
+      this.links.scan(json);
       return (
         /"(?:file|bot_)/.test(json) ||
         (json.includes('"user_profile"') &&
@@ -195,19 +204,21 @@ export class SlackExport {
     for (const day of [...this.days.values()].flat()) {
       for (const message of this.listIn(day, SlackMessage, isWanted)) {
         this.authors.learnFrom(message);
-        for (const { id, size, url_private = '', url_private_download: url = url_private } of filesOf(message))
-          if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes });
+        for (const { id, size, mimetype, url_private = '', url_private_download: url = url_private } of filesOf(
+          message,
+        ))
+          if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes }, mimetype);
       }
       progress(`checked ${this.messages} messages`);
     }
-    for (const { name } of files.unused.values()) report.skipped('other', 'a file of no imported message', clean(name));
+    for (const { name } of files.unused()) report.skipped('other', 'a file of no imported message', clean(name));
   }
 
   async *photos(): AsyncIterable<RecordOf<'photo'>> {
     const { files, report } = this.options;
     for (const user of this.users.values()) {
       const content = await files.contentOf(user.id);
-      if (!content && !photoOf(user)) continue;
+      if (!files.stored.has(user.id) && !photoOf(user)) continue;
       const isInvalid = content && refusePicture({ type: typeOf(content), bytes: content.length });
       const { how, missing = isInvalid && 'not PNG, JPEG or WebP' } = files.statusOf(user.id);
       if (missing) report.skipped('photos', missing, shown(user.name ?? user.id));
@@ -220,14 +231,22 @@ export class SlackExport {
     const { isOpen, is_archived, is_general } = channel;
     const members = (channel.members ?? []).filter((id) => this.people.get(id)?.removed === false);
     const isGuest = (id: string) => this.people.get(id)?.role === 'guest';
+    // An archived room stays in the sidebars of only those who could not read it otherwise.
+    const kept = is_archived && isOpen ? members.filter(isGuest) : members;
+    this.options.report.lost(shown(channel.name ?? channel.id), {
+      'the membership of a bot, or of a deactivated or unlisted user': (channel.members?.length ?? 0) - members.length,
+      'a membership in an archived public channel': members.length - kept.length,
+      "a channel's canvas, tabs or posting permissions": /"(?:file_id|type|user)":\[?"\w/.test(
+        JSON.stringify(channel.properties),
+      ),
+    });
     return {
       type: 'room',
       name: channel.id,
       options: ([!isOpen && 'invite-only', is_archived && 'archived', is_general && 'auto-join'] as const).flatMap(
         (one) => one || [],
       ),
-      // An archived room stays in the sidebars of only those who could not read it otherwise.
-      members: is_archived && isOpen ? members.filter(isGuest) : members,
+      members: kept,
       // The creator becomes a moderator only if still a member, because moderators can read a private room.
       moderators: members.filter((id) => id === channel.creator && !isGuest(id)),
     };

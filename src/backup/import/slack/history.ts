@@ -1,4 +1,5 @@
 /** Converts the messages of one Slack channel, with their threads, files, reactions and pins. They may come in any order. */
+
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 import type { MessageKind } from '../../../chat/features/messages';
@@ -8,10 +9,11 @@ import { safeName } from '../../../chat/messages/attachments';
 import { emojiOf } from '../../../client/text/emoji';
 import { plainMessage, type Workspace } from '../../../gateway/webhooks/slack-message';
 import { addCount } from '../../../lib/multimap';
-import { type ChatRecord, clean, type RecordOf } from '../../export/records';
+import { type ChatRecord, clean, hasControls, type RecordOf } from '../../export/records';
 import type { ImportReport } from '../report';
-import { AuthorFields, type Authors, isAboutBot, maybeText, SLACKBOT } from './authors';
+import { AuthorFields, type Authors, isAboutBot, maybeText, Reactions, SLACKBOT } from './authors';
 import type { SlackFiles } from './files';
+import type { SlackLinks } from './links';
 
 /** Matches the subtypes of Slack's system messages, such as joins and pins. */
 const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
@@ -25,6 +27,8 @@ const File = z.looseObject({
   id: maybeText,
   name: maybeText,
   title: maybeText,
+  mimetype: maybeText,
+  reactions: Reactions.catch(undefined),
   size: z.number().optional().catch(undefined),
   url_private: maybeText,
   url_private_download: maybeText,
@@ -35,13 +39,12 @@ type File = z.infer<typeof File>;
 
 /** `id` is the timestamp of a message, or in old exports the ID of a file. */
 export const Pin = z.object({ id: z.coerce.string(), user: maybeText });
-const Reaction = z.object({ name: maybeText, users: z.array(z.string().min(1)).catch([]), count: z.int().catch(1) });
 
 export const SlackMessage = z.looseObject({
   ...AuthorFields.shape,
   files: z.array(File.catch({})).nullish(),
   file: File.nullish(),
-  reactions: z.array(Reaction).nullish(),
+  reactions: Reactions,
   pinned_to: z.array(z.string()).nullish(),
   pinned_info: z.object({ pinned_by: maybeText }).nullish(),
 });
@@ -52,6 +55,7 @@ interface Context {
   readonly room: RecordOf<'message'>['room'];
   readonly authors: Authors;
   readonly files: SlackFiles;
+  readonly links: SlackLinks;
   readonly report: ImportReport;
 }
 
@@ -68,24 +72,34 @@ export class ChannelHistory {
   }
 
   *convert(message: SlackMessage, workspace: Workspace, where: string): Iterable<ChatRecord> {
-    const { authors, files, report, room } = this.context;
+    const { authors, files, links, report, room } = this.context;
     const [id = 0, root = id, nick] = [idOf(message.ts), idOf(message.thread_ts), authors.of(message)];
     const checksum = crc32(`${nick} ${message.text}`) | 0;
     const refusal = refuseMessage(message) ?? (this.imported.get(id) === checksum ? 'listed twice' : undefined);
     if (refusal) return this.skip(message, refusal, where);
     const attached = filesOf(message).filter((file) => {
-      const { missing, how } = files.statusOf(file.id ?? '');
+      const { missing, how } = files.statusOf(file.id ?? '', file.size);
       if (missing) report.skipped('files', missing, where);
       else report.imported('files', how);
       return !missing;
     });
-    const text = clean(plainMessage(without(attached, message), workspace));
+    const written = plainMessage(without(attached, message), workspace);
+    const text = clean(written);
     const [first, ...others] = attached.map(attachmentOf);
     if (text.trim() === '' && !first) return this.skip(message, 'without text', where);
     report.imported('messages');
+    report.lost(where, {
+      'the mark that a message was edited': message.edited,
+      'the control characters of a text': hasControls(written),
+      'the thread of a reply that is older than it': root > id,
+      "a file's title, as its message has a text":
+        first && text.trim() && !`${text} ${first.file.name}`.includes(first.text),
+    });
     this.imported.set(id, checksum);
     if (root < id) this.roots.add(root);
     this.notePin(id, message);
+    links.place(room, id);
+    links.count(text, room, where);
     const record: RecordOf<'message'> = {
       type: 'message',
       room,
@@ -108,6 +122,7 @@ export class ChannelHistory {
   *finish(where: string): Iterable<ChatRecord> {
     const { report, room } = this.context;
     for (const id of this.roots) {
+      this.context.links.place(room, id);
       if (!this.imported.has(id))
         yield {
           type: 'message',
@@ -139,10 +154,10 @@ export class ChannelHistory {
   }
 
   /** Slack exports no time for a reaction, and may list fewer users than its count. */
-  private *reactionsTo(target: number, { reactions }: SlackMessage, where: string): Iterable<ChatRecord> {
+  private *reactionsTo(target: number, message: SlackMessage, where: string): Iterable<ChatRecord> {
     const { report, room } = this.context;
     const counts = new Map<string, number>();
-    for (const { name, users, count } of reactions ?? []) {
+    for (const { name, users, count } of reactionsOf(message)) {
       const emoji = emojiOf(`:${name}:`);
       const isValid = name !== undefined && emoji.length <= MAX_EMOJI_UNITS;
       const kept = users.filter((nick) => isValid && (counts.get(nick) ?? 0) < MAX_REACTIONS_OF_PERSON);
@@ -165,7 +180,7 @@ export class ChannelHistory {
     const { report } = this.context;
     report.skipped('messages', why, where);
     report.skipped('files', NO_MESSAGE, where, filesOf(message).length);
-    for (const { count } of message.reactions ?? []) report.skipped('reactions', NO_MESSAGE, where, count);
+    for (const { count } of reactionsOf(message)) report.skipped('reactions', NO_MESSAGE, where, count);
   }
 }
 
@@ -180,6 +195,11 @@ export function refuseMessage({ ts, subtype = '', is_ephemeral, hidden }: SlackM
 /** The files that a message shares. Old exports have a single `file`, and repeat it with each comment on it. */
 export function filesOf({ files, file, subtype }: SlackMessage): readonly File[] {
   return files ?? (file && subtype !== 'file_comment' ? [file] : []);
+}
+
+/** In old exports, reactions belong to the shared file, or to the comment on it. */
+function reactionsOf(message: SlackMessage) {
+  return message.reactions ?? (message.comment ?? filesOf(message)[0])?.reactions ?? [];
 }
 
 /** Takes the attached files out of a message, so that its text names only the missing ones. */

@@ -1,10 +1,14 @@
 /** Converts the users of a Slack export to people, with no more rights than they had there. Pure. */
+
 import { EMAIL_ADDRESS } from '../../../chat/access/identity-state';
+import { YEAR_10000 } from '../../../chat/features/guests';
 import { isTimeZone } from '../../../chat/notifications/quiet-hours';
 import { addCount } from '../../../lib/multimap';
 import { type RecordOf, shown } from '../../export/records';
 import type { ImportReport } from '../report';
 import { SLACKBOT, type User } from './authors';
+
+const UNSUPPORTED_FIELDS = ['status_text', 'status_emoji', 'phone', 'skype', 'pronouns', 'start_date'];
 
 /** @returns the people by their Slack IDs */
 export function peopleOf(users: readonly User[], report: ImportReport): Map<string, RecordOf<'person'>> {
@@ -14,10 +18,17 @@ export function peopleOf(users: readonly User[], report: ImportReport): Map<stri
     const { id, profile, tz, deleted } = user;
     const role = roleOf(user, home);
     report.imported('people', deleted ? 'deactivated, as removed people' : `with the role ${role}`);
+    const until = Math.floor(1000 * (profile?.guest_expiration_ts ?? 0));
+    report.lost(shown(user.name ?? id), {
+      'an unknown time zone': tz && !isTimeZone(tz),
+      'a status, phone number or other field of a profile':
+        UNSUPPORTED_FIELDS.filter((field) => profile?.[field]).length + Object.keys(profile?.fields ?? {}).length,
+    });
     people.set(id, {
       type: 'person',
       nick: id,
       role,
+      until: role === 'guest' && until > 0 ? Math.min(until, YEAR_10000 - 1) : undefined,
       // A bot's token stays behind at Slack. `synod bot add` with the name of a removed bot continues its account.
       removed: deleted || role === 'bot',
       name: profile?.display_name,
