@@ -33,8 +33,10 @@ export interface Entry<Record> {
 export interface PersonEntry extends Entry<RecordOf<'person'>> {
   /** Whether the entry is described, or belongs to a room or conversation. */
   isPerson?: boolean;
-  /** The role of the removed account that any other author gets. */
-  authorRole?: 'guest' | 'bot';
+  /** Whether the entry wrote a message or an event, and so needs at least a removed account. */
+  isAuthor?: boolean;
+  /** Whether all its messages are a bot's. One is not enough, as an app can post for a person. */
+  isBot?: boolean;
 }
 export type RoomEntry = Entry<RecordOf<'room'>>;
 
@@ -70,10 +72,10 @@ export class Catalogue {
       for (const list of [record.members, record.moderators, record.invited, record.muted]) this.mention(list);
     } else if (record.type === 'message' || record.type === 'event') {
       const author = this.people.add(record.nick);
-      if (record.type === 'message' && record.bot) author.authorRole = 'bot';
+      if (record.type === 'message') author.isBot = record.bot === true && author.isBot !== false;
       // The chat itself writes these kinds, under names such as `sign-in`.
-      else if (!this.isExport || !['audit', 'notice', 'invitation'].includes(record.kind))
-        author.authorRole ??= 'guest';
+      const isSystem = this.isExport && !author.isBot && ['audit', 'notice', 'invitation'].includes(record.kind);
+      if (!isSystem) author.isAuthor = true;
       if (typeof record.room !== 'string') this.mention(record.room);
       else if (!isAudit(record.room)) this.rooms.add(record.room);
     }

@@ -130,10 +130,10 @@ export class NewChat {
   /** Gives an author who is not among the people a removed account, because erasing and ignoring need one. */
   addAuthor(entry: PersonEntry): void {
     if (this.people.has(entry)) return;
-    const { authorRole: role } = entry;
+    const role = entry.isBot ? 'bot' : 'guest';
     // An account would reserve the nick under which an anonymous user returns.
     const isAnonymous = role === 'guest' && this.catalogue.isExport && this.options.access.anonymousUsers;
-    if (!role || isAnonymous) return void this.nickOf(entry.id);
+    if (!entry.isAuthor || isAnonymous) return void this.nickOf(entry.id);
     this.addPerson(entry, { role, removed: true });
     this.options.report.imported('authors', `not among the people, as removed ${role}s`);
   }
@@ -144,11 +144,12 @@ export class NewChat {
       const [own, ...others] = to.map((one) => this.nickOf(one));
       return linkTo(conversationName(others), position, own);
     }
-    const { key, name, options } = this.roomOf(to);
+    const { key, name, options, formerNames } = this.roomOf(to);
     if (to === from || !options.includes('invite-only')) return linkTo(name, position);
-    if (!this.state.holderOfName(to))
-      this.state.table(Rooms).update(key, { formerNames: [{ name: to, until: 0, isHeld: true }] });
-    return linkTo(to, position);
+    if (formerNames[0]) return linkTo(formerNames[0].name, position);
+    const alias = this.naming.give('room', { id: to, name: to }, (one) => !this.state.holderOfName(one));
+    this.state.table(Rooms).update(key, { formerNames: [{ name: alias, until: 0, isHeld: true }] });
+    return linkTo(alias, position);
   }
 
   /** The nick in the new chat, also of somebody who is not known yet. */

@@ -509,3 +509,67 @@ test('the reactions to a file in an old export are kept, and details that Synod 
     '1 the topic of a direct message',
   ]);
 });
+
+describe('a link to a message of a private channel', () => {
+  const linkTo = (id: string) => `https://x.slack.com/archives/${id}/p1715938200000000`;
+  const importWith = (id: string, text: string) =>
+    imported({
+      'users.json': users,
+      'channels.json': [{ id: 'C1', name: 'g1' }],
+      'groups.json': [{ id, name: 'secret' }],
+      'secret/2024-05-17.json': day({}),
+      'g1/2024-05-17.json': day({ ts: '1715938201.0', text }, { ts: '1715938202.0', text }),
+    });
+
+  test.each([
+    ['the name of another room', 'G1'],
+    ['too long for a name', 'G'.repeat(300)],
+  ])('leads there even if its ID is %s', async (_, id) => {
+    const { messages, chat } = await importWith(id, linkTo(id));
+    const rooms = messages.slice(1).map(({ text }) => restored(chat).roomNamed(text.split('/')[2] ?? '')?.name);
+    expect(rooms).toEqual(['secret', 'secret']);
+  });
+
+  test('stays unchanged inside another URL', async () => {
+    const text = `https://example.org/2024/${linkTo('G2')} https://example.org/?q=${linkTo('G2')}&a=b`;
+    expect((await importWith('G2', text)).messages[1]?.text).toBe(text);
+  });
+});
+
+test('an unlisted person who also posted through an app becomes a guest, and a bot that reacted stays a bot', async () => {
+  const visitor = { user: 'U8', user_profile: { name: 'visitor' } };
+  const { chat } = await imported({
+    'users.json': users,
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'a/2024-05-17.json': day(
+      { ...visitor, bot_id: 'B1' },
+      { ...visitor, reactions: [{ name: 'tada', users: ['USLACKBOT'] }] },
+      { ...visitor, bot_id: 'B1' },
+      { user: 'USLACKBOT' },
+    ),
+  });
+  expect(['visitor', 'slackbot'].map((nick) => chat.personNamed(nick)?.role)).toEqual(['guest', 'bot']);
+});
+
+test("an uploaded file that is named like a day's messages is imported as a file", async () => {
+  const { report } = await imported({
+    'users.json': users,
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'a/2024-05-17.json': day({ files: [{ id: 'F1', name: '2024-01-01.json' }] }),
+    '__uploads/F1/2024-01-01.json': '{"sales":1}',
+    'attachments/2024-05-17.json': day({}),
+  });
+  expect(report).toContain('files: 1 read, 1 imported, 0 skipped');
+  expect(skippedIn(report)).toEqual(['1 in a folder of no listed channel']);
+});
+
+test("the report has no control characters from a channel's ID", async () => {
+  const topic = { value: 'https://x.slack.com/archives/C9/p1715938200000000' };
+  const { report } = await imported({
+    'users.json': users,
+    'channels.json': [{ id: 'C\x1b[2J', name: 'a', topic }],
+    'dms.json': [{ id: 'D\x1b[2J', members: ['U1'], topic }],
+  });
+  expect(skippedIn(report)).toHaveLength(2);
+  expect(report.join()).not.toContain('\x1b');
+});

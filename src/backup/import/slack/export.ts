@@ -24,8 +24,8 @@ import { peopleOf } from './people';
 
 /** Captures the top folder of an export from the path of its list of users. */
 const USERS_FILE = /^((?:[^/]+\/)*)(?:org_)?users\.json$/;
-/** Captures the folder of a channel from the path of a day's messages. */
-const DAY_FILE = /^(.+)\/\d{4}-\d\d-\d\d\.json$/;
+/** Captures the folder of a channel from the path of a day's messages. An uploaded file may have such a name too. */
+const DAY_FILE = /^(?!__uploads\/\w+\/)(.+)\/\d{4}-\d\d-\d\d\.json$/;
 /** Captures the folder of a workspace in the export of an Enterprise Grid, which has lists of its own. */
 const WORKSPACE_FILE = /^(teams\/[^/]+\/)channels\.json$/;
 /** Matches the files that macOS adds to folders and archives. */
@@ -136,8 +136,9 @@ export class SlackExport {
       const room = participantsOf(channel) ?? channel.id;
       const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
       const topic = plainMessage({ text }, this.workspaceFor(chat, channel, channel.id));
-      if (room === channel.id) this.links.count(chat.setTopic(room, topic), room, room);
-      else this.options.report.lost(channel.id, { 'the topic of a direct message': channel.topic?.value });
+      const label = shown(channel.name ?? channel.id);
+      if (room === channel.id) this.links.count(chat.setTopic(room, topic), room, label);
+      else this.options.report.lost(label, { 'the topic of a direct message': channel.topic?.value });
       const history = new ChannelHistory({ ...this.options, authors: this.authors, links: this.links, channel, room });
       for (const file of this.days.get(channel) ?? []) {
         const where = clean(file.name);
@@ -148,7 +149,7 @@ export class SlackExport {
         }
         this.options.progress(`converting ${done} of ${this.messages} messages`);
       }
-      yield* history.finish(shown(channel.name ?? channel.id));
+      yield* history.finish(label);
     }
     this.links.reportTo(this.options.report);
   }

@@ -2,8 +2,8 @@
 import type { NewChat, RoomRef } from '../new-chat';
 import type { ImportReport } from '../report';
 
-/** Captures a channel's ID, or in old links its name, and a message's ID. */
-const LINK = /https?:\/\/[\w.-]+\.slack(?:-gov)?\.com\/archives\/([\w-]+)\/p(\d{16})\b(?:\?[\w=&.%-]*\w)?/g;
+/** Captures a channel's ID, or in old links its name, and a message's ID. Not inside another URL. */
+const LINK = /(?<![/=])https?:\/\/[\w.-]+\.slack(?:-gov)?\.com\/archives\/([\w-]+)\/p(\d{16})\b(?:\?[\w=&.%-]*\w)?/g;
 
 export class SlackLinks {
   /** By the ID and the name of each channel. */
