@@ -30,9 +30,15 @@ function withMentions({ text, mentions = [] }: Text): string {
 
 /** The `markdown_text` that yields a message. What only looks like a reference stays plain, unless more text can complete it. */
 export function sourceOf(message: Text): string {
-  return withMentions(message)
-    .replace(/<(?=[@#!])(?![^<>\n]*$)/g, `<${NO_MENTION}`)
-    .replace(MENTION, '<$1>');
+  const [settled, open] = splitAtOpenCode(withMentions(message));
+  return (settled.replace(/<(?=[@#!])(?![^<>\n]*$)/g, `<${NO_MENTION}`) + open).replace(MENTION, '<$1>');
+}
+
+/** Splits off the end of a text that one more backtick would turn into inline code. */
+export function splitAtOpenCode(text: string): readonly [settled: string, open: string] {
+  const lastProse = splitAtCode(text).at(-1) ?? '';
+  const at = text.indexOf('`', Math.max(text.length - lastProse.length, text.lastIndexOf('\n')));
+  return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at)];
 }
 
 export function mrkdwnOf(message: Text): string {

@@ -32,7 +32,7 @@ export function channelObject(room: RoomRow) {
     is_ext_shared: false,
     is_org_shared: false,
     num_members: room.members,
-    topic: { value: room.topic, creator: '', last_set: 0 },
+    topic: { value: mrkdwnOf({ text: room.topic }), creator: '', last_set: 0 },
     purpose: { value: '', creator: '', last_set: 0 },
   };
 }

@@ -3,9 +3,10 @@ import { NO_MENTION } from '../../chat/notifications/mentions';
 import { tooMany } from '../http/api/responses';
 import { fail } from '../http-error';
 import { fieldsOf, listOf, stringOf } from '../webhooks/json';
+import { marked } from '../webhooks/plain-text';
 import type { Call } from './call';
 import { channelId } from './ids';
-import { sourceOf } from './mrkdwn';
+import { sourceOf, splitAtOpenCode } from './mrkdwn';
 
 /** Ends the message while its stream is open. It also keeps the spaces at the end of a chunk. */
 const OPEN_END = `${NO_MENTION}…`;
@@ -24,6 +25,9 @@ export function streamText(call: Call, earlier = '', end = OPEN_END): Promise<st
     blocks.push({ type: 'markdown', text }, chunk.blocks);
     text = '';
   }
+  // A notification cannot be taken back, so a reference waits while it may still become code.
+  const [settled, open] = splitAtOpenCode(text);
+  if (end) text = settled + marked(open, 'none');
   return call.markdownOf({ blocks: [...blocks, { type: 'markdown', text: text + end }] });
 }
 

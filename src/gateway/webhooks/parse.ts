@@ -120,7 +120,7 @@ function messageOf(content: unknown, isJson: boolean, maxBytes: number): string 
   // This is how a sender for Discord says that its text is plain.
   const isPlain = allowed && listOf(fieldsOf(allowed).parse).length === 0;
   const mark = (isPlain || isForSlack(fieldsOf(value))) && leadingName(text) ? NO_MENTION : '';
-  return text && trimMarks(truncateText(mark + marked(text, isPlain ? 'none' : 'all'), maxBytes, isCut));
+  return text && trimMarks(truncateText(mark + (isPlain ? marked(text, 'none') : text), maxBytes, isCut));
 }
 
 function nonEmpty(text: string): string {

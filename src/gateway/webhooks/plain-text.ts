@@ -14,6 +14,10 @@ export const PARSING_FIELDS = ['link_names', 'parse', 'mrkdwn'];
 const ANY_SIGN = /[@＠]|(?<=<)[!#]/g;
 /** Captures an `@` that is not part of a reference. */
 const BARE_SIGN = /<(?:@|!(?!date))[^<>|@＠]+(?:\|@?[^<>@＠]*)?>|([@＠])/g;
+/** A link or a date. Its label is always plain. */
+const LINK = /<(?:[a-z][a-z\d+.-]*:|!date)[^<>]*>/gi;
+/** Matches between `<@U1>` and a word or mention that touches it. Without a space there, it would name nobody or somebody else. */
+const BESIDE_USER = /(?<=[\p{Cased}\d])(?=<@U)|(?<=<@U[^<>]{1,99}>)(?=[\p{Cased}\d]|<@U)/gu;
 const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#])`);
 /** Matches the two characters before the `@` of an e-mail address. */
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
@@ -40,7 +44,9 @@ export function markPlain({ text, blocks, attachments, link_names, parse, mrkdwn
 
 export function marked(text: string, mentions: Mentions): string {
   if (mentions === 'none') return text.replace(ANY_SIGN, `${NO_MENTION}$&`);
-  return mentions === 'all' ? text : text.replace(BARE_SIGN, (whole, sign) => (sign ? NO_MENTION + sign : whole));
+  const spaced = text.replace(BESIDE_USER, ' ');
+  if (mentions === 'all') return spaced.replace(LINK, (link) => marked(link, 'references'));
+  return spaced.replace(BARE_SIGN, (whole, sign) => (sign ? NO_MENTION + sign : whole));
 }
 
 /** Removes the marks from code, URLs and e-mail addresses, which people copy. The text must not be changed afterwards. */

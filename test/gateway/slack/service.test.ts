@@ -657,6 +657,20 @@ story('a stream is one message, whichever gateway gets a chunk and wherever that
   expect((await call('chat.appendStream', { ts, markdown_text: 'x' })).error).toBe('message_not_in_streaming_state');
 });
 
+story('a streamed reference after a backtick mentions only once it turns out not to be code', async ({ call }) => {
+  const { ts } = await call('chat.startStream', { markdown_text: '<!here> `<!channel>' });
+  expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;…');
+  await call('chat.appendStream', { ts, markdown_text: '` ` <!here|@here>' });
+  expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` &lt;!here|@here&gt;…');
+  await call('chat.stopStream', { ts });
+  expect(textsOf(await call('conversations.history'))).toBe('<!here> `&lt;!channel&gt;` ` <!here>');
+});
+
+story('a topic is read as mrkdwn, so a bot that quotes it mentions nobody', async ({ call, does, room }) => {
+  await does({ type: 'topic', room, text: '\u2060@op & <!channel>' });
+  expect((await call('conversations.info')).channel.topic.value).toBe('@op &amp; &lt;!channel&gt;');
+});
+
 story('simultaneous appends at two gateways all arrive, and one that is too long is refused', async (scene) => {
   const { call, url, atOther } = scene;
   const { ts } = await call('chat.startStream');

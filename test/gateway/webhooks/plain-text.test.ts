@@ -25,6 +25,9 @@ test.each<[object, string]>([
   [{ blocks: [{ type: 'image', alt_text: text, image_url: text }] }, ''],
   [{ text: '@bob look', blocks: [section('mrkdwn', '<@U1|bob> look')] }, '@bob'],
   [{ text: '&lt;@bob&gt; <@bob <https://a.org|@bob> <!date^1^x|@bob>', link_names: false }, ''],
+  [{ blocks: [section('mrkdwn', '<https://a.org|ticket @channel> <!date^1^x|@all> @bob')] }, '@bob'],
+  [{ text: '<https://a.org|@bob> 1 < 2 | @here > 0', link_names: true }, '@here'],
+  [{ text: 'cc<@U1|bob><@U1|bob>s' }, '@bob,@bob'],
 ])('the payload %j mentions "%s"', (payload, expected) => {
   expect(mentionsIn(read(payload)).join()).toBe(expected);
 });
