@@ -23,6 +23,7 @@ import type { ServerContext, ServerEffect } from '../../src/server/context';
 import type { ServerCore } from '../../src/server/core';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
 import type { RunningServer } from '../../src/server/process';
+import { judgeRollback } from '../paxos/allowed-faults';
 import { checkBounds } from './bounds';
 import type { VirtualDisk } from './disk';
 import { GREEDY_KEY } from './greedy';
@@ -362,24 +363,20 @@ export class Checks {
   }
 
   /**
-   * Whether all other servers are voters and know this one's votes and promises, so that they would detect a rollback of its disk. That
-   * includes its votes from before a disk loss, unless they know that this incarnation has ended.
+   * Whether the safety rules allow rolling back this server's disk now. A pause or slow disk may still be in effect, so the
+   * simulator cannot promise that every peer will answer in time.
+   * @param servers all servers of the cluster, with those that are joining or leaving
    */
-  othersRemember(server: Watched): boolean {
-    const position = this.members.indexOf(server.id);
-    if (!this.isPresent(server)) return false;
-    const incarnation = this.lastVotedIn.get(server.id) ?? 0;
-    const life = `${server.id}.${incarnation}`;
-    return this.hosts.every(({ id, watched }) => {
-      if (id === server.id || !this.members.includes(id)) return true;
-      if (!watched || !this.isPresent(watched) || !this.isVoter(watched)) return false;
-      const { memory } = (watched.core as unknown as CoreInternals).replica.context;
-      const known = memory.vector[position] ?? 0;
-      if (known !== incarnation) return known > incarnation;
-      const { ballot, votes } = memory.voteSummaryOf(position);
-      const isPromiseKnown = compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) >= 0;
-      return isPromiseKnown && votes >= (this.votes.get(life) ?? 0);
+  mayRollBack({ id }: Watched, servers: readonly CheckedHost[]): boolean {
+    const incarnation = this.lastVotedIn.get(id) ?? 0;
+    const memoryOf = ({ core }: Watched) => (core as unknown as CoreInternals).replica.context.memory;
+    const verdict = judgeRollback(id, {
+      lastVote: { incarnation, votes: this.votes.get(`${id}.${incarnation}`) ?? 0 },
+      generation: this.generations.length - 1,
+      members: this.members,
+      servers: new Map(servers.map((host) => [host.id, host.watched && memoryOf(host.watched)])),
     });
+    return verdict === 'safe';
   }
 
   /** Checks that the audit room has at least the acknowledged admin actions, and at most the unrefused ones. */

@@ -20,6 +20,7 @@ import { memoryStorage, openDisk } from '../../src/store/journal/server-storage'
 import { type Storage, StorageError, type StorageIdentity } from '../../src/store/journal/storage';
 import type { IndexDatabase } from '../../src/store/search/database';
 import type { IndexTask, SearchIndex } from '../../src/store/search/tasks';
+import { mayLoseDisk } from '../paxos/allowed-faults';
 import { person } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
 import { Checks, type ShellInternals, type Watched } from './checks';
@@ -271,7 +272,8 @@ export class VirtualCluster {
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
       .some((path) => isOnlyHere((disk) => disk.hasWhole(path)) || isOnlyHere((disk) => disk.hasVersionOf(path)));
-    return !isNeeded && others.filter((one) => one.hasLostData || this.change?.forgot.has(one)).length < this.f;
+    const lost = others.filter((one) => one.hasLostData || this.change?.forgot.has(one));
+    return !isNeeded && mayLoseDisk(lost.length, this.f);
   }
 
   /** The immutable files that this server may lose, because another server has them. */

@@ -147,7 +147,7 @@ export class HostFaults {
     const { cluster, context } = this;
     context.later(fault.forMs, () => {
       const { watched } = slot;
-      if (!watched || !cluster.mayLose(slot) || !cluster.checks.othersRemember(watched)) {
+      if (!watched || !cluster.mayLose(slot) || !cluster.checks.mayRollBack(watched, cluster.servers)) {
         return this.rollBackWhenHeard(slot, copy, { ...fault, forMs: RETRY_MS });
       }
       cluster.killServer(slot);
