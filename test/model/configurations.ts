@@ -48,6 +48,7 @@ export const SEARCHES: Readonly<Record<string, Search>> = {
   wipe: { bounds: { ...WIPE, late: 1 }, witnesses: AFTER_WIPE },
   'wipe-unpruned': { bounds: { ...WIPE, pruned: 0 }, witnesses: AFTER_WIPE },
   'wipe-ballots': { bounds: { ...WIPE, ballots: 3 }, witnesses: AFTER_WIPE },
+  'wipe-rounds': { bounds: { ...WIPE, rounds: 2 }, witnesses: [...AFTER_WIPE, 'gap'] },
   rollback: { bounds: { ...ROLLBACK, late: 1 }, witnesses: AFTER_ROLLBACK },
   change: { bounds: { newBallots: 1, rounds: 2, firstCandidates: 0b101 }, witnesses: ['joined'] },
   'change-wipe': { bounds: { ...CHANGE, ...WIPE }, witnesses: [...AFTER_WIPE, 'joined'] },
