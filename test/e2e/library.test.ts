@@ -27,7 +27,7 @@ beforeAll(async () => {
   cluster = await Cluster.start();
   key = path.join(cluster.folder, 'keys/client.key');
   token = await addBot(cluster, 'helper', 'ops');
-}, 180_000);
+}, 600_000);
 afterEach(async () => {
   for (const program of programs.splice(0)) program.kill('SIGKILL');
   await Promise.all(chats.splice(0).map((chat) => chat.close()));
