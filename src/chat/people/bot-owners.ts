@@ -100,6 +100,11 @@ export function announceStopped(
   }
 }
 
+/** A notice of `announceStopped` as a room with guests would have got it. */
+export function withoutCauses(notice: string): string {
+  return notice.replace(/^(The \w+ \S+ has stopped working): .*/gm, '$1.');
+}
+
 /**
  * Call before changing who may post. Accounts other than bots and webhooks with a valid token are ignored.
  * @returns a function to call after the change, which posts a notice in each room where one of them can no longer post

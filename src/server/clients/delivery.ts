@@ -8,9 +8,11 @@ import { fullNameOf } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/messages/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/messages/events';
+import { Texts } from '../../chat/messages/text';
 import { isConversation } from '../../chat/names';
 import { hasNotified, storedDetails } from '../../chat/notifications/notified';
 import { detailsFor, reasonFor } from '../../chat/notifications/notify';
+import { withoutCauses } from '../../chat/people/bot-owners';
 import { wordsOf } from '../../chat/refusals';
 import type { ChatState } from '../../chat/state/state';
 import { inBatches } from '../../lib/batches';
@@ -108,7 +110,17 @@ export function viewOf(
 /** Like `viewOf`, but with the current names of the room and the author. For events read from the history. */
 export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const nickNow = ALL_MESSAGE_KINDS.has(run.kind) ? chat.nickNow(run, (key) => maySee(chat, reader, key)) : undefined;
-  return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
+  const person = chat.people.get(reader);
+  const texts = person?.role === 'guest' ? textsForGuest(run, person.number) : run.texts;
+  return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow, texts };
+}
+
+/** Events from before a room had guests say why others were removed or silenced. Later ones do not (`Application.addAbout`). */
+function textsForGuest({ kind, seq, author, texts, details = '{}' }: EventRun, guest: number): Texts {
+  if (seq > 0) return texts;
+  if (kind === 'notice') return Texts.of(texts.toStrings().map(withoutCauses));
+  const hasReason = ['kick', 'uninvited', 'mute', 'unmute', 'leave', 'quit'].includes(kind);
+  return hasReason && (JSON.parse(details).person ?? author) !== guest ? Texts.of(['']) : texts;
 }
 
 /** Handles a round whose events have different recipients. Clients that receive the same events share one delivery. */
