@@ -20,7 +20,7 @@ import {
   type Unassign,
   unbatched,
 } from './commands';
-import { type CommandDescription, isFromGateway, type Result } from './feature';
+import { type CommandDescription, isGatewaySession, type Result } from './feature';
 import { applyAnnounce, recordBackup } from './features/alerts';
 import { withEndedStatus } from './features/away';
 import { removeEndedGuests } from './features/guests';
@@ -28,7 +28,7 @@ import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
-import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
+import { applyActive } from './features/push';
 import { fireReminders } from './features/reminders';
 import { applyChunk } from './features/uploads';
 import { HOST_ADMIN } from './ids';
@@ -245,22 +245,22 @@ function applyNewCommand(
     pushOutcome(outcomes, { session: id, firstSeq: session.lastSeq + 1, count, round, firstPosition, refusal });
     session.lastSeq += count;
   };
+  const refuseAll = (refusal: Refusal) => {
+    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, before, refusal);
+  };
   let position = before;
   if (!state.sessions.has(id)) {
-    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, refuse('session-gone'));
+    refuseAll(refuse('session-gone'));
   } else if (!state.people.has(session.person)) {
-    if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
+    const isGateway = isGatewaySession(state, id);
     const { applyForGateway } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields>;
-    if (applyForGateway && isFromGateway({ state, ...session }))
-      return addOutcome(1, position, applyForGateway(application, command));
-    const isEnd = command.type === 'close';
-    for (let left = countOf(command) - repeated; left > 0; left -= 1)
-      addOutcome(1, position, isEnd ? undefined : refuse('no-account'));
-    if (isEnd) application.end(session);
-    if (isEnd && !session.via && isFromGateway({ state, ...session })) forgetOverdue(application);
+    if (applyForGateway && isGateway) return addOutcome(1, position, applyForGateway(application, command, id));
+    if (command.type !== 'close') return refuseAll(applyForGateway ? refuse('only-gateways') : refuse('no-account'));
+    addOutcome(1, position);
+    application.end(session);
+    if (isGateway && !session.via) forgetOverdue(application);
   } else if (session.person === HOST_ADMIN && command.type !== 'close' && !ACCOUNT_COMMANDS.has(command.type)) {
-    for (let left = countOf(command) - repeated; left > 0; left -= 1)
-      addOutcome(1, position, refuse('not-for-server-key'));
+    refuseAll(refuse('not-for-server-key'));
   } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target, inRoom, recipients } = command;
     // Copying field by field is much faster than spreading.

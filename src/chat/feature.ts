@@ -6,7 +6,7 @@ import { invariant } from '../lib/assert';
 import { type Fields, nameOrId, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
 import { notInRoom, roomOrConversation } from './access/preconditions';
 import type { Application, Request } from './application';
-import type { PersonKey } from './ids';
+import type { PersonKey, SessionId } from './ids';
 import { isConversation } from './names';
 import { type Refusal, refuse } from './refusals';
 import type { WhichRoom } from './rooms/address';
@@ -55,7 +55,7 @@ export interface CommandDescription<Type extends string, Described extends Field
   readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
   /** Runs instead of `apply` if a gateway has sent the command with its own key. */
-  applyForGateway?(application: Application, command: ValuesOf<Described>): Result;
+  applyForGateway?(application: Application, command: ValuesOf<Described>, session: SessionId): Result;
   /**
    * Offers the command in the HTTP API, `--json` and the library, with a summary for their reference. Do not publish a command that
    * the client must prepare first, for example by generating a secret.
@@ -102,19 +102,15 @@ export function roomChange<const Type extends string, const Described extends Fi
 export function gatewayCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,
-  applyForGateway: (application: Application, command: ValuesOf<Described>) => Result,
+  applyForGateway: (application: Application, command: ValuesOf<Described>, session: SessionId) => Result,
 ): CommandDescription<Type, Described> {
   return { ...command(type, fields, (): Result => refuse('only-gateways')), applyForGateway };
 }
 
-/** Whether a query or a session is a gateway's own. */
-export function isFromGateway({ state, person, device }: QueryContext): boolean {
-  return device === state.access.gatewayKey && !state.people.has(person);
-}
-
+/** Whether a session is a gateway's own. */
 export function isGatewaySession(state: ChatState, id: string): boolean {
   const session = state.sessions.get(id);
-  return session !== undefined && isFromGateway({ state, person: session.person, device: session.device });
+  return session !== undefined && session.device === state.access.gatewayKey && !state.people.has(session.person);
 }
 
 /**

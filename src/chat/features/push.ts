@@ -6,7 +6,7 @@
 
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../lib/schema';
 import type { Application } from '../application';
-import { command, feature, isGatewaySession, query, type Result } from '../feature';
+import { command, feature, gatewayCommand, isGatewaySession, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
 import { isBot, People } from '../people/people';
 import { refuse } from '../refusals';
@@ -164,29 +164,47 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
   return updateSubscriptions(state, person.key, (known) => (known.endpoint === one.endpoint ? undefined : known));
 });
 
-/** Refuses a push-delivery command sent by a user. Only gateways may send these, and `applySenderCommand` handles theirs. */
-const refusePerson = (): Result => refuse('only-gateways');
-
 /**
  * Makes the gateway the cluster's only sender of push notifications, unless another gateway already is. Also records that the
  * gateway has processed the log up to `position`.
  */
-const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, refusePerson);
-const addNotification = command('add-notification', NEW_NOTIFICATION, refusePerson);
+const sendPushes = gatewayCommand(
+  'send-pushes',
+  { vapid: textTo(87), position: count },
+  ({ state }, { vapid, position }, session): Result => {
+    if ((presentSender(state) || session) !== session) return refuse('not-push-sender');
+    const [pushes, before] = [state.table(Pushes), state.table(PushSender).of()];
+    // A push service accepts only the key for which it created the endpoint.
+    if (vapid !== before.vapid) pushes.deleteAll(pushes.rows());
+    const reached = Math.max(before.position, Math.min(position, state.position));
+    state.table(PushSender).put({ session, vapid, position: reached });
+  },
+);
+
+const addNotification = gatewayCommand(
+  'add-notification',
+  NEW_NOTIFICATION,
+  ({ state, work }, added, session): Result => {
+    if (presentSender(state) !== session) return refuse('not-push-sender');
+    work.addOutcomes(added.to.length);
+    for (const number of added.to) updateSubscription(state, number, (one) => withNotification(one, added));
+  },
+);
+
 /**
  * A gateway's report on one push attempt. `shown` is the notification now on the device's screen (0 for none), and `ended`
  * lists those to remove from the queue. Notifications are identified by the log positions of their messages.
  */
-const pushed = command(
-  'pushed',
-  {
-    subscription: count,
-    result: oneOf(['done', 'failed', 'gone']),
-    shown: count,
-    ended: listOf(count, MAX_NOTIFICATIONS),
-  },
-  refusePerson,
-);
+const REPORT = {
+  subscription: count,
+  result: oneOf(['done', 'failed', 'gone']),
+  shown: count,
+  ended: listOf(count, MAX_NOTIFICATIONS),
+};
+const pushed = gatewayCommand('pushed', REPORT, ({ state, time }, report, session): Result => {
+  if (presentSender(state) !== session) return refuse('not-push-sender');
+  updateSubscription(state, report.subscription, (one) => afterPush(one, report, time));
+});
 
 /** A log entry: a push subscriber interacted with this session's device (`on`), or put it away. */
 export const Active = typed('active', { session: SessionId, on: flag });
@@ -228,38 +246,13 @@ export const push = feature({
 
 // ---- The sender ---------------------------------------------------------------------------------------------------
 
-type SenderCommand = Of<typeof sendPushes | typeof addNotification | typeof pushed>;
-
-export function isSenderCommand(command: { readonly type: string }): command is SenderCommand {
-  return command.type === 'send-pushes' || command.type === 'add-notification' || command.type === 'pushed';
-}
-
 /** The session of the gateway that currently sends pushes; '' if there is none, or if it is offline. */
 export function presentSender(state: ChatState): SessionId {
   const { session } = state.table(PushSender).of();
   return state.sessions.get(session)?.online && isGatewaySession(state, session) ? session : '';
 }
 
-export function applySenderCommand(application: Application, session: SessionId, command: SenderCommand): Result {
-  const { state, work, time } = application;
-  const pushes = state.table(Pushes);
-  const sender =
-    presentSender(state) || (command.type === 'send-pushes' && isGatewaySession(state, session) && session);
-  if (sender !== session) return refuse('not-push-sender');
-  if (command.type === 'send-pushes') {
-    const before = state.table(PushSender).of();
-    // A push service accepts only the key for which it created the endpoint.
-    if (command.vapid !== before.vapid) pushes.deleteAll(pushes.rows());
-    const position = Math.max(before.position, Math.min(command.position, state.position));
-    state.table(PushSender).put({ session, vapid: command.vapid, position });
-  } else if (command.type === 'add-notification') {
-    work.addOutcomes(command.to.length);
-    for (const number of command.to) updateSubscription(state, number, (one) => withNotification(one, command));
-  } else updateSubscription(state, command.subscription, (one) => afterPush(one, command, time));
-  return undefined;
-}
-
-function withNotification(subscription: Subscription, added: Of<typeof addNotification>): Subscription {
+function withNotification(subscription: Subscription, added: ValuesOf<typeof NEW_NOTIFICATION>): Subscription {
   const { room, index, position, time, isDeleted } = added;
   const { notifications: before, through } = subscription;
   if (isDeleted)
@@ -287,7 +280,11 @@ function enqueued(subscription: Subscription, message: NotifiedMessage, isRemind
   return { ...subscription, notifications: [...before.filter((one) => one !== dropped), notification] };
 }
 
-function afterPush(subscription: Subscription, report: Of<typeof pushed>, time: number): Subscription | undefined {
+function afterPush(
+  subscription: Subscription,
+  report: ValuesOf<typeof REPORT>,
+  time: number,
+): Subscription | undefined {
   const { result, shown, ended } = report;
   const { failures } = subscription;
   if (result === 'gone') return undefined;
