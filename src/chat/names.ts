@@ -294,11 +294,6 @@ export function roomLabel(name: string): string {
   return isConversation(name) || name === '' ? name : `#${name}`;
 }
 
-/** The word that users see for this kind of account. */
-export function kindOfBot({ role }: { readonly role: string }): 'bot' | 'webhook' {
-  return role === 'webhook' ? 'webhook' : 'bot';
-}
-
 /** The rooms of a bot, as `#lobby, #ops, 3 other rooms`. */
 export function formatRooms(
   { rooms, moreRooms }: { readonly rooms: readonly string[]; readonly moreRooms: number },

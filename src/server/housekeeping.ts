@@ -3,7 +3,7 @@
  * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
  */
 
-import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access/access';
+import { AccessRules, NO_SIGN_IN, SignInRules } from '../chat/access/access';
 import { signInRules } from '../chat/access/identity-state';
 import { isGatewaySession } from '../chat/feature';
 import { remindersToFire } from '../chat/features/reminders';
@@ -12,6 +12,7 @@ import { hasLogId } from '../chat/log/log-id';
 import type { Applied } from '../chat/messages/events';
 import { serverOf } from '../chat/sessions/sessions';
 import { randomInt } from '../lib/prng';
+import { type Schema, toRow } from '../lib/schema';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { Assignment } from '../protocol/wire/frames';
@@ -94,12 +95,12 @@ export class Housekeeping {
       log('info', `applying the configured limits of the chat: ${changes}`);
       propose([encodeEntry({ type: 'limits', limits })]);
     }
-    if (hasLogId(chat.logId) && !sameRules(chat.access, options.access)) {
+    if (hasLogId(chat.logId) && differ(AccessRules, chat.access, options.access)) {
       log('info', 'applying the configured access rules');
       propose([encodeEntry({ type: 'access', rules: options.access })]);
     }
     const rules = options.signIn ?? NO_SIGN_IN;
-    if (!sameSignInRules(signInRules(chat), rules)) {
+    if (differ(SignInRules, signInRules(chat), rules)) {
       log('info', 'applying the configured rules of single sign-on');
       propose([encodeEntry({ type: 'sign-in-rules', rules })]);
     }
@@ -207,4 +208,8 @@ export class Housekeeping {
     this.outage = leader === 0 ? NO_MAJORITY : NO_LEADER;
     announce(this.outage);
   }
+}
+
+function differ<Rules>(schema: Schema<Rules>, one: Rules, other: Rules): boolean {
+  return JSON.stringify(toRow(schema, one)) !== JSON.stringify(toRow(schema, other));
 }

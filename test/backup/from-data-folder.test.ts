@@ -59,7 +59,7 @@ test('after a cluster was rolled back, a backup that holds the lost messages is 
   const folder = newFolder();
   const { chat: earlier } = await copy(folder);
   const { chat } = played(rounds.slice(0, 20));
-  chat.beginEpoch('rolled back');
+  chat.epochs.begin({ id: 'rolled back', from: chat.position + 1 });
   chat.position = earlier.position + 10;
   await expect(withBackup(folder, 'write', (backup) => backup.protect(chat, 99))).rejects.toThrow('was rolled back');
 });

@@ -141,7 +141,7 @@ test('deleting a message does not scan the replies of other threads', () => {
 
 test('no unread thread replies are tracked for a bot that never reads them', () => {
   const world = World.withTwo(FIRST_LIMITS);
-  world.state.setRights(world.state.editPerson(keyFor(BOB)), 'bot');
+  world.state.updatePerson(world.state.editPerson(keyFor(BOB)), { role: 'bot' });
   for (const target of [undefined, 1, 1]) post(world, ALICE, '@bob', target);
   expect(world.state.table(Threads).rows()).toMatchObject([{ replies: [] }]);
 });

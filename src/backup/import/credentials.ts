@@ -28,7 +28,7 @@ export function addCredentials(state: ChatState, person: EditablePerson, record:
   renewDeviceAllowance(state, person);
   // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
   if (isBot(person) || rows.some(({ kind }) => kind !== 'single sign-on'))
-    state.setRights(person, person.role, 'active');
+    state.updatePerson(person, { state: 'active' });
 }
 
 /** An export of 0.3.0 marks only the owner as suspended. */

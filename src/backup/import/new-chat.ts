@@ -380,7 +380,7 @@ export class NewChat {
 
   private remove(person: EditablePerson): void {
     for (const row of this.state.credentialsOf(person.key)) if (row.kind !== 'single sign-on') this.state.revoke(row);
-    this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
+    this.state.updatePerson(person, { role: person.role === 'admin' ? 'member' : person.role, state: 'removed' });
   }
 
   private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean = () => true): string {
@@ -409,7 +409,7 @@ export class NewChat {
       throw badInput(`--me ${nick}`, 'your key was revoked in this chat; name a new key file with --identity');
     if (!state.credentialWithKey(key))
       state.addCredential({ kind: 'device', owner: me, key, name: 'Terminal on the server' });
-    state.setRights(person, 'admin');
+    state.updatePerson(person, { role: 'admin' });
     state.table(GuestEndDates).delete(me);
   }
 

@@ -1,5 +1,5 @@
 /** The access rules from the configuration: who may enter the chat. Roles are not here; they belong to people (people.ts). */
-import { count, flag, listOf, type Of, oneOf, optional, record, textTo, toRow } from '../../lib/schema';
+import { count, flag, listOf, type Of, oneOf, optional, record, textTo } from '../../lib/schema';
 import { PersonKey } from '../ids';
 import { MAX_KEYS } from '../limits';
 
@@ -26,10 +26,6 @@ export type AccessRules = Of<typeof AccessRules>;
 
 export const OPEN_TO_ALL: AccessRules = { mode: 'open', firstAdmin: undefined, unlimited: [], anonymousUsers: false };
 
-export function sameRules(one: AccessRules, other: AccessRules): boolean {
-  return JSON.stringify(toRow(AccessRules, one)) === JSON.stringify(toRow(AccessRules, other));
-}
-
 export const MAX_ISSUER_UNITS = 256;
 export const ISSUER = textTo(MAX_ISSUER_UNITS);
 
@@ -46,7 +42,3 @@ export const SignInRules = record({
 export type SignInRules = Of<typeof SignInRules>;
 
 export const NO_SIGN_IN: SignInRules = { issuer: '', isRequired: false, hasAdminGroup: false, checkIntervalMs: 0 };
-
-export function sameSignInRules(one: SignInRules, other: SignInRules): boolean {
-  return (Object.keys(one) as (keyof SignInRules)[]).every((name) => one[name] === other[name]);
-}

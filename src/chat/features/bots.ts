@@ -19,7 +19,7 @@ import { hasAccess, mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { command, type DateOf, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, type PersonRef, syntheticKey } from '../ids';
-import { formatRooms, kindOfBot, nickName } from '../names';
+import { formatRooms, nickName } from '../names';
 import { announceStopped, forgetHiddenPast, isWorkingBot, ownedBy, removeStrayBots } from '../people/bot-owners';
 import { findPerson, refuseNick } from '../people/nicks';
 import { type EditablePerson, isBot, newPerson, type Person } from '../people/people';
@@ -65,7 +65,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
     const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
-    state.setRights(bot, role);
+    state.updatePerson(bot, { role });
     giveToken(request, bot, code);
     application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${role} ${bot.nick}`);
     if (room && isRoomWanted) application.enter(bot, room);
@@ -99,7 +99,7 @@ const takeOver = adminCommand('take-over-bot', { nick: nameOrId }, ({ state, per
   if (!state.isUsable(state.credentialsOf(bot.key)[0]) || !hasAccess(state, bot.key))
     return refuse('nothing-to-take-over', bot.nick, bot.role);
   state.updatePerson(bot, { inviter: person.key });
-  return `took over the ${kindOfBot(bot)} ${bot.nick}`;
+  return `took over the ${bot.role} ${bot.nick}`;
 }).publish('become the owner of a bot or webhook, which keeps its token or URL; for admins');
 
 const setBudget = adminCommand(
@@ -110,7 +110,7 @@ const setBudget = adminCommand(
     if (!('key' in bot)) return bot;
     if (own) state.table(OwnBudgets).put({ key: bot.key });
     else state.table(OwnBudgets).delete(bot.key);
-    return `gave the ${kindOfBot(bot)} ${bot.nick} ${own ? 'a budget of its own' : 'the budget of its owner'}`;
+    return `gave the ${bot.role} ${bot.nick} ${own ? 'a budget of its own' : 'the budget of its owner'}`;
   },
 ).publish("give a bot or webhook a person's limits; with own: false it shares its owner's; for admins");
 
@@ -235,7 +235,7 @@ const owned = query('owned-bots', {
       owner ? `webhooks and bots of ${owner}` : 'your webhooks and bots',
       rows,
       (row) =>
-        `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
+        `${row.name}: ${row.role} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
     ),
 });
 

@@ -13,8 +13,7 @@ const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, pe
 }).publish('create a consumer at the end of the log; one that exists keeps its position');
 
 const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ person }, { name }): Result => {
-  const others = person.consumers.filter((one) => one.name !== name);
-  person.consumers = others;
+  person.consumers = person.consumers.filter((one) => one.name !== name);
   return undefined;
 }).publish('remove one of your consumers, and forget its position');
 

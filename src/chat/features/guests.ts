@@ -71,7 +71,7 @@ const makeGuest = adminCommand('make-guest', { who: nameOrId, until }, (request,
     endClaimsOf(application, new Set([key]));
     for (const room of Array.from(rooms.keys(), (one) => state.editRoom(one)))
       room.moderators = room.moderators.filter((one) => one !== key);
-    state.setRights(state.editPerson(key), 'guest');
+    state.updatePerson(state.editPerson(key), { role: 'guest' });
     application.onAttentionChanged(key);
   }
   if (until > 0) state.table(GuestEndDates).put({ key, until });

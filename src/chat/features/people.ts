@@ -26,6 +26,7 @@ import { type Application, type Author, type Request, roomOfKey } from '../appli
 import { event, feature, listed, type QueryContext, query } from '../feature';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
+import { ErasedAuthors } from '../messages/erasure';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import {
   announceStopped,
@@ -83,7 +84,7 @@ export function changeRole(application: Application, author: Author, found: Pers
   if (role === 'member' && found.role === 'admin') cancelLinksOf(application, found.key);
   const bots = ownedBy(state, found.key);
   const announceMuted = watchForMuting(application, bots);
-  state.setRights(state.editPerson(found.key), role);
+  state.updatePerson(state.editPerson(found.key), { role });
   application.onAttentionChanged(found.key);
   state.table(GuestEndDates).delete(found.key);
   announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
@@ -143,7 +144,7 @@ export function expel(application: Application, person: EditablePerson, why: str
   person.awayUntil = undefined;
   person.consumers = [];
   application.removeEverywhere(person, why);
-  state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
+  state.updatePerson(person, { role: person.role === 'admin' ? 'member' : person.role, state: 'removed' });
   state.trigger('personRemoved', person);
   if (!isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
@@ -181,7 +182,7 @@ const erasePerson = adminCommand(
     }
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
     if (state.people.has(key)) state.editPerson(key).messages = 0;
-    state.unerased.addAuthor(number, state.position);
+    state.table(ErasedAuthors).put({ author: number, through: state.position });
     state.trigger('personErased', found);
     const latest = [...state.table(ErasedPeople).of().latest, { person: number, position: state.position }];
     state.table(ErasedPeople).put({ latest: latest.slice(-MAX_LISTED_ERASURES) });
@@ -241,9 +242,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
   exemptFromChecks(state, key);
-  state.setRights(person, 'admin');
-  state.table(GuestEndDates).delete(key);
-  person.muted = undefined;
+  changeRole(application, author, person, 'admin');
   application.audit(author, `${done} as an admin`);
 }
 
@@ -270,7 +269,7 @@ function recoverPerson(
     state.updatePerson(person, { inviter: by?.owner ?? '' });
     return `invited ${nick}`;
   }
-  state.setRights(person, person.role, 'active');
+  state.updatePerson(person, { state: 'active' });
   const leftAt = person.past.at(-1)?.to ?? 0;
   for (const { room, wasPrivate } of person.formerRooms) {
     if (isPrivate(state, room) && !wasPrivate) continue;

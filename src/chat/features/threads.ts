@@ -5,6 +5,7 @@ import { count, flag, listOf, type Of, record, text, withDefault } from '../../l
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
+import { DAY_MS } from '../limits';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
 import { levelOf } from '../notifications/notification-levels';
@@ -20,7 +21,6 @@ import { Settings } from './settings';
 /** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
 export const MAX_THREADS_OF_ONE = 256;
 export const MAX_MARKED_REPLIES = 100;
-const DAY_MS = 24 * 3600 * 1000;
 /** A thread leaves the state when it has been quiet for this long, or for `UNREAD_QUIET_MS` if it has unread replies. */
 export const QUIET_MS = 90 * DAY_MS;
 export const UNREAD_QUIET_MS = 365 * DAY_MS;

@@ -22,7 +22,7 @@ import { ANONYMOUS_BUDGET, budgetOf, refuseInRoom, refuseMuted, refuseResponse }
 import { type Application, type Request, roomOfKey } from '../application';
 import { command, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { MAX_NAME_UNITS, MIN_FILE_BYTES } from '../limits';
+import { MAX_NAME_UNITS, MAX_UNERASED, MIN_FILE_BYTES } from '../limits';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../messages/attachments';
 import { DeletedFiles } from '../messages/erasure';
 import { REPLY_FIELDS } from '../messages/replies';
@@ -125,7 +125,7 @@ const upload = command(
     const where = room === '' ? refuseMuted(state, person.key) : fileDestination(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
-    if (!state.unerased.hasCapacityForFile) return refuse('too-many-deleted-files');
+    if (state.table(DeletedFiles).size >= MAX_UNERASED) return refuse('too-many-deleted-files');
     beginFile(application, { id, ...size, chunkBytes: state.limits.fileChunkBytes }, person);
   },
 );

@@ -130,7 +130,7 @@ const MovedFloors = table('movedFloors', {
   bounds: (limits) => ({ rows: limits.rooms }),
 });
 
-const ErasedAuthors = table('erasedAuthors', {
+export const ErasedAuthors = table('erasedAuthors', {
   row: ErasedAuthor,
   key: ({ author }) => String(author),
   bounds: (limits) => ({ rows: limits.people }),
@@ -193,10 +193,6 @@ export class Erasure {
     return this.tables.files.rows();
   }
 
-  get hasCapacityForFile(): boolean {
-    return this.tables.files.size < MAX_UNERASED;
-  }
-
   get hasAuthors(): boolean {
     return this.tables.authors.size > 0;
   }
@@ -236,10 +232,6 @@ export class Erasure {
   addFloor({ room, from, to }: MovedFloor): void {
     const bare = ({ position, index }: Floor) => ({ position, index });
     this.tables.floors.put({ room, from: this.tables.floors.get(room)?.from ?? bare(from), to: bare(to) });
-  }
-
-  addAuthor(author: number, through: number): void {
-    this.tables.authors.put({ author, through });
   }
 
   /** @param key the key under which the history stores the file's chunks (`keyOfFile`) */

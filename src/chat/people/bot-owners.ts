@@ -9,7 +9,6 @@ import { refuseInRoom } from '../access/preconditions';
 import { mayOwnerRead, mayRead } from '../access/visibility';
 import type { Application, Author } from '../application';
 import { type PersonKey, withoutCommand } from '../ids';
-import { kindOfBot } from '../names';
 import type { Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { type EditablePerson, endMembership, isBot, type Person } from './people';
@@ -92,7 +91,7 @@ export function announceStopped(
     const hasGuests = application.hasGuests(state.editRoom(room));
     const sentences = stopped
       .slice(0, MAX_ANNOUNCED_BOTS)
-      .map((bot) => `The ${kindOfBot(bot)} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);
+      .map((bot) => `The ${bot.role} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);
     if (stopped.length > sentences.length)
       sentences.push(`${stopped.length - sentences.length} more have stopped, too.`);
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;

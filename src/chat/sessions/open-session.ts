@@ -27,7 +27,7 @@ export function applyOpen(application: Application, open: Open): void {
   const { session: id, server, assignment, nick, resume } = open;
   // This round has reached its work limit, so skip the entry. The client's server proposes it again in a later round.
   if (!application.work.admits(state.personOf(open.key))) return;
-  state.beginEpoch(assignment.slice(0, PROCESS_CHARS));
+  state.epochs.begin({ id: assignment.slice(0, PROCESS_CHARS), from: state.position + 1 });
   const before = state.position;
   const reject = (refusal: Refusal) =>
     void opened.push({ session: id, server, assignment, position: before, nick, refusal });
@@ -160,7 +160,7 @@ function makeFirstAdmin(application: Application): void {
   const device = state.access.firstAdmin ?? '';
   const person = state.isFirstAdmin(device) ? state.people.get(state.personOf(device)) : undefined;
   if (person?.role !== 'member' || !state.isUsable(state.credentialWithKey(device))) return;
-  state.setRights(state.editPerson(person.key), 'admin');
+  state.updatePerson(state.editPerson(person.key), { role: 'admin' });
   application.audit(withoutCommand(person.nick, person.number), `is the first admin`);
   // End this device's read-only sessions: they belong to no person, so removing the device later would not end them.
   for (const { id, person: key, device: used } of [...state.sessions.values()]) {

@@ -56,14 +56,6 @@ export abstract class LogState {
     return this.lastNumber;
   }
 
-  /**
-   * Records the log position at which a server process first appears. Clients use these records to detect a rolled-back log.
-   * @param id of the process
-   */
-  beginEpoch(id: string): void {
-    this.epochs.begin({ id, from: this.position + 1 });
-  }
-
   /** Returns and resets the deletions collected since the last erasure; undefined if there are none. @param round the next round */
   takeErasure(round: number): Erasure | undefined {
     const { unerased, position, monotonicTime } = this;

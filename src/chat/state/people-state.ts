@@ -18,15 +18,7 @@ import { clipped } from '../messages/text';
 import { ALERT_SENDER_NICK, fold } from '../names';
 import { cleanProfileText } from '../people/display-names';
 import type { Nicks } from '../people/nick-index';
-import {
-  ANONYMOUS_MS,
-  copyPerson,
-  type EditablePerson,
-  MAX_FORMER_NICKS,
-  People,
-  type Person,
-  type Role,
-} from '../people/people';
+import { ANONYMOUS_MS, copyPerson, type EditablePerson, MAX_FORMER_NICKS, People, type Person } from '../people/people';
 import {
   copySession,
   type EditableSession,
@@ -94,10 +86,6 @@ export abstract class PeopleState extends LogState {
     const others = person.formerNicks.filter((one) => fold(one) !== fold(person.nick));
     person.formerNicks = [...others, person.nick].filter((one) => fold(one) !== fold(nick)).slice(-MAX_FORMER_NICKS);
     this.updatePerson(person, { nick });
-  }
-
-  setRights(person: EditablePerson, role: Role, state = person.state): void {
-    this.updatePerson(person, { role, state });
   }
 
   newCredentialId(): number {

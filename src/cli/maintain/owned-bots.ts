@@ -1,6 +1,6 @@
 /** What happens to somebody's webhooks and bots when `synod people` removes them or recovers their account. */
 
-import { fold, formatRooms, kindOfBot } from '../../chat/names';
+import { fold, formatRooms } from '../../chat/names';
 import { EXIT, ExitError } from '../../lib/exit';
 import type { UserSession } from '../chat/user-session';
 import { tell } from '../context';
@@ -46,7 +46,7 @@ export async function handleBotsOf(
       EXIT.failure,
       'you own webhooks or bots; ask another admin to run this command and take them over',
     );
-  const labels = rows.map((row) => `the ${kindOfBot(row)} ${row.name} in ${formatRooms(row)}`);
+  const labels = rows.map((row) => `the ${row.role} ${row.name} in ${formatRooms(row)}`);
   if (rows.length > 0 && !chosen) {
     const owns = `${owner} owns ${labels.join('; ')}`;
     if (!process.stdin.isTTY) throw usageError(`${owns}. Nothing was changed: add --bots take-over, rotate or remove`);
