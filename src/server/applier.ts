@@ -35,9 +35,10 @@ import type { PushRequests } from './push/push-requests';
 import type { Indexer } from './search/indexer';
 
 export class Applier {
+  /** All rounds below this one are applied. */
+  applied: number;
   private isTooOld = false;
 
-  /** @param applied all rounds below this one are applied */
   constructor(
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
@@ -47,8 +48,9 @@ export class Applier {
     private readonly pushes: PushRequests,
     private readonly housekeeping: Housekeeping,
     private readonly gateways: Gateways,
-    public applied: number,
-  ) {}
+  ) {
+    this.applied = checkpoints.round;
+  }
 
   /** Resumes applying at `round`, after the chat state was replaced by a snapshot taken at that round. */
   continueFrom(round: number): void {

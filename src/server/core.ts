@@ -104,7 +104,7 @@ export class ServerCore {
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
   private readonly leases: Leases;
-  private readonly balancers: Balancers;
+  readonly balancers: Balancers;
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
   private readonly divergence: Divergence;
@@ -180,7 +180,7 @@ export class ServerCore {
       freeBytes: () => this.uploads.freeOn(options.id),
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
       differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
-      erasedOn: (server) => this.eraser.positionOn(server),
+      erasedOn: (server) => this.eraser.positions.get(server) ?? 0,
     };
     this.checkpoints = new Checkpoints(this.context, stored.snapshot);
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
@@ -189,21 +189,10 @@ export class ServerCore {
     this.sync = new Sync(this.context);
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);
-    const applied = stored.snapshot?.round ?? 0;
     this.housekeeping = new Housekeeping(this.context);
     const { context, checkpoints, presence, sync, indexer, housekeeping } = this;
     this.gateways = new Gateways(context, housekeeping, presence, sync);
-    this.applier = new Applier(
-      context,
-      checkpoints,
-      presence,
-      sync,
-      indexer,
-      pushes,
-      housekeeping,
-      this.gateways,
-      applied,
-    );
+    this.applier = new Applier(context, checkpoints, presence, sync, indexer, pushes, housekeeping, this.gateways);
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping);
@@ -306,11 +295,6 @@ export class ServerCore {
   proposeEntry(entry: Entry): readonly ServerEffect[] {
     this.propose([encodeEntry(entry)]);
     return this.take();
-  }
-
-  /** @param balancer its index in the configuration, from 0 */
-  hearsBalancer(balancer: number): boolean {
-    return this.balancers.answers(balancer, this.nowMs());
   }
 
   rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: Refusal | undefined } {
@@ -544,7 +528,7 @@ export class ServerCore {
 
   private onAdmitted(from: number, message: MessageOfServer, requestId?: RequestId): void {
     if (message.type === 'StateDigest') {
-      this.eraser.onErased(from, message.erased);
+      this.eraser.positions.set(from, message.erased);
       this.uploads.onDisk(from, message.freeBytes);
       return this.divergence.onDigest(from, message);
     }

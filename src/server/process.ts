@@ -184,7 +184,7 @@ class ServerProcess implements RunningServer {
   figures(): ServerFigures {
     const { config, measured } = this.options;
     const figures = this.core.figures();
-    const balancers = config.balancers.filter((_, at) => this.core.hearsBalancer(at)).map(({ id }) => id);
+    const balancers = config.balancers.filter((_, at) => this.core.balancers.answers(at)).map(({ id }) => id);
     return { ...figures, status: { ...figures.status, balancers, ...measured?.() } };
   }
 
@@ -429,8 +429,10 @@ class ServerProcess implements RunningServer {
   private onBalancer(at: number, name: string, frames: Frames): readonly ServerEffect[] {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToServer(route) : undefined;
-    if (!frame || !payload) this.onBadInput(name, 'it cannot be decoded');
-    if (!frame || !payload) return [];
+    if (!frame || !payload) {
+      this.onBadInput(name, 'it cannot be decoded');
+      return [];
+    }
     if (frame.type !== 'data') return this.core.onBalancer(frame, at);
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);

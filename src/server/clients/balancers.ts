@@ -108,8 +108,8 @@ export class Balancers {
   }
 
   /** Whether a balancer answers this server's heartbeats. */
-  answers(at: number, nowMs: number): boolean {
-    return nowMs - (this.get(at).heardMs ?? Number.NEGATIVE_INFINITY) < ABANDONED_MS;
+  answers(at: number): boolean {
+    return this.context.nowMs() - (this.get(at).heardMs ?? Number.NEGATIVE_INFINITY) < ABANDONED_MS;
   }
 
   /** All balancers, for a client's overview of the cluster. */

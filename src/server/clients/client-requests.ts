@@ -519,12 +519,8 @@ export class ClientRequests {
     const { chat } = this.context;
     const room = key ?? chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
-    this.sendError(
-      client,
-      id,
-      'no-such-room',
-      `there is no room or direct message ${nameIn(name, 'of yours that matches')}`,
-    );
+    const message = `there is no room or direct message ${nameIn(name, 'of yours that matches')}`;
+    this.sendError(client, id, 'no-such-room', message);
     return undefined;
   }
 

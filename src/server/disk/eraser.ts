@@ -20,7 +20,7 @@ export class Eraser {
   /** The latest erasure of deleted content that this server has completed on its disk. */
   private finished = NEVER_ERASED;
   /** For each server, the position up to which it is known to have erased all deleted content. */
-  private readonly positions = new Map<number, number>();
+  readonly positions = new Map<number, number>();
   private isFinishing = false;
   private proposeAtMs = 0;
   /** The deadline for truncating the log even if a peer still needs it; undefined if no erasure is waiting. */
@@ -36,14 +36,6 @@ export class Eraser {
     if (last && erased === markOf(last) && snapshot.owed.length === 0) checkpoints.cleanedUp = this.finished = last;
   }
 
-  positionOn(server: number): number {
-    return this.positions.get(server) ?? 0;
-  }
-
-  onErased(server: number, position: number): void {
-    this.positions.set(server, position);
-  }
-
   tick(nowMs: number): void {
     const { context, checkpoints, finished } = this;
     this.maybePropose(nowMs);
@@ -51,7 +43,7 @@ export class Eraser {
     if (checkpoints.cleanedUp.round > finished.round) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
     const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
-    if (isErased && this.indexer.hasErased(finished.round)) this.onErased(context.options.id, finished.position);
+    if (isErased && this.indexer.hasErased(finished.round)) this.positions.set(context.options.id, finished.position);
   }
 
   /** On the leader, proposes to erase deleted text from disk. Waits for the previous erasure, so that they cannot pile up. */

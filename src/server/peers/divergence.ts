@@ -80,9 +80,9 @@ export class Divergence {
     }
   }
 
-  /** The servers whose state differs, ascending. */
+  /** The servers whose state differs. */
   get differing(): readonly ServerId[] {
-    return [...this.differsAt.keys()].sort((a, b) => a - b);
+    return [...this.differsAt.keys()];
   }
 
   private at(round: Round): Digests | undefined {
