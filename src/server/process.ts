@@ -37,7 +37,7 @@ import { GroupCommit } from './disk/group-commit';
 import { MAX_REQUEST_ID, NO_ANSWER, PeerRequests } from './peers/peer-requests';
 import { isBackupMessage } from './reports/backup-requests';
 import type { ServerFigures } from './reports/metrics';
-import { isToolMessage, ToolRequests } from './reports/tool-requests';
+import { HostCheck, isToolMessage } from './reports/tool-requests';
 
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;
@@ -108,10 +108,7 @@ class ServerProcess implements RunningServer {
   private readonly clientCodec;
   private readonly warnOfBadInput: (text: string) => void;
   private readonly requests: PeerRequests;
-  private readonly tools = new ToolRequests(
-    () => this.options.checkHost?.(),
-    () => this.figures().status,
-  );
+  private readonly hostCheck = new HostCheck(() => this.options.checkHost?.());
   /** Addresses that were not reached yet, by the name of the process that should be there. */
   private readonly unreached = new Map<string, string>();
   private readonly core: ServerCore;
@@ -398,14 +395,29 @@ class ServerProcess implements RunningServer {
   }
 
   private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {
-    if (request.type === 'MembersRequest' && request.change) this.perform(this.core.proposeChange(request.change));
-    if (request.type === 'RescueRequest') this.perform(this.core.proposeRescue(request.rescue));
-    if (request.type === 'StatusRequest' && request.backedUp)
-      this.propose({ type: 'backed-up', round: request.backedUp });
-    const message = this.tools.answer(request, this.core);
+    const message = this.onToolRequest(request);
     if (!message) return NO_ANSWER;
     const { logId, logClock } = this.core;
     return this.peerCodec.encodePeer({ from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message });
+  }
+
+  /** @returns the reply; undefined if the message is itself a reply */
+  private onToolRequest(request: PeerMessage): PeerMessage | undefined {
+    switch (request.type) {
+      case 'StatusRequest':
+        if (request.backedUp) this.propose({ type: 'backed-up', round: request.backedUp });
+        return { type: 'StatusReply', status: this.figures().status };
+      case 'CheckupRequest':
+        return this.hostCheck.poll(request.begin);
+      case 'MembersRequest':
+        if (request.change) this.perform(this.core.proposeChange(request.change));
+        return { type: 'MembersReply', report: this.core.memberReport() };
+      case 'RescueRequest':
+        this.perform(this.core.proposeRescue(request.rescue));
+        return { type: 'RescueReply', ...this.core.rescueReport(request.rescue) };
+      default:
+        return undefined;
+    }
   }
 
   /** Connects to a balancer. It may be down for days, so frames are dropped while disconnected; `onBalancerBack` handles the loss. */

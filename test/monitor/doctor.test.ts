@@ -6,9 +6,8 @@ import { DiskProbe } from '../../src/monitor/disk';
 import { fails } from '../../src/monitor/findings';
 import type { WebProbe } from '../../src/monitor/web-probe';
 import type { Checkup } from '../../src/protocol/wire/peer';
-import { ToolRequests } from '../../src/server/reports/tool-requests';
+import { HostCheck } from '../../src/server/reports/tool-requests';
 import { until } from '../protocol/transport/until';
-import { ServerHarness } from '../server/harness';
 import { CONFIG, checked, expiringIn, report, WITHOUT_GATEWAY_3, WITHOUT_NODE_3, withAll } from './reports';
 
 const DISK = { syncUs: 900, error: '', isMemory: false };
@@ -136,10 +135,9 @@ test('synod doctor blames the clock that differs from the majority, and does not
 });
 
 test('a server runs one health check at a time, replies "not yet" meanwhile, and returns no stale result', async () => {
-  const { core } = new ServerHarness();
   const check = jest.fn(async () => WELL);
-  const tools = new ToolRequests(check, () => core.status());
-  const sendRequest = (begin: boolean) => tools.answer({ type: 'CheckupRequest', begin }, core);
+  const hostCheck = new HostCheck(check);
+  const sendRequest = (begin: boolean) => hostCheck.poll(begin);
   const notYet = { type: 'CheckupReply' };
   expect([sendRequest(true), sendRequest(true), sendRequest(false)]).toEqual([notYet, notYet, notYet]);
   expect(check).toHaveBeenCalledTimes(1);

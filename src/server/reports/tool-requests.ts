@@ -1,6 +1,5 @@
-/** Answers requests from command-line tools. Every reply is immediate, because peers share the socket and would be blocked. */
-import type { Checkup, PeerEnvelope, ServerStatus } from '../../protocol/wire/peer';
-import type { ServerCore } from '../core';
+/** Requests from command-line tools. Every reply is immediate, because peers share the socket and would be blocked. */
+import type { Checkup, PeerEnvelope } from '../../protocol/wire/peer';
 
 type Message = PeerEnvelope['message'];
 
@@ -20,31 +19,17 @@ export function isToolMessage(message: Message): message is Extract<Message, { t
   return (TOOL_MESSAGES as readonly string[]).includes(message.type);
 }
 
-export class ToolRequests {
+/** Examines the host in the background for `synod doctor`, which polls for the result. */
+export class HostCheck {
   private isChecking = false;
   private checkup: Checkup | undefined;
 
   /** @param checkHost examines the host of this server, if it has a real one; never rejects */
-  constructor(
-    private readonly checkHost: () => Promise<Checkup> | undefined,
-    private readonly status: () => ServerStatus,
-  ) {}
+  constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
 
-  /** @returns the reply; undefined if the message is not a tool's request */
-  answer(request: Message, core: Pick<ServerCore, 'memberReport' | 'rescueReport'>): Message | undefined {
-    switch (request.type) {
-      case 'StatusRequest':
-        return { type: 'StatusReply', status: this.status() };
-      case 'CheckupRequest':
-        if (request.begin && !this.isChecking) void this.check();
-        return { type: 'CheckupReply', checkup: this.checkup };
-      case 'MembersRequest':
-        return { type: 'MembersReply', report: core.memberReport() };
-      case 'RescueRequest':
-        return { type: 'RescueReply', ...core.rescueReport(request.rescue) };
-      default:
-        return undefined;
-    }
+  poll(begin: boolean): Message {
+    if (begin && !this.isChecking) void this.check();
+    return { type: 'CheckupReply', checkup: this.checkup };
   }
 
   private async check(): Promise<void> {
