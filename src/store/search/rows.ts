@@ -6,6 +6,7 @@ import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/messages/ev
 import { withoutErased } from '../../chat/messages/scrub';
 import { searchedText, spacedWordsOf } from '../../chat/messages/search-words';
 import { fold } from '../../chat/names';
+import { withoutCauses } from '../../chat/people/bot-owners';
 import { Digest } from '../../chat/state/digest';
 import { blocksIn, runsOf } from '../history/block';
 import type { IndexTask } from './tasks';
@@ -50,7 +51,9 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
 function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {
   const decoded: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
   const file = decoded.file?.name ?? null;
-  return { position, room, index, author, nick: hashOfNick(nick), time, file, words: storedWords(text, file) };
+  // A hit would tell a guest a word of the cause.
+  const words = storedWords(kind === 'notice' ? withoutCauses(text) : text, file);
+  return { position, room, index, author, nick: hashOfNick(nick), time, file, words };
 }
 
 export function hashOfNick(nick: string): number {

@@ -158,6 +158,7 @@ test.each<[string, Command]>([
     { type: 'add-to-room', room, nick: 'bob' },
   ]);
   expect(history()).toMatch(/^,+bye,+(The webhook pager has stopped working\.,+)?line 1,*$/);
+  expect(answerTo(server, searchRequest(reason))).toMatchObject({ runs: [] });
   server.submit(ALICE, ALICE, 6, [{ type: 'mute', who: 'bob', on: true, text: 'their own reason' }]);
   expect(history()).toContain('their own reason');
 });
