@@ -111,7 +111,8 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
         link: flags.link,
         startsCluster: isDemo,
         demo: demo?.controls,
-        greeting: [...greeting, ...warned, ...(flags.join === undefined ? [] : [RECOVERY_HINT]), HELP],
+        // A notice of several lines has no timeout, so warnings stay until they are dismissed.
+        greeting: [...greeting, [...warned, ...(flags.join === undefined ? [] : [RECOVERY_HINT]), HELP].join('\n')],
         preferences,
         prefer: (now, key, text) => changePreference(file, now, key, text),
       });

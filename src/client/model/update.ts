@@ -60,7 +60,7 @@ export function opening(options: Opening, time: number): Updated {
   const names = [room, ...drafts.map(({ name }) => name).filter(isConversation)];
   const opened = showRoom(names.reduce(openRoom, emptyModel(options, time)), room);
   const joining: Updated = {
-    model: notice(opened, ...greeting),
+    model: greeting.reduce((model, text) => notice(model, text), opened),
     effects: isDefaultRoom
       ? []
       : [joinFirstRoom(room), ...otherRooms.map((name) => sendCommand({ type: 'join', room: name }))],

@@ -40,14 +40,19 @@ export function revealNewNotice(before: ChatModel, state: WindowState): WindowSt
 export function onNoticeKey(state: WindowState, key: Key): WindowState | undefined {
   const { chat } = state;
   if (chat.notices.length === 0) return undefined;
-  if (chordOf(key) === 'escape') {
-    // A secret cannot be shown again, so an Esc that may be meant for another notice spares it.
-    const secrets = chat.notices.filter(({ kind }) => kind === 'secret');
-    const notices = chat.notices.at(-1)?.kind === 'secret' ? [] : secrets;
-    const alarm = isAlarmShown(chat) ? undefined : chat.alarm;
-    return { ...state, chat: { ...chat, notices, alarm, confirmation: undefined } };
-  }
+  if (chordOf(key) === 'escape') return dismissNotices(state);
   const { rows, top, height } = noticePage(state);
   const by = { pageup: -height, pagedown: height }[chordOf(key)];
   return by && rows.length > height ? { ...state, noticeTop: top + by, noticeTicks: 0 } : undefined;
+}
+
+/** A secret cannot be shown again, so it survives an Esc that may be meant for a later notice, a thread, a selection or the alarm. */
+function dismissNotices(state: WindowState): WindowState | undefined {
+  const { chat } = state;
+  const hasOtherUse = chat.thread || chat.current.highlighted || isAlarmShown(chat);
+  const secrets = chat.notices.filter(({ kind }) => kind === 'secret');
+  const notices = hasOtherUse || chat.notices.at(-1)?.kind !== 'secret' ? secrets : [];
+  if (notices.length === chat.notices.length) return undefined;
+  const alarm = isAlarmShown(chat) ? undefined : chat.alarm;
+  return { ...state, chat: { ...chat, notices, alarm, confirmation: undefined } };
 }

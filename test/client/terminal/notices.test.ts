@@ -1,5 +1,6 @@
 /** Notices above the input, and the answers that open as lists. */
 
+import { opening } from '../../../src/client/model/update';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { needsTick } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -10,6 +11,7 @@ import { outage } from './stories';
 import { bare, inputRows, rows, Story } from './window-model';
 
 const ERROR = { type: 'error', code: 'x', message: 'refused' } as const;
+const MISSING = { type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 } as const;
 const TOKEN = 't'.repeat(200);
 const SECRET = { type: 'invited', what: 'add-token', nick: 'alice', code: '', token: TOKEN } as ClientEvent;
 const LINES = Array.from({ length: 45 }, (_, at) => `line ${at}.`);
@@ -37,6 +39,24 @@ describe('a notice', () => {
     const story = act(Story.online().hear(message({ room: '@bob' }), SECRET, outage({})));
     expect([kinds(story), needsTick(story.state)]).toEqual([['secret'], false]);
     expect(kinds(story.press('escape'))).toEqual([]);
+  });
+
+  test.each<[string, (story: Story) => Story, (story: Story) => unknown]>([
+    ['closes a thread', (story) => story.press('M-o'), ({ chat }) => chat.thread],
+    ['deselects a message', (story) => story.press('C-up'), ({ room }) => room.highlighted],
+    ['hides the alarm', (story) => story.hear(MISSING), ({ chat }) => chat.alarm],
+  ])('with a secret survives an Esc that %s', (_, open, opened) => {
+    const story = open(Story.online().hear(message({}))).hear(SECRET);
+    expect(opened(story)).toBeDefined();
+    expect([opened(story.press('escape')), kinds(story)]).toEqual([undefined, ['secret']]);
+    expect(kinds(story.press('escape'))).toEqual([]);
+  });
+
+  test('of the greeting times out even if there are several', () => {
+    const { notices } = opening({ nick: 'alice', room: 'lobby', greeting: ['a', 'b'] }, TIME).model;
+    const story = Story.online().change({ notices });
+    expect(story.notices).toEqual(['a', 'b']);
+    expect(wait(story).notices).toEqual([]);
   });
 
   test('has no timeout if it is an error, a loss or an answer of several lines', () => {

@@ -3,6 +3,7 @@
 import type { Attachment } from '../../../chat/messages/attachments';
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
+import { getOrInsert } from '../../../lib/multimap';
 import type { DisplayedMessage } from '../../model/room-model';
 import type { ProfileLookup } from '../../session/profiles';
 import { shownText } from '../../text/events';
@@ -43,15 +44,13 @@ const MAX_FRAMES = 4;
 /** Renders a message as rows with placeholder characters for styles, which `withStyles` turns into escape sequences. */
 export function messageRows(message: DisplayedMessage, frame: Frame): readonly string[] {
   if (message.text.length < MIN_CACHED_UNITS) return rowsOf(message, frame);
-  const known = cache.get(message) ?? new Map<string, readonly string[]>();
+  const known = getOrInsert(cache, message, () => new Map());
   const names = message.mentions?.map(({ person, from, to }) =>
     mentionText(frame.profiles, { text: message.text.slice(from, to), mention: person }),
   );
   const key = [frame.head, frame.margin, frame.width, frame.isUnfolded, names].join();
-  const rows = known.get(key) ?? rowsOf(message, frame);
   if (known.size >= MAX_FRAMES && !known.has(key)) known.clear();
-  cache.set(message, known.set(key, rows));
-  return rows;
+  return getOrInsert(known, key, () => rowsOf(message, frame));
 }
 
 /** Replaces style placeholders with escape sequences. @param after the row's base style, which is restored after each reset */

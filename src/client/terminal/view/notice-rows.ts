@@ -1,5 +1,6 @@
 /** Renders the notices above the input. They take less than half of the window, and scroll if they need more. Pure. */
 
+import { getOrInsert } from '../../../lib/multimap';
 import type { Notice } from '../../model/model';
 import type { WindowState } from '../state';
 import { printable, truncate } from './cells';
@@ -16,11 +17,10 @@ export const isProblem = ({ kind }: Notice) => kind === 'error' || kind === 'ala
 export const isBrief = ({ kind, text }: Notice) => kind === 'info' && !text.includes('\n');
 
 function rowsOf(notice: Notice, width: number, glyphs: Glyphs): readonly string[] {
-  const [known, key] = [cache.get(notice) ?? new Map<string, readonly string[]>(), width + glyphs.continued];
+  const known = getOrInsert(cache, notice, () => new Map());
   const mark = isProblem(notice) ? '!! ' : '-- ';
-  const rows = known.get(key) ?? textRows(mark, printable(notice.text), { width, glyphs }, STYLES[notice.kind]);
-  cache.set(notice, known.set(key, rows));
-  return rows;
+  const render = () => textRows(mark, printable(notice.text), { width, glyphs }, STYLES[notice.kind]);
+  return getOrInsert(known, width + glyphs.continued, render);
 }
 
 /** All rows, and which are visible: at first the start of the latest notice. Below an overlay, only problems are shown. */
