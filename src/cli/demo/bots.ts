@@ -15,10 +15,10 @@ const PAUSE_MS = 2500;
 const BUILDS = 600;
 const CHANGES = ['the faster search', 'the new login page', 'the fix for time zones', 'the smaller images'];
 
-/** A reply goes into the thread of the last message that is not one. */
+/** One message of a bot. `bot` is an index into `NICKS`. A `reply` is posted in the thread of the bots' last top-level message. */
 type Line = readonly [bot: number, text: string, kind?: 'reply'];
 
-/** @param link the invitation for a browser */
+/** The script of the bots: a welcome, then made-up builds. Each text is unique, as `Tally` needs. @param link signs a browser in */
 export function* conversation(user: string, link: string): Generator<Line> {
   yield [ADA, `Welcome, @${user}. Break what you like, we keep talking.`];
   yield [LIN, 'All that we need is a majority:\n```\nconst quorum = Math.floor(n / 2) + 1;\n```'];

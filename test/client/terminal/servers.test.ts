@@ -43,8 +43,8 @@ test('F2 shows the servers and balancers, and polls with one query at a time', (
   expect(story.happen({ type: 'poll', time: TIME }).effects()).toEqual([]);
   expect(paneOf(story.hear(CLUSTER))).toEqual([
     '─ Cluster: 2 of 3 servers are up; one more failure stops posting',
-    '  server 1 leader 3.1   3 clients             rounds 36 37 38 39 40',
-    '  server 2 follower     2 clients, you        rounds 36 37 38  -  -',
+    '  server 1 leader 3.1   3 clients             rounds 35 36 37 38 39',
+    '  server 2 follower     2 clients, you        rounds 35 36 37  -  -',
     '  server 3 silent 9 s   0 clients             rounds  -  -  -  -  - 20 behind',
     '  balancer 1 silent    balancer 2 up, you',
   ]);
@@ -76,6 +76,13 @@ test('a server that the demo has killed counts as down before a report says so',
   const rows = paneOf(open().hear(CLUSTER).happen({ type: 'poll', time: TIME, demo }));
   expect(rows[0]).toContain('posting has stopped');
   expect(rows[2]).toMatch(/killed +0 clients \(-2\) +rounds/);
+});
+
+test('the cluster pane says so if the gateway of the demo has exited', () => {
+  const demo = { selected: '', faults: new Map([['gateway', 'exited'] as const]), counter: '', hint: 'a hint' };
+  const rows = paneOf(open().hear(CLUSTER).happen({ type: 'poll', time: TIME, demo }));
+  expect(rows[4]).toMatch(/gateway exited: no web app$/);
+  expect(rows.at(-1)).toMatch(/F2 close$/);
 });
 
 test('a server that has been silent since the answering one started is not shown as empty', () => {

@@ -5,7 +5,7 @@ import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterHealth, isInStep } from '../../text/cluster';
 import type { DemoPanel, WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
-import { type Glyphs, SGR } from './style';
+import { ASCII_GLYPHS, type Glyphs, SGR } from './style';
 
 /** An older report is dimmed, and the heading gives its age. */
 const FRESH_MS = 2000;
@@ -25,28 +25,42 @@ const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   slowed: 'rate-limited',
 };
 
-/** @returns no rows while the pane is closed or covered */
+/** How many rows the pane needs. The layout is computed for each incoming message, so this does not render the servers. */
+export function clusterHeight(state: WindowState): number {
+  if (!state.cluster || state.overlay) return 0;
+  const report = state.cluster.reports.at(-1);
+  const serversAndBalancers = report ? report.servers.length + 1 : 0;
+  return 1 + serversAndBalancers + footerRows(state, ASCII_GLYPHS).length;
+}
+
 export function clusterRows(state: WindowState, glyphs: Glyphs): readonly string[] {
-  const { cluster, overlay, demo, chat, size } = state;
-  if (!cluster || overlay) return [];
-  const { connection, troubleSince, time } = chat;
-  const latest = cluster.reports.at(-1);
-  const report = latest && { ...latest, servers: latest.servers.map((server) => withFault(server, demo)) };
-  const ageMs = time - (report?.time ?? time);
-  const isStale = ageMs > FRESH_MS;
-  const summary = isStale ? `the last report is ${formatDuration(ageMs)} old` : report && clusterHealth(report);
-  const rows = [rule(summary ? `Cluster: ${summary}` : 'Cluster', size.columns, glyphs)];
-  const add = (text: string, style: string) =>
-    rows.push((isStale ? SGR.dim : style) + truncate(text, size.columns) + SGR.reset);
-  if (report) {
-    for (const server of report.servers) add(serverText(state, report, server, glyphs), styleOf(server));
-    add(balancersText(report, demo, glyphs), '');
-  }
-  if (troubleSince !== undefined && (!report || isStale)) {
-    const problem = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}`;
-    rows.push(...wrap(`  ${problem}: ${printableLine(connection.reason)}`, size.columns, '  '));
-  }
-  return demo ? [...rows, ...demoRows(demo, size.columns, glyphs)] : rows;
+  const { cluster, demo, chat, size } = state;
+  const latest = cluster?.reports.at(-1);
+  if (!latest) return [rule('Cluster', size.columns, glyphs), ...footerRows(state, glyphs)];
+  const report = { ...latest, servers: latest.servers.map((server) => withFault(server, demo)) };
+  const isStale = !hasFreshReport(state);
+  const summary = isStale ? `the last report is ${formatDuration(chat.time - report.time)} old` : clusterHealth(report);
+  const row = (text: string, style = '') => (isStale ? SGR.dim : style) + truncate(text, size.columns) + SGR.reset;
+  return [
+    rule(`Cluster: ${summary}`, size.columns, glyphs),
+    ...report.servers.map((server) => row(serverText(state, report, server, glyphs), styleOf(server))),
+    row(balancersText(report, demo, glyphs)),
+    ...footerRows(state, glyphs),
+  ];
+}
+
+function hasFreshReport({ cluster, chat }: WindowState): boolean {
+  const report = cluster?.reports.at(-1);
+  return report !== undefined && chat.time - report.time <= FRESH_MS;
+}
+
+/** The reason why no reports arrive, and the demo's panel. */
+function footerRows(state: WindowState, glyphs: Glyphs): readonly string[] {
+  const { connection, troubleSince, time } = state.chat;
+  const panel = state.demo ? demoRows(state.demo, state.size.columns, glyphs) : [];
+  if (troubleSince === undefined || hasFreshReport(state)) return panel;
+  const problem = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}`;
+  return [...wrap(`  ${problem}: ${printableLine(connection.reason)}`, state.size.columns, '  '), ...panel];
 }
 
 function rule(text: string, width: number, glyphs: Glyphs): string {
@@ -54,7 +68,7 @@ function rule(text: string, width: number, glyphs: Glyphs): string {
   return heading + glyphs.rule.repeat(width - cellsOf(heading));
 }
 
-/** The demo knows of a fault before the other servers do, and they still remember the rounds of a wiped one. */
+/** Shows a server that the demo has stopped as down, and a wiped one as empty. Reports only have what its peers last heard from it. */
 function withFault(server: ServerSummary, demo: DemoPanel | undefined): ServerSummary {
   const fault = demo?.faults.get(`server ${server.id}`);
   const emptied = fault === 'wiped' && { committed: 0, lag: server.committed + server.lag };
@@ -88,14 +102,14 @@ function roleOf({ state, silentMs }: ServerSummary, { ballot }: ClusterEvent): s
   return state === 'leader' ? `leader ${ballot}` : state;
 }
 
-/** The numbers of the log's last rounds, with a dash for each that the server has not committed. */
+/** The numbers of the log's last rounds, from 0 as in `synod log`, with a dash for each that the server has not committed. */
 function roundsText({ committed, lag }: ServerSummary, width: number): string {
-  const latest = committed + lag;
+  const total = committed + lag;
   const label = 'rounds';
-  const cells = String(latest).length + 1;
-  const length = Math.min(latest, MAX_ROUNDS, Math.max(1, Math.floor((width - label.length) / cells)));
-  const rounds = Array.from({ length }, (_, at) => latest - length + 1 + at);
-  return label + rounds.map((round) => String(round <= committed ? round : '-').padStart(cells)).join('');
+  const cells = String(total - 1).length + 1;
+  const length = Math.min(total, MAX_ROUNDS, Math.max(1, Math.floor((width - label.length) / cells)));
+  const rounds = Array.from({ length }, (_, at) => total - length + at);
+  return label + rounds.map((round) => String(round < committed ? round : '-').padStart(cells)).join('');
 }
 
 /** @param earlier the same server in the recent reports */
@@ -111,6 +125,7 @@ function balancersText({ balancers }: ClusterEvent, demo: DemoPanel | undefined,
     const state = demo?.faults.get(name) ?? (isUp ? 'up' : 'silent');
     return `${mark} ${printableLine(name)} ${state}${isOwn && state === 'up' ? ', you' : ''}`;
   });
+  if (demo?.faults.has('gateway')) texts.push(`  gateway ${demo.faults.get('gateway')}: no web app`);
   return texts.join('  ');
 }
 

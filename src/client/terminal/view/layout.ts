@@ -3,7 +3,7 @@
 import { isConversation } from '../../../chat/names';
 import { NO_ROOM, viewerOf } from '../../model/rooms';
 import type { WindowState } from '../state';
-import { clusterRows } from './cluster-view';
+import { clusterHeight } from './cluster-view';
 import { inputView } from './input-view';
 import type { Pane } from './room-view';
 import { BANNER_FROM_ROWS, hasConnectionProblem } from './status';
@@ -60,7 +60,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
   const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const free = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
-  const cluster = Math.min(clusterRows(state, ASCII_GLYPHS).length, free - Math.min(MIN_ROWS, Math.ceil(free / 4)));
+  const cluster = Math.min(clusterHeight(state), free - Math.min(MIN_ROWS, Math.ceil(free / 4)));
   return { rooms, people, conversation, thread, banner, height: free - cluster, cluster };
 }
 

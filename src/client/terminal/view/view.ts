@@ -73,7 +73,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
     people: peopleRows(chat, layout, theme),
-    cluster: clusterRows(state, glyphs).slice(0, layout.cluster),
+    cluster: layout.cluster > 0 ? clusterRows(state, glyphs).slice(0, layout.cluster) : [],
     input,
     cursor,
     windowTitle: windowTitleOf(chat),
