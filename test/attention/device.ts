@@ -64,7 +64,7 @@ export class Device {
 
   private onEvent(event: ClientEvent): void {
     if (this.kind === 'web') this.act((model) => onEvent(model, event), event);
-    else this.perform(update(this.state, { type: 'client', event, time: 0 }));
+    else this.perform(update(this.state, { type: 'client', event }, 0));
   }
 
   private perform({ model, effects }: WindowUpdated): void {

@@ -29,25 +29,25 @@ import { keepSelection, openInbox } from './view/overlay';
 import { hasConnectionProblem } from './view/status';
 
 export type WindowEvent =
-  | { readonly type: 'client'; readonly event: ClientEvent; readonly time: number }
-  | { readonly type: 'key'; readonly key: Key; readonly time: number }
-  | { readonly type: 'mouse'; readonly mouse: Mouse; readonly time: number }
-  | { readonly type: 'paste'; readonly text: string; readonly time: number }
+  | { readonly type: 'client'; readonly event: ClientEvent }
+  | { readonly type: 'key'; readonly key: Key }
+  | { readonly type: 'mouse'; readonly mouse: Mouse }
+  | { readonly type: 'paste'; readonly text: string }
   /** The result of an effect `edit-draft`. */
-  | ({ readonly type: 'draft-edited'; readonly time: number } & EditedDraft)
+  | ({ readonly type: 'draft-edited' } & EditedDraft)
   | { readonly type: 'files-listed'; readonly path: string; readonly names: readonly string[] }
   | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
   /** Sent every `POLL_MS` while the cluster pane is open. */
-  | { readonly type: 'poll'; readonly time: number; readonly demo?: DemoPanel | undefined }
+  | { readonly type: 'poll'; readonly demo?: DemoPanel | undefined }
   /** Sent once a second. */
-  | { readonly type: 'tick'; readonly time: number }
+  | { readonly type: 'tick' }
   /** The terminal got or lost the focus. */
   | { readonly type: 'focus'; readonly focused: boolean }
   /** The result of an effect `set-preference`. */
-  | { readonly type: 'preference-set'; readonly key: string; readonly result: PreferenceResult; readonly time: number }
+  | { readonly type: 'preference-set'; readonly key: string; readonly result: PreferenceResult }
   /** A notice from the code that performs effects, such as a failure to save a file. */
-  | { readonly type: 'notice'; readonly text: string; readonly time: number };
+  | { readonly type: 'notice'; readonly text: string };
 
 export function openWindow(options: Opening, size: Size, time: number): WindowUpdated {
   const opened = opening(options, time);
@@ -68,8 +68,7 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
   return withChat(state, opened);
 }
 
-export function update(before: WindowState, event: WindowEvent): WindowUpdated {
-  const { time } = 'time' in event ? event : before.chat;
+export function update(before: WindowState, event: WindowEvent, time: number): WindowUpdated {
   const inputAt = INPUTS.has(event.type) || (event.type === 'focus' && event.focused) ? time : before.chat.inputAt;
   const now = { ...before, chat: { ...before.chat, time, inputAt } };
   const updated = andThen(handle(now, event), (changed) => {

@@ -129,9 +129,9 @@ class ChatWindow {
   constructor(private readonly parts: WindowParts) {
     this.keyboard = new Keyboard(process.stdin, {
       onKey: (key) => this.onKey(key),
-      onMouse: (mouse) => this.onInput({ type: 'mouse', mouse, time: parts.wallMs() }),
+      onMouse: (mouse) => this.onInput({ type: 'mouse', mouse }),
       onFocus: (focused) => this.onInput({ type: 'focus', focused }),
-      onPaste: (text) => this.onInput({ type: 'paste', text, time: parts.wallMs() }),
+      onPaste: (text) => this.onInput({ type: 'paste', text }),
       onEnd: () => this.onSignal('SIGHUP'),
     });
     this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
@@ -140,7 +140,7 @@ class ChatWindow {
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
       (event) => {
-        this.handle({ type: 'client', event, time: parts.wallMs() });
+        this.handle({ type: 'client', event });
         // Remember the error for the exit message. Skip `UNCONFIRMED`, which would hide the earlier error that caused it.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
@@ -156,7 +156,7 @@ class ChatWindow {
   private onKey(key: Key): void {
     const { cluster, overlay, bareRoom } = this.state;
     if (cluster && !overlay && !bareRoom) this.parts.demo?.onKey(chordOf(key))?.catch(this.onLocalError);
-    this.onInput({ type: 'key', key, time: this.parts.wallMs() });
+    this.onInput({ type: 'key', key });
   }
 
   private onInput(event: WindowEvent): void {
@@ -229,19 +229,18 @@ class ChatWindow {
 
   private poll(): void {
     const demo = this.parts.demo?.panelFor(this.state);
-    if (this.state.cluster) this.handle({ type: 'poll', time: this.parts.wallMs(), demo });
+    if (this.state.cluster) this.handle({ type: 'poll', demo });
   }
 
   private tick(): void {
-    if (!needsTick(this.state)) return;
-    this.handle({ type: 'tick', time: this.parts.wallMs() });
+    if (needsTick(this.state)) this.handle({ type: 'tick' });
   }
 
   private readonly onStop = () => this.suspend();
   private readonly onNoTerminal = () => this.onSignal('SIGHUP');
 
   private handle(event: WindowEvent): void {
-    const { model, effects } = update(this.state, event);
+    const { model, effects } = update(this.state, event, this.parts.wallMs());
     this.state = model;
     this.drafts.onChange(model);
     this.execute(effects);
@@ -261,7 +260,7 @@ class ChatWindow {
           break;
         case 'set-preference': {
           const result = this.parts.prefer(this.state.chat.preferences, effect.key, effect.text);
-          this.handle({ type: 'preference-set', key: effect.key, result, time: this.parts.wallMs() });
+          this.handle({ type: 'preference-set', key: effect.key, result });
           break;
         }
         case 'notify':
@@ -321,10 +320,10 @@ class ChatWindow {
   }
 
   private readonly onLocalError = ({ message }: Error) =>
-    this.handle({ type: 'client', event: { type: 'error', code: 'local', message }, time: this.parts.wallMs() });
+    this.handle({ type: 'client', event: { type: 'error', code: 'local', message } });
 
   private notice(text: string): void {
-    this.handle({ type: 'notice', text, time: this.parts.wallMs() });
+    this.handle({ type: 'notice', text });
   }
 
   /** Exits without waiting for confirmations. The exit status says whether all posts were committed. */
@@ -348,7 +347,7 @@ class ChatWindow {
     const edited = await this.editor.edit(text);
     if (this.signalStatus !== undefined) return;
     this.resume();
-    this.handle({ type: 'draft-edited', room, ...edited, time: this.parts.wallMs() });
+    this.handle({ type: 'draft-edited', room, ...edited });
   }
 
   /** Releases the terminal to another program. The SIGTSTP handler is removed, so that Ctrl-Z there suspends this process too. */

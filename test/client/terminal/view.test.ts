@@ -246,7 +246,7 @@ describe('the connection banner', () => {
 
   test('is a plain notice during the first connection, and becomes an alarm when that takes too long', () => {
     const { model } = openWindow({ nick: 'alice', room: 'lobby', greeting: [] }, { columns: 80, rows: 24 }, TIME);
-    const at = (time: number) => update(model, { type: 'tick', time }).model;
+    const at = (time: number) => update(model, { type: 'tick' }, time).model;
     expect(
       shownOf(at(TIME + 4999))
         .banner.map(bare)

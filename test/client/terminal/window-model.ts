@@ -48,8 +48,8 @@ export class Story extends Driver<WindowEffect> {
     return this;
   }
 
-  happen(event: WindowEvent): this {
-    const { model, effects } = update(this.state, event);
+  happen(event: WindowEvent & { readonly time?: number }): this {
+    const { model, effects } = update(this.state, event, event.time ?? this.chat.time);
     this.state = model;
     this.record(effects);
     return this;
