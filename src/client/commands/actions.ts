@@ -40,8 +40,8 @@ export type WindowCommand =
   | { readonly type: 'clear' | 'latest' | 'read-all' }
   /** Shows the results of the last search again. */
   | { readonly type: 'found' }
-  /** Uploads a file to the current room. `path` is as the user typed it. */
-  | { readonly type: 'upload'; readonly path: string }
+  /** Uploads a file to the current room. `path` is as the user typed it, and the terminal splits that into `parts`. */
+  | { readonly type: 'upload'; readonly path: string; readonly parts?: Readonly<{ path: string; caption: string }> }
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
   /** Saves a message's attachment. Index 0 means the selected or latest attachment. An empty path means the downloads folder. */
   | { readonly type: 'save'; readonly index: number; readonly path: string }

@@ -7,6 +7,7 @@ import type { ReplyFields } from '../../chat/messages/replies';
 import type { QueryCall } from '../../chat/queries';
 import type { WhichRoom } from '../../chat/rooms/address';
 import type { Preferences } from '../../config/preferences';
+import type { WindowCommand } from '../commands/actions';
 import type { Client } from '../session/client';
 import type { MessageEvent } from '../session/events';
 import type { Invitation } from '../session/invitations';
@@ -53,7 +54,7 @@ type ViewEffect =
   | { readonly type: 'found' }
   | { readonly type: 'pins' }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */
-  | ({ readonly type: 'upload'; readonly room: string; readonly path: string } & ReplyFields)
+  | (Extract<WindowCommand, { readonly type: 'upload' }> & { readonly room: string } & ReplyFields)
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Let the user edit this message in the input. */

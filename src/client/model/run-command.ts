@@ -253,8 +253,7 @@ export function beginCommand(model: ChatModel, { name, start, of, action }: Mess
   const { current, person } = model;
   if (!start && name !== 'edit') return run(model, action('', '', current.name));
   if (start && current.draft !== '') return noEffects(notice(model, 'send or clear the text in the input line first'));
-  if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
-    return noEffects(errorNotice(model, UNCONFIRMED));
+  if (of === 'own' && current.echoes.length > 0 && !current.highlighted) return noEffects(notice(model, UNCONFIRMED));
   const index =
     of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
   const message = messageAt(current, index);

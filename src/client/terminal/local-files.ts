@@ -7,11 +7,12 @@ import path from 'node:path';
 import { safeName } from '../../chat/messages/attachments';
 import { errorCode } from '../../lib/files';
 import { fileProblem } from '../../lib/system-errors';
+import type { WindowCommand } from '../commands/actions';
 import { MAX_CANDIDATES } from '../model/completion';
 import { withoutLocation } from '../session/photo-location';
 import type { FileToSend } from '../session/transfers';
 import { sanitizeLine } from '../text/sanitize';
-import { splitCaption, unescapePath } from './input/paths';
+import { unescapePath } from './input/paths';
 
 /** If a download's file name exists already, numeric suffixes are tried up to this number. */
 const MAX_COPIES = 1000;
@@ -22,8 +23,8 @@ export function pathOf(typed: string): string {
 }
 
 /** The argument of `/upload`. If all of it names a file, its spaces need no quotes. */
-export function pathAndCaption(typed: string): ReturnType<typeof splitCaption> {
-  return existsSync(pathOf(typed)) ? { path: typed, caption: '' } : splitCaption(typed);
+export function pathAndCaption({ path, parts }: Omit<Extract<WindowCommand, { type: 'upload' }>, 'type'>) {
+  return parts && !existsSync(pathOf(path)) ? parts : { path, caption: '' };
 }
 
 /** The names that complete a path, with a slash after each folder. Those that the input cannot show are left out. */

@@ -301,17 +301,13 @@ class ChatWindow {
     }
   }
 
-  private async upload({
-    type,
-    path: typed,
-    ...destination
-  }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
-    const room = 'room' in destination ? idOrName(this.state.chat, destination.room) : '';
+  private async upload(effect: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
+    const room = 'room' in effect ? idOrName(this.state.chat, effect.room) : '';
     const recipients = recipientsOf(this.state.chat, room);
-    const { path, caption } = type === 'upload' ? pathAndCaption(typed) : { path: typed, caption: '' };
+    const { path, caption } = pathAndCaption(effect);
     const file = { ...(await fileAt(pathOf(path))), text: withEmoji(caption) };
     this.uploads += 1;
-    this.client.transfers.upload({ ...file, ...destination, ...recipients, room }, `${type} ${this.uploads}`);
+    this.client.transfers.upload({ ...file, ...effect, ...recipients, room }, `${effect.type} ${this.uploads}`);
   }
 
   private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {

@@ -117,7 +117,7 @@ describe('editing', () => {
   });
 
   test('Up does not put an unconfirmed message into the input, where it would look like an edit', () => {
-    expect(input(inLobby().enter('typo').press('up'))).toEqual([expect.stringContaining('once it is confirmed'), '>']);
+    expect(input(inLobby().enter('typo').press('up'))).toEqual([expect.stringContaining('still being sent'), '>']);
   });
 
   test('a question about @channel is asked again after a visit to another room', () => {
@@ -181,6 +181,12 @@ describe('/upload', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
+  function uploaded(text: string) {
+    const effects = inLobby().enter(`/upload ${text}`).effects();
+    expect(effects).toMatchObject([{ type: 'upload', path: text }]);
+    return pathAndCaption(effects[0] as { path: string });
+  }
+
   test.each([
     ['a.png look  here', 'a.png', 'look  here'],
     ["'a  b.png' it's 'new'", 'a  b.png', "it's 'new'"],
@@ -188,13 +194,12 @@ describe('/upload', () => {
     ['"a b.png"', 'a b.png', ''],
     ['~/a\\ b\u202fPM.png x', `${homedir()}/a b\u202fPM.png`, 'x'],
   ])('%s is split into a path and a caption', (text, file, caption) => {
-    expect(inLobby().enter(`/upload ${text}`).effects()).toMatchObject([{ type: 'upload', path: text }]);
-    const split = pathAndCaption(text);
+    const split = uploaded(text);
     expect([pathOf(split.path), split.caption]).toEqual([file, caption]);
   });
 
   test('a path with spaces needs no quotes if no caption follows', () => {
-    expect(pathAndCaption(`${folder}it's a.txt`).caption).toBe('');
+    expect(uploaded(`${folder}it's a.txt`).caption).toBe('');
   });
 
   test('a caption is checked for its length and for @channel', () => {

@@ -1,7 +1,7 @@
 /** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
-import { say, sendQuery } from '../../commands/actions';
-import { isCommand } from '../../commands/input';
+import { say, sendQuery, window } from '../../commands/actions';
+import { isCommand, parseInput } from '../../commands/input';
 import { EDIT_COMMAND, MESSAGE_COMMANDS } from '../../commands/table';
 import { addOutsiders, countsOf } from '../../model/attention';
 import { keepOrphanedDraft } from '../../model/drafts';
@@ -217,8 +217,7 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const last = editorOf(state).history.at(-1) ?? '';
   const wasMessage = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
   if (current.draft !== '' || current.failed.length > 0 || !wasMessage) return undefined;
-  if (current.echoes.length > 0) return withNotice(state, 'you can edit your last message once it is confirmed');
-  if (!lastMessageOf(current, person)) return undefined;
+  if (current.echoes.length === 0 && !lastMessageOf(current, person)) return undefined;
   return withChat(state, beginCommand(pick(chat, undefined), EDIT_COMMAND));
 }
 
@@ -233,17 +232,20 @@ function onEnter(state: WindowState): WindowUpdated {
   if (draft === '' && highlighted && !root && !isGapVisible(state.chat.current, paneOf(state)))
     return withChat(state, openThread(pick(state.chat, undefined), name, highlighted));
   if (draft.trim() === '') return withChat(entered, fetchNearestGap(entered.chat) ?? entered.chat);
-  const done = checkCaption(state.chat) ?? enter(state.chat);
+  const done = enterDraft(state.chat);
   const { current } = done.model;
   const isRefused = current.draftId === draftId && current.draft === draft;
   return withChat(isRefused ? state : entered, { ...done, model: dropOldNotices(state.chat, done.model) });
 }
 
-/** Checks the caption of an upload like a message. @returns an error or a question, if there is one */
-function checkCaption(chat: ChatModel): Updated | undefined {
-  const [, typed = ''] = /^\/\s*upload\s+(.*)/is.exec(chat.current.draft) ?? [];
-  const action = say(chat.current.name, splitCaption(typed).caption, 'message');
-  return tooLong(action, chat.maxTextBytes) || promptFirst(chat, action) ? enter(chat, action) : undefined;
+/** Executes the draft. The caption of an upload gets the same error or question as a message would. */
+function enterDraft(chat: ChatModel): Updated {
+  const action = parseInput(chat.current.draft, chat.current.name, 'window');
+  if (action.type !== 'window' || action.command.type !== 'upload') return enter(chat, action);
+  const parts = splitCaption(action.command.path);
+  const caption = say(chat.current.name, parts.caption, 'message');
+  const isHeld = tooLong(caption, chat.maxTextBytes) || promptFirst(chat, caption);
+  return enter(chat, isHeld ? caption : window({ ...action.command, parts }));
 }
 
 /** All listed rooms, starting after the current one and ending with it. */
