@@ -1,6 +1,6 @@
 /** `synod demo`: starts a temporary three-server cluster, bots, the web app and a chat window. Closing the window stops them all. */
 
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,7 +10,6 @@ import { defaultLimits } from '../../config/limits';
 import { endpointsOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
-import { isAlive } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { type ChatFlags, chat, settingsOf } from '../chat/chat';
@@ -40,7 +39,6 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   // Check the flags before anything is started.
   const { mode, nick, room } = settingsOf(flags, defaultLimits());
   if (flags.anonymous) throw usageError("--anonymous: you are the demo's admin; leave it out");
-  await removeDeadDemos(tmpdir());
   const folder = await makeDemoFolder(tmpdir());
   const processes = new DemoProcesses(folder);
   try {
@@ -99,32 +97,10 @@ function isFree(port: number): Promise<boolean> {
   });
 }
 
-// ---- the demo's folder ----------------------------------------------------------------------------------------------
-
-/** The prefix of the demo's temporary folder. */
-const PREFIX = 'synod-';
-const FOLDER = /^synod-[A-Za-z0-9]{6}$/;
-/** Contains the id of the demo's process. */
-const PID_FILE = 'demo.pid';
-
 /** @param parent the folder for temporary files */
-export async function makeDemoFolder(parent: string): Promise<string> {
-  const folder = await mkdtemp(path.join(parent, PREFIX)).catch((cause) => {
+export function makeDemoFolder(parent: string): Promise<string> {
+  return mkdtemp(path.join(parent, 'synod-')).catch((cause) => {
     const problem = fileProblem(parent, 'cannot take temporary files', cause);
     throw new ExitError(EXIT.system, `${problem}, or name another folder with TMPDIR`, { cause });
   });
-  await writeFile(path.join(folder, PID_FILE), String(process.pid));
-  return folder;
-}
-
-/** Removes the temporary folders of demos that could not clean up, as after a power failure. */
-export async function removeDeadDemos(parent: string): Promise<void> {
-  const names = (await readdir(parent).catch(() => [])).filter((name) => FOLDER.test(name));
-  for (const name of names) {
-    const folder = path.join(parent, name);
-    const pid = Number(await readFile(path.join(folder, PID_FILE), 'utf8').catch(() => ''));
-    if (!Number.isSafeInteger(pid) || pid <= 0 || isAlive(pid)) continue;
-    // Ignore a failure: the folder may belong to another user.
-    await rm(folder, { recursive: true, force: true }).catch(() => {});
-  }
 }
