@@ -4,6 +4,7 @@ import { clipped } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
 import { attempt } from '../../lib/attempt';
 import { toDate } from '../../lib/format';
+import { endOfDay } from '../text/dates';
 
 /** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */
 export type HistoryLocation =
@@ -79,10 +80,5 @@ function dayOf(day: string, now: number): number | undefined {
   const date = toDate(now);
   if (day === '' || day === 'today') return now;
   if (day === 'yesterday') return date.setDate(date.getDate() - 1);
-  const [year = 0, month = 0, dayOfMonth = 0] = day.split('-').map(Number);
-  // Use noon, which exists on every day, even when daylight saving time begins.
-  const found = toDate(now);
-  found.setHours(12);
-  found.setFullYear(year, month - 1, dayOfMonth);
-  return found.getMonth() === month - 1 && found.getDate() === dayOfMonth ? found.getTime() : undefined;
+  return endOfDay(day);
 }

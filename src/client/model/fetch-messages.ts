@@ -97,8 +97,7 @@ function fetchEarlier(model: ChatModel, limit = HISTORY_MESSAGES): Updated {
   if (room.root || room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLoggedEntry(room.entries);
-  // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
-  const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
+  const before = oldest ? messagesBefore(oldest) + 1 : 0;
   const query = { type: 'history', room: room.name, before, limit } as const;
   return { model: next, effects: [queryFor({ type: 'earlier', key: room.key }, query)] };
 }

@@ -177,11 +177,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
       return andThen(runCommand(model, action.command), (next) =>
         // A change of a profile causes no event, so show the result.
         action.command.type === 'set-profile'
-          ? queryServer(next, {
-              type: 'query',
-              what: 'profile',
-              args: { nick: action.command.who || next.person || next.nick },
-            })
+          ? queryServer(next, queryOf('profile', { nick: action.command.who || next.person || next.nick }))
           : noEffects(next),
       );
     case 'commands':

@@ -16,6 +16,7 @@ import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, wr
 import path from 'node:path';
 import { nameIn, Recipients } from '../../chat/rooms/address';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../../config/client-limits';
+import { attempt } from '../../lib/attempt';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
 import { thisMachine } from '../../lib/machine';
@@ -226,12 +227,8 @@ class NewerFormatError extends Error {}
 
 /** @throws SchemaError if the file is damaged or outdated; NewerFormatError */
 export function decodeFile<Content>({ schema, prefix }: FileKind<Content>, text: string): Content {
-  let file: { readonly version?: unknown; readonly content?: unknown } | null;
-  try {
-    file = JSON.parse(text);
-  } catch {
-    throw new SchemaError('the file is not JSON');
-  }
+  const file = attempt<{ readonly version?: unknown; readonly content?: unknown } | null>(() => JSON.parse(text));
+  if (file === undefined) throw new SchemaError('the file is not JSON');
   const version = file?.version;
   if (!isCount(version)) throw new SchemaError('the file has no format version');
   if (version > VERSION) throw new NewerFormatError(`written by a newer version of synod (version ${version})`);
@@ -249,7 +246,7 @@ interface LeftFile<Content> {
 /** Reads a file that an earlier window left. @returns [] if it is unusable, adding a warning unless it has vanished */
 function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]): readonly LeftFile<Content>[] {
   try {
-    return [{ from: file, content: contentOf(file, kind) }];
+    return [{ from: file, content: decodeFile(kind, textIn(file, kind)) }];
   } catch (error) {
     if (error instanceof NewerFormatError) warnings.push(`${kind.warnings.damaged}: ${file}: ${error.message}`);
     else if (error instanceof SchemaError) {
@@ -263,26 +260,20 @@ function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]
 
 /** @returns undefined if the file is not a valid one of `OLD_VERSION` */
 function oldTextsIn<Content>(file: string, kind: FileKind<Content>): Drafts | undefined {
-  try {
-    const { version, content } = statSync(file).size <= kind.maxBytes && JSON.parse(readFileSync(file, 'utf8'));
+  return attempt(() => {
+    const { version, content } = JSON.parse(textIn(file, kind));
     return version === OLD_VERSION ? kind.oldTexts(content) : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }
 
-function contentOf<Content>(file: string, kind: FileKind<Content>): Content {
+function textIn<Content>(file: string, kind: FileKind<Content>): string {
   if (statSync(file).size > kind.maxBytes) throw new SchemaError('the file is too large');
-  return decodeFile(kind, readFileSync(file, 'utf8'));
+  return readFileSync(file, 'utf8');
 }
 
 /** Whether a file has content worth keeping. Never changes the file, because another window may still be writing it. */
 function isFileWorthKeeping<Content>(file: string, kind: FileKind<Content>): boolean {
-  try {
-    return kind.isWorthKeeping(contentOf(file, kind));
-  } catch {
-    return false;
-  }
+  return attempt(() => kind.isWorthKeeping(decodeFile(kind, textIn(file, kind)))) ?? false;
 }
 
 /** Claims a file by renaming it. @returns false if another window claimed it first */
@@ -313,9 +304,7 @@ function write<Content>(file: string, content: Content | undefined, kind: FileKi
 /** Updates the file's mtime. A missing file is no error: nothing may have been saved, or another window may have taken it. */
 function touch(file: string): void {
   const seconds = thisMachine.clock.wallMs() / 1000;
-  try {
-    utimesSync(file, seconds, seconds);
-  } catch {}
+  attempt(() => utimesSync(file, seconds, seconds));
 }
 
 function notSaved(file: string, { warnings }: Pick<FileKind<unknown>, 'warnings'>, error: unknown): string {
