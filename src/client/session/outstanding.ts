@@ -2,11 +2,13 @@
  * A session's pending commands (neither confirmed nor refused yet), in sequence order. Some are in flight, and the others are
  * queued because the send window is full.
  */
+
 import type { Command } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
 import type { ClientLimits } from '../../config/client-limits';
 import { NO_ORIGIN, type Origin } from './events';
 import type { SavedSession } from './saved-session';
+import { bytesOf } from './sendable';
 
 export interface OutstandingCommand {
   /** The command's sequence number within the session, from 1. */
@@ -102,7 +104,8 @@ export class Outstanding {
   }
 
   /** @returns the command's sequence number */
-  add(command: Command, { id, line }: Origin, bytes: number, postedMs: number | undefined): number {
+  add(command: Command, { id, line }: Origin, postedMs?: number): number {
+    const bytes = bytesOf(command);
     this.editCount += 1;
     this.lastSeq += 1;
     this.bytesThrough += bytes;
@@ -144,11 +147,11 @@ export class Outstanding {
    * Renumbers the pending commands of an ended session as the first commands of the next session.
    * @param again commands to insert before them
    */
-  restart(session: SessionId, again: readonly Pick<OutstandingCommand, 'command' | 'bytes'>[]): void {
+  restart(session: SessionId, again: readonly Command[]): void {
     this.editCount += 1;
     const { everSent, pending } = this;
     this.clear();
-    for (const { command, bytes } of again) this.add(command, NO_ORIGIN, bytes, undefined);
+    for (const command of again) this.add(command, NO_ORIGIN);
     for (const { seq, before, ...each } of pending) {
       this.lastSeq += 1;
       this.bytesThrough += each.bytes;
@@ -183,9 +186,9 @@ export class Outstanding {
     return { settled: this.settledThrough, sent: this.everSent, done: [...this.settled], commands, earlier };
   }
 
-  restore({ settled, sent, done, commands, earlier }: SavedCommands, bytesOf: (command: Command) => number): void {
+  restore({ settled, sent, done, commands, earlier }: SavedCommands): void {
     this.lastSeq = settled;
-    for (const command of commands) this.add(command, NO_ORIGIN, bytesOf(command), undefined);
+    for (const command of commands) this.add(command, NO_ORIGIN);
     const earlierSends = new Map(earlier.map(({ at, session, seq }) => [at, { session, seq }]));
     this.commands = this.commands.map((each) => {
       const before = earlierSends.get(each.seq);

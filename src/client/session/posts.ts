@@ -19,7 +19,7 @@ import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, type Refusal, UNCONFIRMED } from './events';
 import { type EarlierSend, Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
-import { bytesOf, refusalOf } from './sendable';
+import { refusalOf } from './sendable';
 
 /** The message of the error `unconfirmed`. */
 export const MAYBE_POSTED = 'not confirmed: the message may or may not have been posted';
@@ -78,7 +78,7 @@ export class Posts {
   }
 
   restore(saved: SavedCommands): void {
-    this.outstanding.restore(saved, bytesOf);
+    this.outstanding.restore(saved);
     const { pending } = this.outstanding;
     for (const { command, seq } of pending) this.onAdded(command, seq);
     const posts = pending.filter(isPost).map(({ id, command, sends }) => ({ id, command, sent: sends > 0 }));
@@ -168,7 +168,7 @@ export class Posts {
   /** Queues the command that closes the session, if a close was requested and no other command is pending. */
   closeIfSettled(): void {
     if (!this.closing || this.hasClosed || this.outstanding.size > 0) return;
-    this.outstanding.add(this.closing, NO_ORIGIN, 0, undefined);
+    this.outstanding.add(this.closing, NO_ORIGIN);
     this.hasClosed = true;
   }
 
@@ -279,8 +279,7 @@ export class Posts {
    * @param rooms the rooms to rejoin first
    */
   restart(session: SessionId, rooms: readonly string[]): void {
-    const again = joinsOf(rooms).map((command) => ({ command, bytes: bytesOf(command) }));
-    this.outstanding.restart(session, again);
+    this.outstanding.restart(session, joinsOf(rooms));
     this.lastChange = this.outstanding.pending.findLast(({ command }) => isChange(command))?.seq ?? 0;
   }
 
@@ -329,7 +328,7 @@ export class Posts {
   }
 
   private enqueue(command: Command, origin: Origin, postedMs: number | undefined): void {
-    this.onAdded(command, this.outstanding.add(command, origin, bytesOf(command), postedMs));
+    this.onAdded(command, this.outstanding.add(command, origin, postedMs));
   }
 
   private onAdded(command: Command, seq: number): void {
