@@ -30,7 +30,7 @@ import type {
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
 import { type BalancerEffect, EffectQueue } from './effects';
-import { FlowControl, FrameLimiter } from './flow-control';
+import { FlowControl } from './flow-control';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';
@@ -61,7 +61,6 @@ export interface BalancerFigures extends BalancerInfo {
 
 export class Balancer {
   private readonly flow: FlowControl;
-  private readonly frameLimiter: FrameLimiter;
   private readonly out: EffectQueue;
   private readonly servers: Servers;
   private readonly clients: Clients;
@@ -84,7 +83,6 @@ export class Balancer {
   ) {
     const { cluster, serverIds, instance, limits } = options;
     this.flow = new FlowControl(limits, options.newToken);
-    this.frameLimiter = new FrameLimiter(limits);
     this.out = new EffectQueue(this.flow);
     const { out, flow } = this;
     this.servers = new Servers(cluster, serverIds, instance);
@@ -111,8 +109,9 @@ export class Balancer {
   private onFrame(peer: PeerKey, frame: ClientFrame | undefined, payload: Uint8Array, nowMs: number): void {
     const client = this.clients.ofPeer(peer);
     if (client) client.lastHeardMs = nowMs;
+    const account = this.flow.of(peer);
     // A gateway applies the rate limit to each of its own clients.
-    const pace = client?.account.isGateway ? 'ok' : this.frameLimiter.of(peer, nowMs).onFrame(payload.length, nowMs);
+    const pace = client?.account.isGateway ? 'ok' : this.flow.rateOf(account, nowMs).onFrame(payload.length, nowMs);
     if (pace !== 'ok') return this.onTooFast(peer, payload.length, pace, nowMs);
     switch (frame?.type) {
       case 'hello':
@@ -132,7 +131,7 @@ export class Balancer {
       case 'info-request':
         this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
         // A peer that only polls the status sends no pings. Request an acknowledgement, or its count of unread bytes grows forever.
-        if (this.flow.isCheckDue(this.flow.of(peer))) this.out.token(peer, 'check');
+        if (this.flow.isCheckDue(account)) this.out.token(peer, 'check');
         break;
       case 'addresses-request':
         this.out.answer(peer, { type: 'addresses', addresses: this.options.addresses });
@@ -154,17 +153,7 @@ export class Balancer {
     if (!frame) this.out.warnThrottled(this.badFrames, 'dropped an undecodable frame from a server', nowMs);
     else if (frame.type === 'beat') this.onBeat(peer, frame, nowMs);
     // All other frames are ignored until the server has registered, which it does with its next heartbeat.
-    else if (server && frame.type === 'data') this.passToClients(server, frame.to, payload, nowMs);
-    else if (server && frame.type === 'leaving') {
-      this.serverLifecycle.onGone(server, frame.differs ? 'differs' : 'leaving', nowMs);
-    } else if (server && frame.type === 'unassign') this.onUnassign(server, frame.assignment);
-    else if (server && frame.type === 'refund') {
-      const client = this.clients.ofAssignment(frame.assignment);
-      if (client?.server === server.id) this.frameLimiter.of(client.peer, nowMs).refund(frame.bytes);
-    } else if (server && frame.type === 'gateway') {
-      const client = this.clients.ofAssignment(frame.assignment);
-      if (client?.server === server.id) this.clients.setHosted(client, frame.clients);
-    }
+    else if (server) this.onServerFrame(server, frame, payload, nowMs);
     return this.out.take();
   }
 
@@ -299,10 +288,24 @@ export class Balancer {
     this.out.payload(readers, payload);
   }
 
-  /** Handles a server ending a client's assignment. The client must send `hello` again. */
-  private onUnassign(server: ConnectedServer, assignment: Assignment): void {
-    const client = this.clients.ofAssignment(assignment);
+  private onServerFrame(
+    server: ConnectedServer,
+    frame: Exclude<ServerFrame, Beat>,
+    payload: Uint8Array,
+    nowMs: number,
+  ) {
+    if (frame.type === 'data') return this.passToClients(server, frame.to, payload, nowMs);
+    if (frame.type === 'leaving')
+      return this.serverLifecycle.onGone(server, frame.differs ? 'differs' : 'leaving', nowMs);
+    const client = this.clients.ofAssignment(frame.assignment);
     if (client?.server !== server.id) return;
+    if (frame.type === 'refund') this.flow.rateOf(client.account, nowMs).refund(frame.bytes);
+    else if (frame.type === 'gateway') this.clients.setHosted(client, frame.clients);
+    else this.onUnassign(client);
+  }
+
+  /** Handles a server ending a client's assignment. The client must send `hello` again. */
+  private onUnassign(client: Client): void {
     this.clients.unassign(client);
     this.clientLifecycle.forget(client);
     this.out.toClient(client.peer, { type: 'unknown' });

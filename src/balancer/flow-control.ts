@@ -10,7 +10,7 @@
 
 import { type BalancerLimits, GATEWAY_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';
 import type { PeerKey } from '../protocol/transport/transport';
-import { type FrameLimits, FrameRate, NOTIFY_EVERY_MS } from '../protocol/wire/frame-rate';
+import { FrameRate } from '../protocol/wire/frame-rate';
 import type { Token } from '../protocol/wire/frames';
 
 export interface Account {
@@ -25,9 +25,9 @@ export interface Account {
   checked: number;
   /** The tokens that the peer has not returned yet, oldest first, each with the number of bytes sent before it. */
   checks: readonly { readonly token: Token; readonly sent: number }[];
+  /** The rate limit on the peer's frames, whether or not it has sent `hello`. */
+  rate: FrameRate | undefined;
 }
-
-type FlowLimits = Pick<BalancerLimits, 'clientQueueBytes' | 'allQueuesBytes' | 'checkBytes'>;
 
 /** Counts what each peer was sent and has not read yet. */
 export class FlowControl {
@@ -37,11 +37,11 @@ export class FlowControl {
 
   /** @param newToken returns an unguessable random number, never 0 */
   constructor(
-    private readonly limits: FlowLimits,
+    private readonly limits: BalancerLimits,
     private readonly newToken: () => Token,
   ) {}
 
-  /** The number of peers that were sent something and are not known to be gone. */
+  /** The number of peers that have sent something and are not known to be gone. */
   get size(): number {
     return this.accounts.size;
   }
@@ -49,10 +49,15 @@ export class FlowControl {
   of(peer: PeerKey): Account {
     let account = this.accounts.get(peer);
     if (!account) {
-      account = { peer, isGateway: false, sent: 0, read: 0, checked: 0, checks: [] };
+      account = { peer, isGateway: false, sent: 0, read: 0, checked: 0, checks: [], rate: undefined };
       this.accounts.set(peer, account);
     }
     return account;
+  }
+
+  rateOf(account: Account, nowMs: number): FrameRate {
+    account.rate ??= new FrameRate(this.limits, nowMs);
+    return account.rate;
   }
 
   /** Drops the byte counters of a closed connection. Its unread bytes no longer count, since ZeroMQ has discarded its queue. */
@@ -126,33 +131,5 @@ export class FlowControl {
       this.accounts.set(account.peer, account);
     }
     return taken;
-  }
-}
-
-/** A rate limit on the frames from each peer, whether or not it has sent `hello`. */
-export class FrameLimiter {
-  /**
-   * Token buckets of the peers that sent in the current period (`fresh`) and in the previous one (`old`). A period is the time to
-   * refill a bucket, so older buckets are full and can be evicted.
-   */
-  private fresh = new Map<PeerKey, FrameRate>();
-  private old = new Map<PeerKey, FrameRate>();
-  private sinceMs = Number.NEGATIVE_INFINITY;
-  private readonly fillsInMs: number;
-
-  constructor(private readonly limits: FrameLimits) {
-    this.fillsInMs = Math.max(NOTIFY_EVERY_MS, (1000 * limits.framesAtOnce) / limits.framesPerSec);
-  }
-
-  of(peer: PeerKey, nowMs: number): FrameRate {
-    if (nowMs - this.sinceMs >= this.fillsInMs) {
-      // If two refill periods have passed, all token buckets are full again, so those in `fresh` can be dropped too.
-      this.old = nowMs - this.sinceMs >= 2 * this.fillsInMs ? new Map() : this.fresh;
-      this.fresh = new Map();
-      this.sinceMs = nowMs;
-    }
-    const rate = this.fresh.get(peer) ?? this.old.get(peer) ?? new FrameRate(this.limits, nowMs);
-    this.fresh.set(peer, rate);
-    return rate;
   }
 }

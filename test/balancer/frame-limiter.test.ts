@@ -1,6 +1,5 @@
 /** A client that sends more frames than allowed is told so, and the rest is dropped. */
 
-import { FrameLimiter } from '../../src/balancer/flow-control';
 import { DROPPED_BYTES, DROPS_BEFORE_PAUSE, MAX_PAUSE_MS, PAUSE_MS } from '../../src/config/balancer-limits';
 import { type FakeClient, LIMITS, World } from './world';
 
@@ -106,14 +105,12 @@ describe('a client that sends too fast', () => {
   });
 });
 
-test('the rate limiter forgets a peer once its token bucket has refilled, and not before', () => {
-  const pace = new FrameLimiter({ framesPerSec: 10, framesAtOnce: 20, frameBytes: 100 });
-  for (let peer = 0; peer < 1000; peer += 1) pace.of(`peer ${peer}`, 0).onFrame(0, 0);
-  for (let frame = 0; frame < 20; frame += 1) pace.of('fast', 1999).onFrame(0, 1999);
-  expect(pace.of('fast', 1999).onFrame(0, 1999)).toBe('tell');
-  expect(pace.of('fast', 2000).onFrame(0, 2000)).toBe('drop');
-  expect(pace.of('fast', 2200).onFrame(0, 2200)).toBe('ok');
-  pace.of('another', 4200).onFrame(0, 4200);
-  const { fresh, old } = pace as unknown as { fresh: Map<string, unknown>; old: Map<string, unknown> };
-  expect([...fresh.keys(), ...old.keys()].sort()).toEqual(['another', 'fast']);
+test('a peer that sends only garbage is forgotten, with its rate limit, once its connection has closed', () => {
+  const world = World.open();
+  const before = world.balancer.peerCount;
+  world.balancer.onClient('stranger', undefined, new Uint8Array(0), world.nowMs);
+  expect(world.balancer.peerCount).toBe(before + 1);
+  world.perform(world.balancer.onDisconnect('client'));
+  world.tick();
+  expect(world.balancer.peerCount).toBeLessThanOrEqual(before);
 });

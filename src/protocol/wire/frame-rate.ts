@@ -3,7 +3,7 @@ import { Throttle, TokenBucket } from '../../lib/rate';
 import { countedFrames } from './frames';
 
 /** The minimum interval between two `throttled` frames to a client. */
-export const NOTIFY_EVERY_MS = 1000;
+const NOTIFY_EVERY_MS = 1000;
 
 export type FrameLimits = Readonly<Record<'framesPerSec' | 'framesAtOnce' | 'frameBytes', number>>;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { FrameLimiter } from '../../../src/balancer/flow-control';
 import { defaultLimits } from '../../../src/config/limits';
 import { createClientCodec } from '../../../src/protocol/wire/client';
+import { FrameRate } from '../../../src/protocol/wire/frame-rate';
 import { eventsIn, groupsIn, message, requestsIn, Script, SESSION, settledIn } from './script';
 
 // No command is too new for this version, so `pin` plays one.
@@ -32,8 +32,8 @@ describe('when a client posts,', () => {
     const framesPerSec = 100;
     const property = fc.property(kinds, ({ bytes, atOnce }) => {
       const script = new Script({ limits: { ...client, textBytes: 20_000 } }).online();
-      const limiter = new FrameLimiter({ ...balancer, framesPerSec, framesAtOnce: 2 * framesPerSec });
-      while (limiter.of('alice', 0).onFrame(0, 0) === 'ok');
+      const limiter = new FrameRate({ ...balancer, framesPerSec, framesAtOnce: 2 * framesPerSec }, 0);
+      while (limiter.onFrame(0, 0) === 'ok');
       const command = { type: 'say', room: 'lobby', text: 'x'.repeat(bytes), kind: 'message' } as const;
       script.command(command).flush().frame({ type: 'throttled', framesPerSec }).look();
       let [acknowledged, frames] = [0, 0];
@@ -42,7 +42,7 @@ describe('when a client posts,', () => {
         const sent = script.look();
         for (const request of requestsIn(sent, 'submit')) {
           const { length } = codec.encodeRequest(request);
-          assert.equal(limiter.of('alice', script.nowMs).onFrame(length, script.nowMs), 'ok');
+          assert.equal(limiter.onFrame(length, script.nowMs), 'ok');
           frames += 1 + Math.floor(length / balancer.frameBytes);
         }
         const count = groupsIn(sent).flatMap(({ texts }) => texts).length;
