@@ -263,7 +263,7 @@ export class Balancer {
     const server = this.servers.get(client.server);
     // Drop a message sent under an outdated assignment. The client resends it once it learns the current one.
     if (!server || client.assignment !== assignment) return;
-    this.out.push({ type: 'payloadToServer', peer: server.peer, assignment, payload });
+    this.out.push({ type: 'toServer', peer: server.peer, frame: { type: 'data', assignment }, payload });
   }
 
   private passToClients(

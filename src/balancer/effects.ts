@@ -2,20 +2,14 @@
 
 import type { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
-import type { Addressee, Assignment, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
+import type { Addressee, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { FlowControl } from './flow-control';
 
 export type BalancerEffect =
   | { readonly type: 'toClient'; readonly peer: PeerKey; readonly frame: ToClientFrame }
-  | { readonly type: 'toServer'; readonly peer: PeerKey; readonly frame: ToServerFrame }
-  /** Forward a client's opaque payload to its server. */
-  | {
-      readonly type: 'payloadToServer';
-      readonly peer: PeerKey;
-      readonly assignment: Assignment;
-      readonly payload: Uint8Array;
-    }
+  /** A `data` frame comes with a client's opaque payload. */
+  | { readonly type: 'toServer'; readonly peer: PeerKey; readonly frame: ToServerFrame; readonly payload?: Uint8Array }
   /** Forward a server's opaque payload to these clients. */
   | { readonly type: 'payloadToClients'; readonly to: readonly Recipient[]; readonly payload: Uint8Array }
   /** Stop reading from clients for a moment, because they sent too much that had to be dropped. */

@@ -1,14 +1,13 @@
 /** Runs the balancer as a process: connects the core, which makes all decisions, to two ROUTER sockets and a timer. */
 
 import { addressesOf, type BalancerConfig, type ClusterConfig } from '../config/schema';
-import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
-import { Alarm, type Machine } from '../lib/machine';
+import { Alarm, type Machine, pause } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
 import { bundled, type Message, unbundled } from '../protocol/wire/bundles';
 import { decodeClient, decodeServer, encodeToClient, encodeToServer, NO_PAYLOAD } from '../protocol/wire/frames';
-import { Balancer, type BalancerFigures } from './core';
+import { Balancer } from './core';
 import type { BalancerEffect } from './effects';
 
 const LINGER_MS = 100;
@@ -26,19 +25,10 @@ export interface RunBalancerOptions {
   readonly onOpened?: () => void;
 }
 
-export interface RunningBalancer {
-  /** Never resolves, because nothing ends a balancer except `close`. */
-  readonly failed: Promise<ExitError>;
-  /** The number of registered clients, plus other balancers' clients that poll this one in search of a better balancer. */
-  readonly clients: () => number;
-  figures(): BalancerFigures;
-  /** Sets the servers that may register. */
-  setServers(ids: readonly number[]): void;
-  close(): Promise<void>;
-}
+export type RunningBalancer = Awaited<ReturnType<typeof runBalancer>>;
 
 /** Runs the balancer until it is closed. @throws TransportError if an address cannot be bound */
-export async function runBalancer(options: RunBalancerOptions): Promise<RunningBalancer> {
+export async function runBalancer(options: RunBalancerOptions) {
   const { config, self = config.balancers[0], transport, machine, log, onOpened } = options;
   const now = () => machine.clock.monotonicMs();
   const core = new Balancer(
@@ -58,10 +48,12 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
   /** Effects produced before both sockets were bound, to be performed afterwards. */
   const early: Performed[] = [];
   let alarm: Alarm | undefined;
+  /** Set while reading from clients is paused; resolves when the pause ends. */
+  let paused: Promise<void> | undefined;
   const perform = (effects: readonly BalancerEffect[]) => {
     const toServers = new Map<PeerKey, Message[]>();
     for (const effect of effects) {
-      if (effect.type === 'pause') pause = pauseFor(effect.ms);
+      if (effect.type === 'pause') paused = pause(machine, effect.ms).then(() => (paused = undefined));
       else if (effect.type === 'opened') onOpened?.();
       else if (routers) performOne(effect, routers.clients, toServers, log);
       else early.push(effect);
@@ -70,20 +62,10 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
       for (const frames of bundled(messages)) routers?.servers.send(peer, frames);
     alarm?.within(core.tickMs);
   };
-  /** Set while reading from clients is paused; resolves when the pause ends. */
-  let pause: Promise<void> | undefined;
-  const pauseFor = (ms: number) => {
-    return new Promise<void>((resolve) => {
-      machine.timers.after(ms, () => {
-        pause = undefined;
-        resolve();
-      });
-    });
-  };
   const ofClients: RouterHandlers = {
     onMessage: (peer, frames) => {
       perform(core.onClient(peer, frameOf(frames, decodeClient), payloadOf(frames), now()));
-      return pause;
+      return paused;
     },
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('client', peer, reason, now())),
     onDisconnect: () => perform(core.onDisconnect('client')),
@@ -104,10 +86,11 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
   perform(early.splice(0));
   log.info(`started; clients at ${self.clients}, servers at ${self.servers}`);
   return {
-    failed: new Promise(() => {}),
+    /** Never resolves, because nothing ends a balancer except `close`. */
+    failed: new Promise<never>(() => {}),
     clients: () => core.peerCount,
     figures: () => core.figures(now()),
-    setServers: (ids) => perform(core.setServers(ids, now())),
+    setServers: (ids: readonly number[]) => perform(core.setServers(ids, now())),
     async close() {
       alarm?.clear();
       alarm = undefined;
@@ -124,13 +107,8 @@ function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, 
       clients.send(effect.peer, [encodeToClient(effect.frame), NO_PAYLOAD]);
       break;
     case 'toServer':
-      pushTo(toServers, effect.peer, [encodeToServer(effect.frame), NO_PAYLOAD]);
+      pushTo(toServers, effect.peer, [encodeToServer(effect.frame), effect.payload ?? NO_PAYLOAD]);
       break;
-    case 'payloadToServer': {
-      const route = encodeToServer({ type: 'data', assignment: effect.assignment });
-      pushTo(toServers, effect.peer, [route, effect.payload]);
-      break;
-    }
     case 'payloadToClients':
       for (const { peer, addressee } of effect.to) {
         clients.send(peer, [encodeToClient({ type: 'data', ...addressee }), effect.payload]);

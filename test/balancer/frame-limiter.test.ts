@@ -46,7 +46,7 @@ describe('a client that sends too fast', () => {
     for (let frame = 0; frame < framesAtOnce; frame += 1) {
       world.fromClient(client, { type: 'data', assignment: client.assignment }, payload);
     }
-    const passed = world.effects.filter(({ type }) => type === 'payloadToServer');
+    const passed = world.effects.filter((effect) => effect.type === 'toServer' && effect.payload);
     expect(passed).toHaveLength(Math.floor((framesAtOnce - 1) / 10));
   });
 

@@ -11,10 +11,10 @@ describe('messages through the balancer', () => {
     const { assignment } = client;
     world.fromClient(client, { type: 'data', assignment }, BYTES);
     expect(world.effects).toEqual([
-      { type: 'payloadToServer', peer: world.server(1).peer, assignment, payload: BYTES },
+      { type: 'toServer', peer: world.server(1).peer, frame: { type: 'data', assignment }, payload: BYTES },
     ]);
     const [effect] = world.effects;
-    expect(effect?.type === 'payloadToServer' && effect.payload).toBe(BYTES);
+    expect(effect?.type === 'toServer' && effect.payload).toBe(BYTES);
   });
 
   test('to several clients are forwarded as one payload, with a sequence number for each client', () => {

@@ -302,10 +302,7 @@ export class World {
           toClient(effect.peer, effect.frame);
           break;
         case 'toServer':
-          toServer(effect.peer, effect.frame);
-          break;
-        case 'payloadToServer':
-          toServer(effect.peer);
+          toServer(effect.peer, effect.payload ? undefined : effect.frame);
           break;
         case 'payloadToClients':
           for (const { peer } of effect.to) toClient(peer, undefined, effect.payload.length);
