@@ -42,11 +42,6 @@ export interface Lookup {
 
 export type LookUp = (name: string) => Lookup;
 
-interface Pending extends Lookup {
-  /** Called with the result, or without an argument to report that the lookup is slow. */
-  readonly onUpdate: (answer?: LookupResult) => void;
-}
-
 let helper: Helper | undefined;
 
 /** Looks a name up. Concurrent lookups of the same name are shared. Does not keep the process alive. */
@@ -68,7 +63,7 @@ export function answered(answer: LookupResult): Lookup {
 class Helper {
   hasEnded = false;
   private readonly child: ChildProcess;
-  private readonly pending = new Map<string, Pending>();
+  private readonly pending = new Map<string, Lookup & { onAnswer(answer: LookupResult): void; onSlow(): void }>();
   private readonly idle: NodeJS.Timeout;
 
   /** @throws if the system cannot start another process */
@@ -93,8 +88,7 @@ class Helper {
     if (inFlight) return inFlight;
     const answer = deferred<LookupResult>();
     const slow = deferred();
-    const onUpdate = (result?: LookupResult) => (result ? answer.resolve(result) : slow.resolve());
-    const lookup = { answer: answer.promise, slow: slow.promise, onUpdate };
+    const lookup = { answer: answer.promise, slow: slow.promise, onAnswer: answer.resolve, onSlow: slow.resolve };
     this.pending.set(name, lookup);
     this.idle.refresh();
     const stuck = setTimeout(() => this.end('ETIMEDOUT'), HELPER_TIMEOUT_MS).unref();
@@ -106,9 +100,11 @@ class Helper {
 
   private onUpdate(name: string, answer: LookupResult | undefined): void {
     const lookup = this.pending.get(name);
-    if (answer) this.pending.delete(name);
-    const isFound = answer && 'addresses' in answer;
-    lookup?.onUpdate(isFound ? { addresses: [...new Set(answer.addresses)].slice(0, MAX_ADDRESSES) } : answer);
+    if (!answer) return lookup?.onSlow();
+    this.pending.delete(name);
+    lookup?.onAnswer(
+      'error' in answer ? answer : { addresses: [...new Set(answer.addresses)].slice(0, MAX_ADDRESSES) },
+    );
   }
 
   private end(error: string): void {

@@ -8,7 +8,7 @@ import type * as zeromq from 'zeromq';
 import { invariant } from '../../lib/assert';
 import { settledWithin } from '../../lib/machine';
 import type { TransportLimits } from './limits';
-import type { Dealer, Frames, OnFrames, OnRequest, PeerKey, Requester, Router, RouterHandlers } from './transport';
+import type { Dealer, Frames, OnFrames, OnRequest, Requester, Router, RouterHandlers } from './transport';
 
 // ---- Dropped messages -----------------------------------------------------------------------------------------------
 
@@ -124,13 +124,6 @@ function wouldBlock(error: unknown): boolean {
 
 // ---- REQ ------------------------------------------------------------------------------------------------------------
 
-interface QueuedRequest {
-  readonly request: Uint8Array;
-  /** The request's deadline, on the `performance.now` clock. */
-  readonly deadlineMs: number;
-  readonly resolve: (answer: Uint8Array | undefined) => void;
-}
-
 /**
  * A REQ socket. Sends one request at a time, in order, each with its own timeout.
  *
@@ -138,8 +131,9 @@ interface QueuedRequest {
  * mistaken for the next one; and `immediate`, so that no requests are queued for a peer that is down.
  */
 export class ZeroMqRequester implements Requester {
-  private readonly waiting: QueuedRequest[] = [];
-  private isSending = false;
+  /** The number of unfinished requests: one in flight, and those that wait for it. */
+  private pending = 0;
+  private turn: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly socket: zeromq.Request,
@@ -149,32 +143,23 @@ export class ZeroMqRequester implements Requester {
 
   sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined> {
     if (this.socket.closed || !this.guard.maySend([request])) return Promise.resolve(undefined);
-    if (this.waiting.length >= this.max) {
+    if (this.pending > this.max) {
       this.guard.drop([request], 'sent', 'backlog');
       return Promise.resolve(undefined);
     }
     const deadlineMs = performance.now() + timeoutMs;
-    return new Promise((resolve) => {
-      this.waiting.push({ request, deadlineMs, resolve });
-      if (!this.isSending) void this.sendAll();
-    });
+    this.pending += 1;
+    const answer = this.turn.then(() => this.exchange(request, deadlineMs));
+    this.turn = answer.then(() => (this.pending -= 1));
+    return answer;
   }
 
   close(): void {
     this.socket.close();
-    for (const { resolve } of this.waiting.splice(0)) resolve(undefined);
   }
 
-  private async sendAll(): Promise<void> {
-    this.isSending = true;
-    for (let next = this.waiting.shift(); next; next = this.waiting.shift()) {
-      next.resolve(await this.exchange(next));
-    }
-    this.isSending = false;
-  }
-
-  private async exchange({ request, deadlineMs }: QueuedRequest): Promise<Uint8Array | undefined> {
-    if (performance.now() >= deadlineMs) return undefined;
+  private async exchange(request: Uint8Array, deadlineMs: number): Promise<Uint8Array | undefined> {
+    if (this.socket.closed || performance.now() >= deadlineMs) return undefined;
     try {
       this.socket.sendTimeout = leftUntil(deadlineMs);
       await this.socket.send(request as Buffer);
@@ -233,40 +218,28 @@ function responseTo(request: Uint8Array, onRequest: OnRequest): Promise<Uint8Arr
 
 // ---- ROUTER ---------------------------------------------------------------------------------------------------------
 
-/** A ROUTER socket. Sending never waits (`sendTimeout: 0`), and reports a peer that is gone or does not read (`mandatory`). */
-export class ZeroMqRouter implements Router {
-  constructor(
-    private readonly socket: zeromq.Router,
-    private readonly guard: SizeGuard,
-    private readonly handlers: RouterHandlers,
-  ) {}
-
-  send(peer: PeerKey, frames: Frames): void {
-    if (this.socket.closed || !this.guard.maySend(frames)) return;
-    // The send completes synchronously, so two calls never overlap. Only an error is reported asynchronously.
-    this.socket
-      .send([Buffer.from(peer, 'latin1'), ...(frames as Buffer[])])
-      .catch((error: NodeJS.ErrnoException) => this.onRefused(peer, frames, error));
-  }
-
-  /** Passes on each message until the socket is closed. */
-  async receiveAll(): Promise<void> {
-    await receiveAll(this.socket, ([routingId, ...frames]) => {
-      const peer = (routingId as Buffer).toString('latin1');
-      return this.guard.mayReceive(frames) ? this.handlers.onMessage(peer, frames) : undefined;
-    });
-  }
-
-  close(): void {
-    this.socket.close();
-  }
-
-  private onRefused(peer: PeerKey, frames: Frames, error: NodeJS.ErrnoException): void {
-    if (this.socket.closed) return;
-    if (error.code === 'EHOSTUNREACH') this.handlers.onUndelivered(peer, frames, 'gone');
-    else if (error.code === 'EAGAIN') this.handlers.onUndelivered(peer, frames, 'full');
-    else throw error;
-  }
+/**
+ * Serves a ROUTER socket until it is closed. Sending never waits (`sendTimeout: 0`), and reports a peer that is gone or does not
+ * read (`mandatory`).
+ */
+export function serveRouter(socket: zeromq.Router, guard: SizeGuard, handlers: RouterHandlers): Router {
+  void receiveAll(socket, ([routingId, ...frames]) => {
+    const peer = (routingId as Buffer).toString('latin1');
+    return guard.mayReceive(frames) ? handlers.onMessage(peer, frames) : undefined;
+  });
+  return {
+    send(peer, frames) {
+      if (socket.closed || !guard.maySend(frames)) return;
+      // The send completes synchronously, so two calls never overlap. Only an error is reported asynchronously.
+      socket.send([Buffer.from(peer, 'latin1'), ...(frames as Buffer[])]).catch((error: NodeJS.ErrnoException) => {
+        if (socket.closed) return;
+        if (error.code === 'EHOSTUNREACH') handlers.onUndelivered(peer, frames, 'gone');
+        else if (error.code === 'EAGAIN') handlers.onUndelivered(peer, frames, 'full');
+        else throw error;
+      });
+    },
+    close: () => socket.close(),
+  };
 }
 
 // ---- DEALER ---------------------------------------------------------------------------------------------------------
@@ -276,8 +249,6 @@ const RETRY_MS = 2;
 /** After this many failed sends in a row, retry less often to save CPU: a cause such as a bad host name can last for days. */
 const QUICK_TRIES = 200;
 const LATE_RETRY_MS = 100;
-/** Sent messages are removed from the outbox's array in batches of this size. */
-const COMPACT_AFTER = 1024;
 
 /** The part of a socket that an outbox needs. `send` settles at once, and fails with EAGAIN if the connection is full. */
 interface Sink {
@@ -294,8 +265,8 @@ export type OutboxLimits = Pick<TransportLimits, 'outboxMessages' | 'outboxBytes
  * The socket itself never blocks (`sendTimeout: 0`), because zeromq.js may miss incoming messages while it waits to write.
  */
 export class Outbox implements Dealer {
-  private waiting: Frames[] = [];
-  private next = 0;
+  /** A set keeps the order, and unlike a long array it drops its first item in constant time. */
+  private readonly waiting = new Set<{ readonly frames: Frames; readonly bytes: number }>();
   private bytes = 0;
   private sending: Promise<void> | undefined;
   private closed = false;
@@ -309,12 +280,12 @@ export class Outbox implements Dealer {
   send(frames: Frames): void {
     if (this.closed || !this.guard.maySend(frames)) return;
     const bytes = sizeOf(frames);
-    const messages = this.waiting.length - this.next;
+    const messages = this.waiting.size;
     if (messages >= this.limits.outboxMessages || (messages > 0 && this.bytes + bytes > this.limits.outboxBytes)) {
       this.guard.drop(frames, 'sent', 'backlog');
       return;
     }
-    this.waiting.push(frames);
+    this.waiting.add({ frames, bytes });
     this.bytes += bytes;
     this.sending ??= this.sendAll();
   }
@@ -327,39 +298,25 @@ export class Outbox implements Dealer {
   /** Closes the socket, and drops all waiting messages. */
   close(): void {
     this.closed = true;
-    this.reset();
+    this.waiting.clear();
     this.sink.close();
   }
 
   private async sendAll(): Promise<void> {
-    let tries = 0;
-    for (let frames = this.waiting[this.next]; frames; frames = this.waiting[this.next]) {
-      try {
-        await this.sink.send(frames as Buffer[]);
-        tries = 0;
-        if (!this.closed) this.advance(frames);
-      } catch (error) {
-        if (this.closed) return;
-        if (!wouldBlock(error)) throw error;
-        tries += 1;
-        await sleep(tries < QUICK_TRIES ? RETRY_MS : LATE_RETRY_MS);
+    // The iteration includes the messages that are added meanwhile.
+    for (const message of this.waiting) {
+      for (let tries = 1; this.waiting.has(message); tries += 1) {
+        try {
+          await this.sink.send(message.frames as Buffer[]);
+          this.waiting.delete(message);
+          this.bytes -= message.bytes;
+        } catch (error) {
+          if (this.closed) return;
+          if (!wouldBlock(error)) throw error;
+          await sleep(tries < QUICK_TRIES ? RETRY_MS : LATE_RETRY_MS);
+        }
       }
     }
-    this.reset();
     this.sending = undefined;
-  }
-
-  private advance(sent: Frames): void {
-    this.next += 1;
-    this.bytes -= sizeOf(sent);
-    if (this.next < COMPACT_AFTER) return;
-    this.waiting = this.waiting.slice(this.next);
-    this.next = 0;
-  }
-
-  private reset(): void {
-    this.waiting = [];
-    this.next = 0;
-    this.bytes = 0;
   }
 }

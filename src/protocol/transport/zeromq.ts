@@ -23,8 +23,8 @@ import {
   receiveAll,
   SizeGuard,
   serveRequests,
+  serveRouter,
   ZeroMqRequester,
-  ZeroMqRouter,
 } from './sockets';
 import type {
   Closable,
@@ -169,12 +169,11 @@ class ZeroMqTransport implements Transport {
       immediate: true,
       sendHighWaterMark: peerRequests,
     });
-    const requester = new ZeroMqRequester(socket, this.guard(address), peerRequests);
-    this.connect(address, socket, () => {}, requester);
-    return requester;
+    this.connect(address, socket, () => {});
+    return new ZeroMqRequester(socket, this.guard(address), peerRequests);
   }
 
-  async bindRouter(address: string, handlers: RouterHandlers, intake?: Intake): Promise<ZeroMqRouter> {
+  async bindRouter(address: string, handlers: RouterHandlers, intake?: Intake) {
     const socket = new Router({
       ...(await this.bindOptions(address)),
       ...this.sending,
@@ -183,11 +182,9 @@ class ZeroMqTransport implements Transport {
       mandatory: true,
       handover: false,
     });
-    const router = new ZeroMqRouter(socket, this.guard(address), handlers);
     const onEvent = disconnectEvents(socket, () => handlers.onDisconnect());
     await this.bind(address, socket, onEvent);
-    void router.receiveAll();
-    return router;
+    return serveRouter(socket, this.guard(address), handlers);
   }
 
   connectDealer(
