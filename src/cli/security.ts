@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CLIENT, keyFileOf, neededBy, serverHolder } from '../config/keys/holders';
 import { pairOf, readClientKey, readKeyFile } from '../config/keys/key-file';
 import { Keyring } from '../config/keys/keyring';
-import { keysAreChanging, type PublicKeys, readPublicKeys } from '../config/keys/public-keys';
+import { changeLock, type PublicKeys, readPublicKeys } from '../config/keys/public-keys';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import type { Logger } from '../lib/log';
@@ -39,7 +39,7 @@ export async function securityOf(config: ClusterConfig, holder: string, log: Log
  */
 async function settledKeys(config: ClusterConfig, holder: string): Promise<{ known: PublicKeys; keys: KeyPair }> {
   for (let tries = 0; ; tries += 1) {
-    const changing = keysAreChanging(config);
+    const changing = existsSync(changeLock(config));
     const known = readPublicKeys(config, neededBy(config, holder));
     const keys = readKeyPair(config, holder);
     if (known.get(holder) === keys.publicKey) return { known, keys };

@@ -16,7 +16,9 @@ const MAX_FILE_BYTES = 1024 * 1024;
 
 /** @throws ConfigError with a line for each problem: file, key, what was found, what is allowed */
 export function loadConfig(file: string): ClusterConfig {
-  return checkConfig(file, readJson(file));
+  const parsed = parseJson(file, readText(file));
+  if ('problem' in parsed) throw new ConfigError([parsed.problem]);
+  return checkConfig(file, parsed.value);
 }
 
 /** Validates and resolves parsed content like `loadConfig`, without reading `file`. @throws ConfigError */
@@ -89,12 +91,6 @@ function balancersOf(file: string, { balancer, balancers }: ClusterFile): Cluste
   const [first, ...others] = balancer ? [{ id: 1, ...balancer }] : (balancers ?? []);
   if (!first) throw new ConfigError([showProblem(`${file}: balancers`, undefined, BALANCERS.error)]);
   return [first, ...others];
-}
-
-function readJson(file: string): unknown {
-  const parsed = parseJson(file, readText(file));
-  if ('value' in parsed) return parsed.value;
-  throw new ConfigError([parsed.problem]);
 }
 
 function readText(file: string): string {

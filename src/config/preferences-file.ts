@@ -28,14 +28,8 @@ export function preferencesFile(environment: NodeJS.ProcessEnv = process.env): s
   return path.join(xdgFolder(environment, 'XDG_CONFIG_HOME', '.config'), 'synod', 'config.json');
 }
 
-export interface ReadPreferences {
-  readonly preferences: Preferences;
-  /** A line for each problem in the file. The defaults are used instead of invalid values. */
-  readonly problems: readonly string[];
-}
-
-/** Reads the preferences file. A missing file or an invalid value gives the defaults. */
-export function readPreferences(file: string): ReadPreferences {
+/** Reads the preferences file, with a line for each problem in it. A missing file or an invalid value gives the defaults. */
+export function readPreferences(file: string): { preferences: Preferences; problems: readonly string[] } {
   const written = contentOf(file);
   if ('problem' in written) return { preferences: DEFAULT_PREFERENCES, problems: [written.problem] };
   const good: Record<string, unknown> = {};

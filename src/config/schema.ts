@@ -278,9 +278,9 @@ export interface ClusterConfig {
   readonly signIn?: { readonly oidc: OidcConfig; readonly rules: SignInRules } | undefined;
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
-  /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
   /** The host name that `url` had before. Caddy keeps serving it, so that browsers can move. */
   readonly formerHost?: string | undefined;
+  /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
   readonly gateway?: ClusterFile['gateway'];
   /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
   readonly firstNick?: string | undefined;
@@ -303,14 +303,11 @@ export function hostUrlOf({ url, gateway }: Pick<ClusterConfig, 'url' | 'gateway
   return isLoopbackHost(hostname) ? undefined : Object.assign(new URL(baseUrlOf(url)), { hostname }).href;
 }
 
-/** The hosts' own public addresses, to which clients move when the chat's URL leads to a dead host. */
-export function gatewayUrlsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>): readonly string[] {
-  return [...new Set(config.balancers.flatMap((one) => hostUrlOf(config, one) ?? []))];
-}
-
 /** The addresses that the balancers report to clients. */
 export function addressesOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>) {
-  return { url: config.url, balancers: endpointsOf(config), gateways: gatewayUrlsOf(config) };
+  // Clients move to the hosts' own public addresses when the chat's URL leads to a dead host.
+  const gateways: readonly string[] = [...new Set(config.balancers.flatMap((one) => hostUrlOf(config, one) ?? []))];
+  return { url: config.url, balancers: endpointsOf(config), gateways };
 }
 
 /** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */

@@ -1,8 +1,3 @@
-/**
- * `public.json`: the list of public keys in a cluster, by holder. It is not secret, and the same on every host. Running
- * processes read it again when it changes.
- */
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { shellWord } from '../../lib/format';
@@ -29,11 +24,6 @@ export function publicKeysFile({ keys }: ClusterConfig): string {
 /** The path of the lock file that is held while the keys are changed, so that concurrent changes do not overwrite each other. */
 export function changeLock({ keys }: ClusterConfig): string {
   return path.join(keys, 'changing');
-}
-
-/** Whether a change of keys is in progress. Until it ends, public.json may not match the key files. */
-export function keysAreChanging(config: ClusterConfig): boolean {
-  return existsSync(changeLock(config));
 }
 
 /**

@@ -34,9 +34,7 @@ export const INSECURE = 'insecure';
 
 export type SocketSecurity = Security | typeof INSECURE;
 
-export function newKeyPair(): KeyPair {
-  return curveKeyPair();
-}
+export const newKeyPair: () => KeyPair = curveKeyPair;
 
 /** Why a host name has no address: the name does not exist, or its lookup is slow or times out. */
 export type LookupFailure = 'unknown name' | 'slow name';
