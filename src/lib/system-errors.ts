@@ -49,13 +49,9 @@ export function fileProblem(file: string, what: string, error: unknown): string 
 
 /** The path itself or its nearest ancestor for which `stat` succeeds, with its owner and mode. */
 function nearest(file: string): { place: string; uid: number; mode: number } {
-  try {
-    const { uid, mode } = statSync(file);
-    return { place: file, uid, mode };
-  } catch {
-    const parent = path.dirname(file);
-    return parent === file ? { place: file, uid: 0, mode: 0 } : nearest(parent);
-  }
+  const found = attempt(() => statSync(file));
+  if (!found && path.dirname(file) !== file) return nearest(path.dirname(file));
+  return { place: file, uid: found?.uid ?? 0, mode: found?.mode ?? 0 };
 }
 
 /** The user's name in the system; '' if there is none. */

@@ -6,8 +6,10 @@
  * The command stays in the terminal's job, so it has no process group of its own to signal. Its processes are identified as its
  * descendants, plus all processes that have inherited a marker environment variable.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { systemClock } from '../../lib/machine';
 import { allProcesses, hasVariable } from '../../lib/processes';
@@ -159,11 +161,6 @@ class ProcessTree {
 }
 
 function signalAll(pids: readonly number[], ...signals: readonly NodeJS.Signals[]): void {
-  for (const signal of signals) {
-    for (const pid of pids) {
-      try {
-        process.kill(pid, signal);
-      } catch {} // The process has exited, or belongs to another user.
-    }
-  }
+  // Signalling fails if the process has exited, or belongs to another user.
+  for (const signal of signals) for (const pid of pids) attempt(() => process.kill(pid, signal));
 }

@@ -39,7 +39,7 @@ export function webAppAddress(url: string): string {
 /** The part of an invitation link that is the same for all invitees. `linkOf` in client/session/invitations.ts adds the rest. */
 export function baseLinkOf(url: string, endpoints: readonly string[], key: KeyFile | undefined): string {
   if (!key?.balancer) return `${webAppAddress(url)}#`;
-  const keys = Buffer.concat([key.balancer.publicKey, key.secretKey].map((one) => z85Decoded(one) as Uint8Array));
+  const keys = Buffer.concat([key.balancer.publicKey, key.secretKey].map(z85Decoded));
   const at = endpoints.map((address) => address.slice('tcp://'.length).replace('[', '%5B').replace(']', '%5D'));
   return `${webAppAddress(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
 }

@@ -5,12 +5,14 @@
  *   words_FIRST  FTS5: which of the messages from position FIRST on have a word, or a token for room, author, file or link
  *   parts        one row per FTS5 table. The tables are kept small, so that rebuilding or searching one is quick
  */
+
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import type { StoredErasure } from '../../chat/messages/erasure';
 import type { ChatEvent } from '../../chat/messages/events';
 import { termsOf } from '../../chat/messages/search-words';
+import { attempt } from '../../lib/attempt';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
@@ -104,6 +106,7 @@ export class IndexDatabase {
     }
   }
 
+  /** Errors are ignored, here and in other cleanup steps: the next task reopens the index and detects its state. */
   close(): void {
     attempt(() => this.opened?.close());
     this.opened = undefined;
@@ -112,15 +115,6 @@ export class IndexDatabase {
   private delete(): void {
     this.close();
     if (this.options.folder !== undefined) rmSync(this.options.folder, { recursive: true, force: true });
-  }
-}
-
-/** Runs a cleanup step and ignores its errors. */
-function attempt(act: () => void): void {
-  try {
-    act();
-  } catch {
-    // Ignored: the next task reopens the index and detects its state.
   }
 }
 

@@ -1,6 +1,8 @@
 /** The worker thread of the search index (see thread.ts). It runs each task and posts the result. */
+
 import { constants, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
+import { attempt } from '../../lib/attempt';
 import { systemClock } from '../../lib/machine';
 import { IndexDatabase } from './database';
 import type { IndexTask } from './tasks';
@@ -10,12 +12,8 @@ const PART_SIZE = 16 * 1024 * 1024;
 
 const database = new IndexDatabase({ folder: workerData, partSize: PART_SIZE, nowMs: systemClock.monotonicMs });
 
-try {
-  // Only Linux has per-thread priorities. Elsewhere this call would slow down the whole server.
-  if (process.platform === 'linux') setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
-} catch {
-  // A sandbox may forbid changing the priority.
-}
+// Only Linux has per-thread priorities. Elsewhere this call would slow down the whole server. A sandbox may forbid it.
+if (process.platform === 'linux') attempt(() => setPriority(constants.priority.PRIORITY_BELOW_NORMAL));
 
 parentPort?.on('message', (task: IndexTask) => parentPort?.postMessage(database.run(task)));
 
