@@ -1,8 +1,10 @@
 /** The `synod` program: reads the command line, runs the command, and exits with its status. */
+
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
 import { toExitError } from './cli/errors';
+import { outputFlushed } from './cli/output';
 import { commandLine } from './cli/program';
 import { EXIT, ExitError } from './lib/exit';
 import { announce, parseLogLevel } from './lib/log';
@@ -16,6 +18,8 @@ async function main(): Promise<void> {
   process.once('exit', closeLostTerminals);
   process.stdout.on('error', endWithoutOutput);
   const status = await run().catch(report);
+  // A signal (128 + its number) must end the process even if nobody reads.
+  if (status < 128) await outputFlushed();
   // A write error on standard output is reported asynchronously, so give it one turn of the event loop before exiting.
   await new Promise((resolve) => setImmediate(resolve));
   process.exit(status);

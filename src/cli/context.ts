@@ -1,8 +1,10 @@
 /** Helpers shared by all commands: loading the configuration, logging, messages to the user, and the transport. */
-import { existsSync, statSync } from 'node:fs';
+
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { formatRefusal } from '../client/text/refusal';
-import { loadConfig } from '../config/load';
+import { writeAtomically } from '../config/keys/text-file';
+import { checkConfig, loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
 import { type ClusterConfig, listeningAddresses, type ServerConfig } from '../config/schema';
 import { attempt } from '../lib/attempt';
@@ -15,6 +17,7 @@ import type { OnName } from '../protocol/transport/names';
 import type { Security } from '../protocol/transport/security';
 import type { Transport } from '../protocol/transport/transport';
 import { createZeroMqTransport } from '../protocol/transport/zeromq';
+import { writeOutput } from './output';
 
 /**
  * The default configuration: the three-server cluster that `npm start` runs. Only a source checkout has this file,
@@ -47,6 +50,13 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
   return loadConfig(isFolder ? path.join(named, 'cluster.json') : named);
 }
 
+/** Validates new content for a configuration file, and writes it. Keeps the file's mode, and a symbolic link. @throws ConfigError */
+export async function saveConfig(file: string, written: unknown): Promise<ClusterConfig> {
+  const config = checkConfig(file, written);
+  await writeAtomically(realpathSync(file), written, statSync(file).mode);
+  return config;
+}
+
 /** The shell command that opens a chat on this cluster when run in the current working directory. */
 export function chatCommand({ file }: Pick<ClusterConfig, 'file'>): string {
   if (path.resolve(file) === DEFAULT_CONFIG) return 'npm run chat';
@@ -66,7 +76,7 @@ export function serverOf(config: ClusterConfig, id: number): ServerConfig {
 
 /** Writes lines to standard output. */
 export function print(...lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+  void writeOutput(lines.map((line) => `${line}\n`).join(''));
 }
 
 /** Prints the result of a command: with --json a line for each object, otherwise the lines of text. */

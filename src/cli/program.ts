@@ -1,9 +1,11 @@
 /** The command line: all commands with their options and help. */
+
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
 import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
+import { writeOutput } from './output';
 
 const CHAT_STATUSES = `
 The terminal window reconnects by itself. --plain and --json exit with
@@ -449,7 +451,7 @@ function serviceOptions(command: Command): void {
 }
 
 function printLine(text: string): void {
-  process.stdout.write(`${text}\n`);
+  void writeOutput(`${text}\n`);
 }
 
 function chatOptions(command: Command): Command {

@@ -9,6 +9,7 @@ import { datedLine, foundLine } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { tell } from '../context';
 import { usageError } from '../errors';
+import { writeOutput } from '../output';
 import { chatTargetOf, roomOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
@@ -37,7 +38,7 @@ export async function history(flags: HistoryFlags): Promise<void> {
   if (typeof problem === 'string') throw usageError(`--search: ${problem}`);
   await withUserSession(target, flags, 'reading', async (user) => {
     if (search !== undefined) return printFound(user, search, flags.room === undefined ? '' : room, json);
-    for await (const messages of new RoomReader(user, room).messages(from, to)) {
+    for await (const messages of pagesOf(user, room, from, to)) {
       await printPage(messages.map((message) => (json ? JSON.stringify(message) : datedLine(message))));
     }
   });
@@ -67,47 +68,33 @@ async function printFound({ session, done }: UserSession, text: string, room: st
   }
 }
 
-/** Writes lines to standard output. @returns a promise if its buffer is full; await it before printing more */
-function printPage(lines: readonly string[]): Promise<void> | undefined {
-  if (lines.length === 0 || process.stdout.write(`${lines.join('\n')}\n`)) return undefined;
-  return new Promise((resolve) => process.stdout.once('drain', () => resolve()));
+function printPage(lines: readonly string[]): Promise<unknown> {
+  return writeOutput(lines.map((line) => `${line}\n`).join(''));
 }
 
-/** Reads the messages of a room, with one history query in flight at a time. */
-class RoomReader {
-  constructor(
-    private readonly user: UserSession,
-    private readonly room: string,
-  ) {}
-
-  /** Yields the messages with indexes `from` to `to`, inclusive, in order and one page at a time. */
-  async *messages(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
-    const { session, done } = this.user;
-    const end = Math.min(to, (await this.before(0, 1)).at(-1)?.index ?? 0);
-    // Retention may have deleted the room's first messages.
-    const oldest = await done(session.sendQuery({ type: 'place', room: this.room, time: 0, position: 0 }));
-    for (let next = Math.max(from, oldest.index); next <= end; next += MAX_HISTORY) {
-      yield await this.page(next, Math.min(next + MAX_HISTORY - 1, end));
-    }
+/** Yields a room's messages with indexes `from` to `to`, inclusive, in order and one page at a time. */
+async function* pagesOf(user: UserSession, room: string, from: number, to: number) {
+  const end = Math.min(to, (await messagesBefore(user, room, 0, 1)).at(-1)?.index ?? 0);
+  // Retention may have deleted the room's first messages.
+  const oldest = await user.done(user.session.sendQuery({ type: 'place', room, time: 0, position: 0 }));
+  for (let next = Math.max(from, oldest.index); next <= end; next += MAX_HISTORY) {
+    yield await pageOf(user, room, next, Math.min(next + MAX_HISTORY - 1, end));
   }
+}
 
-  /** Fetches all messages with indexes `from` to `to`. Repeats the query, as a server may return fewer than requested. */
-  private async page(from: number, to: number): Promise<readonly MessageEvent[]> {
-    let messages: readonly MessageEvent[] = [];
-    for (let before = to + 1; before > from; before = messages[0]?.index ?? from) {
-      const some = await this.before(before, before - from);
-      if (some.length === 0) break;
-      messages = [...some.filter(({ index }) => index >= from), ...messages];
-    }
-    return messages;
+/** Fetches all messages with indexes `from` to `to`. Repeats the query, as a server may return fewer than requested. */
+async function pageOf(user: UserSession, room: string, from: number, to: number): Promise<readonly MessageEvent[]> {
+  let messages: readonly MessageEvent[] = [];
+  for (let before = to + 1; before > from; before = messages[0]?.index ?? from) {
+    const some = await messagesBefore(user, room, before, before - from);
+    if (some.length === 0) break;
+    messages = [...some.filter(({ index }) => index >= from), ...messages];
   }
+  return messages;
+}
 
-  /** Fetches up to `limit` messages just before `index`. With index 0, fetches the room's latest messages. */
-  private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
-    const { session, done } = this.user;
-    const answer = await done(session.sendQuery({ type: 'history', room: this.room, before: index, limit }));
-    return answer.messages
-      .filter((message) => message.type === 'message')
-      .filter((message) => index === 0 || message.index < index);
-  }
+/** Fetches up to `limit` messages just before an index. With index 0, fetches the room's latest messages. */
+async function messagesBefore({ session, done }: UserSession, room: string, before: number, limit: number) {
+  const { messages } = await done(session.sendQuery({ type: 'history', room, before, limit }));
+  return messages.filter((message) => message.type === 'message').filter(({ index }) => before === 0 || index < before);
 }

@@ -2,20 +2,20 @@
 
 import { exportBackup } from '../../backup/export/export';
 import { withBackup } from '../../backup/folder';
+import { writeOutput } from '../output';
 
 /** The size of the output buffer, in UTF-16 units. */
 const BUFFER_UNITS = 64 * 1024;
 
 export function exportChat(folder: string): Promise<void> {
-  const print = (text: string) => new Promise((resolve) => process.stdout.write(text, resolve));
   return withBackup(folder, 'read', async (backup) => {
     let text = '';
     for await (const record of exportBackup(backup)) {
       text += `${JSON.stringify(record)}\n`;
       if (text.length < BUFFER_UNITS) continue;
-      await print(text);
+      await writeOutput(text);
       text = '';
     }
-    await print(text);
+    await writeOutput(text);
   });
 }

@@ -1,0 +1,13 @@
+/** Standard output. Node queues what a pipe cannot take yet, and an exit discards that queue. */
+
+let lastWrite: Promise<unknown> = Promise.resolve();
+
+/** @returns a promise to await before writing much more. It also resolves on an error, which main.ts handles */
+export function writeOutput(text: string): Promise<unknown> {
+  lastWrite = new Promise((resolve) => process.stdout.write(text, resolve));
+  return lastWrite;
+}
+
+export function outputFlushed(): Promise<unknown> {
+  return lastWrite;
+}
