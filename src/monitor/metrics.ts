@@ -52,10 +52,7 @@ export function commonMetrics(part: Part, version: string, protocol: number, { i
 
 // ---- A server -----------------------------------------------------------------------------------------------------
 
-export interface DiskSpace {
-  readonly freeBytes: number;
-  readonly sizeBytes: number;
-}
+export type DiskSpace = NonNullable<ServerFigures['status']['disk']>;
 
 export function serverHealth({ status, isServing }: ServerFigures): Health {
   const state = status.leader === 0 && votes(status) ? 'no leader' : status.state;

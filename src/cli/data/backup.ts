@@ -1,6 +1,6 @@
 /** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { withBackup } from '../../backup/folder';
 import { copyCluster } from '../../backup/from-cluster';
 import { copyStopped } from '../../backup/from-data-folder';
@@ -9,7 +9,6 @@ import { originOf } from '../../chat/log/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
-import { writeAtomically } from '../../config/keys/text-file';
 import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
@@ -19,7 +18,7 @@ import { pause, thisMachine } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';
 import { loadLog } from '../../store/data-folder/examine';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
-import { type ConfigFlags, configOf, idsOf, tell, transportOf } from '../context';
+import { type ConfigFlags, configOf, idsOf, saveConfig, tell, transportOf } from '../context';
 import { usageError } from '../errors';
 import { identityOf, openFolderOf, refuseOldData } from '../folders';
 import { requestFrom } from '../maintain/server-requests';
@@ -154,10 +153,8 @@ export function refuseUnrestorable(config: ClusterConfig): void {
 /** Rewrites the configuration so that its present servers are the founders, as a restored cluster needs. @throws ConfigError */
 export async function forgetMemberChanges({ file }: ClusterConfig): Promise<ClusterConfig> {
   const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(file, 'utf8'));
-  const config = checkConfig(file, content);
-  refuseUnrestorable(config);
-  await writeAtomically(realpathSync(file), content, statSync(file).mode);
-  return config;
+  refuseUnrestorable(checkConfig(file, content));
+  return saveConfig(file, content);
 }
 
 /** Says which keys this host lacks, because a backup has none. @param gatewayKey the one of the backup's cluster */

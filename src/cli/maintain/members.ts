@@ -5,14 +5,13 @@
  *   add new servers to the file ─▶ change the membership through the log ─▶ delete removed servers from the file
  */
 
-import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { table } from '../../client/text/cluster';
 import { makeKeyFor, updateAddresses } from '../../config/keys/generate';
 import { serverHolder } from '../../config/keys/holders';
 import { readPublicKeys } from '../../config/keys/public-keys';
-import { writeAtomically } from '../../config/keys/text-file';
 import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, hostOf, isAddress, isLoopbackHost, type ServerConfig } from '../../config/schema';
@@ -21,7 +20,7 @@ import { shellWord } from '../../lib/format';
 import type { Transport } from '../../protocol/transport/transport';
 import type { MemberReport } from '../../protocol/wire/peer';
 import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
-import { configOf, print, type ReportFlags, transportOf } from '../context';
+import { configOf, print, type ReportFlags, saveConfig, transportOf } from '../context';
 import { usageError } from '../errors';
 import { checkHosts, deployNewcomers, deployTo, refuseOtherMachine } from '../run/deploy';
 import { fillHostFolder, folderOf, hostsIn, NEEDS_OWN_NAME, nameHost, updateHostFolders } from '../run/host-folders';
@@ -85,7 +84,10 @@ export async function members(
   const involved = hostsIn({ ...future, servers: [...future.servers, ...running] });
   await requireKnownNames(newcomers.map(({ host }) => host));
   if (flags.deploy) checkHosts(future, involved);
-  if (moved) config = await move(config, moved.host, moved.content);
+  if (moved) {
+    await nameHost(path.dirname(config.file), moved.host);
+    config = await saveConfig(config.file, moved.content);
+  }
   config = await admit(config, newcomers);
   // A host that has just got its name listens on loopback until it restarts.
   const deploy = moved ? deployTo : deployNewcomers;
@@ -272,13 +274,6 @@ async function movedTo(host: string, config: ClusterConfig) {
   return { host, content };
 }
 
-/** Writes the configuration with addresses that other hosts can reach. Running processes use them only after a restart. */
-async function move({ file }: ClusterConfig, host: string, content: unknown) {
-  await nameHost(path.dirname(file), host);
-  await writeAtomically(realpathSync(file), content, statSync(file).mode);
-  return checkConfig(file, content);
-}
-
 /** Adds the new servers and their keys to the configuration. Idempotent. */
 async function admit(before: ClusterConfig, newcomers: readonly Newcomer[]) {
   const unknown = newcomers
@@ -335,10 +330,7 @@ function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
 
 /** Validates the edited configuration, then writes it and its copies in the per-host folders. @throws ConfigError, ExitError */
 async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Promise<ClusterConfig> {
-  const { file } = config;
-  const content = edited(config, edit, agreed);
-  const next = checkConfig(file, content);
-  await writeAtomically(realpathSync(file), content, statSync(file).mode);
+  const next = await saveConfig(config.file, edited(config, edit, agreed));
   if (!isOnOneHost(next)) await updateAddresses(next);
   await updateHostFolders(next);
   return next;

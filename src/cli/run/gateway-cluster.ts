@@ -33,8 +33,7 @@ import type { GatewayFlags } from './gateway';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
-  const { cluster, limits, signIn } = target;
-  const { addresses } = target;
+  const { cluster, limits, signIn, addresses } = target;
   // A gateway never connects through another gateway.
   const addressBook: AddressBook = {
     all: () => (target.isPinned ? target.endpoints : addresses.balancers),

@@ -139,15 +139,8 @@ async function listenWhenFree(
   }
 }
 
-/** Validates the flags and the TLS files without starting the gateway. @throws ExitError */
-export function checkGateway(flags: GatewayFlags): void {
-  checkFlags(flags);
-  const { tlsCert: cert, tlsKey: key } = flags;
-  if (cert !== undefined && key !== undefined) readTls({ cert, key });
-}
-
-/** @throws ExitError if the flags conflict, or if passwords would cross the network unencrypted */
-function checkFlags({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
+/** Validates the flags and the TLS files. @throws ExitError also if passwords would cross the network unencrypted */
+export function checkGateway({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
     throw usageError(`--web-port ${webPort}: this port is already used for IRC (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))
@@ -159,9 +152,9 @@ function checkFlags({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy
     throw usageError(`--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
   if (proxy !== undefined && !proxy.split(',').every(isNetwork))
     throw usageError(`--proxy ${proxy}: expected ${A_NETWORK}; separate several with commas`);
-  if (isLoopback(host)) return;
-  if (proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {
+  if (!isLoopback(host) && proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {
     const advice = tlsCert === undefined ? 'add --tls-cert and --tls-key' : 'leave out --tls-port';
     throw usageError(`--host ${host}: passwords would travel unencrypted; ${advice}, or name a proxy with --proxy`);
   }
+  if (tlsCert !== undefined && tlsKey !== undefined) readTls({ cert: tlsCert, key: tlsKey });
 }

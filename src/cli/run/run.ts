@@ -234,7 +234,7 @@ class Part {
       child.on('message', (report: Report) => child === this.child && this.onReport(report));
       child.once('exit', () => child === this.child && this.forget());
     };
-    this.process = new Supervised('synod', name, commandLine, { finalAtFirst: ALREADY_RUNNING, onStart });
+    this.process = new Supervised('synod', name, commandLine, ALREADY_RUNNING, onStart);
   }
 
   replace(): void {

@@ -84,13 +84,6 @@ export async function watchOver(children: Pick<Supervised, 'start' | 'stop' | 'r
   return children.ended.finally(stopListening);
 }
 
-interface SupervisedOptions {
-  /** Additional exit statuses that prevent a restart, but only on the child's first run. */
-  readonly finalAtFirst?: readonly number[];
-  /** Called with the child process at each start and restart. */
-  readonly onStart?: (child: ChildProcess) => void;
-}
-
 /** A child that is started again when it crashes. */
 export class Supervised {
   private readonly end = deferred<number>();
@@ -109,7 +102,10 @@ export class Supervised {
     private readonly part: string,
     private readonly name: string,
     private readonly commandLine: CommandLine,
-    private readonly options: SupervisedOptions = {},
+    /** Additional exit statuses that prevent a restart, but only on the child's first run. */
+    private readonly finalAtFirst: readonly number[] = [],
+    /** Called with the child process at each start and restart. */
+    private readonly onStart?: (child: ChildProcess) => void,
   ) {}
 
   start(): void {
@@ -125,7 +121,7 @@ export class Supervised {
       if (message === NO_RESTART) this.onNextExit = 'stop';
     });
     child.once('exit', (code, signal) => this.onExit(code, signal, performance.now() - startedAtMs));
-    this.options.onStart?.(child);
+    this.onStart?.(child);
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -162,7 +158,7 @@ export class Supervised {
     this.child = undefined;
     const status = signal ? signalStatus(signal) : (code ?? EXIT.failure);
     // A configuration error is fatal only at the first start. Later, somebody is probably editing the file, so keep restarting.
-    const atFirst = this.isStartErrorFinal ? [EXIT.config, ...(this.options.finalAtFirst ?? [])] : [];
+    const atFirst = this.isStartErrorFinal ? [EXIT.config, ...this.finalAtFirst] : [];
     if (this.onNextExit === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.end.resolve(status);
     this.isStartErrorFinal = false;
     if (this.onNextExit === 'replace') {
