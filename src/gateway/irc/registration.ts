@@ -169,7 +169,7 @@ export class Registration {
       const outcome = await session.post({ type: 'join', room });
       if (outcome.type === 'error') connection.leaveRoom(room, outcome.message);
     }
-    await restored;
+    await Promise.all([restored, presence.watchNames()]);
   }
 
   /** Opens a chat session. Its events are handled only while it is the connection's current session. */

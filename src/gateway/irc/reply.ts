@@ -72,6 +72,7 @@ export class Reply {
   }
 }
 
+/** The response's own tags win, so that a line of an inner batch stays in that batch. */
 function tagged(response: OutgoingMessage, tags: Tags): OutgoingMessage {
-  return { ...response, tags: { ...response.tags, ...tags } };
+  return { ...response, tags: { ...tags, ...response.tags } };
 }

@@ -34,6 +34,16 @@ test('a refused batch and the MOTD carry the label of their command', () =>
     ]);
   }));
 
+test('the lines of a long echo stay in their multiline batch inside a labeled batch', () =>
+  withGateway(async (gateway, enter, room) => {
+    const ann = gateway.client();
+    await ann.does('CAP REQ :echo-message labeled-response batch draft/multiline', 'CAP END', ...enter('ann'));
+    const lines = await ann.does(`@label=a ${`PRIVMSG ${room},#none :`.padEnd(510, 'x')}`);
+    const [, inner] = /BATCH \+(\w+) draft\/multiline/.exec(lines.join()) ?? [];
+    const tags = lines.filter((line) => line.includes('PRIVMSG')).map((line) => line.split(' ')[0]);
+    expect(tags).toEqual([`@batch=${inner}`, `@batch=${inner}`]);
+  }));
+
 test('the last messages that an IRC client sends before it disconnects are posted', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, script] = [gateway.client(), gateway.client()];

@@ -95,6 +95,17 @@ test("a person's display name is their IRC real name, and SETNAME changes it", (
       expect((await ann.does(line)).join()).toContain(name);
   }));
 
+test('an IRC client that logs in after registration is told its display name, and later changes', () =>
+  withGateway(async (gateway, enter) => {
+    const login = await register(gateway, enter('bob'));
+    const [bob, late] = [gateway.client(), gateway.client()];
+    await bob.does(...login, 'CAP END', ...enter('bob'), `SETNAME :Bob Before ${runs}`);
+    await late.does('CAP REQ setname', 'CAP END', ...enter('ann').slice(0, 2), ...login);
+    await late.gets('SETNAME :Bob Before');
+    await bob.does(`SETNAME :Bob After ${runs}`);
+    await late.gets('SETNAME :Bob After');
+  }));
+
 test('the real name of an anonymous user reaches a member who monitors them, but no guest', () =>
   withGateway((gateway, enter) =>
     withAdmin(async (does) => {
