@@ -162,6 +162,11 @@ export class Connection implements Handler, Recipient {
     });
   }
 
+  /** Whether another connection may write this client a line that needs this capability. Such lines have no backpressure. */
+  accepts(capability: string): boolean {
+    return this.isRegistered && !this.output.isFull && this.capabilities.has(capability);
+  }
+
   private understands(tag: string): boolean {
     const needed = { time: 'server-time', account: 'account-tag', label: 'labeled-response', batch: 'batch' }[tag];
     return this.capabilities.has(needed ?? 'message-tags');

@@ -3,11 +3,11 @@
 import { badNick, fold, isConversation, nickName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
 import { ChatSession } from '../../client/session/chat-session';
-import type { ErrorEvent, WelcomeEvent } from '../../client/session/events';
+import type { ErrorEvent, Refusal, WelcomeEvent } from '../../client/session/events';
 import { addTo, removeFrom } from '../../lib/multimap';
 import type { Credentials } from '../authenticator';
 import { hostOf } from './cache';
-import { HOW_TO_LOG_IN, type Refusal } from './commands/handler';
+import { HOW_TO_LOG_IN } from './commands/handler';
 import { showWelcome } from './commands/server-info';
 import type { Connection } from './connection';
 import { ERR, RPL } from './numerics';

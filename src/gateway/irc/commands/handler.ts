@@ -2,7 +2,7 @@
 
 import { conversationName } from '../../../chat/names';
 import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../../chat/queries';
-import type { ErrorEvent } from '../../../client/session/events';
+import type { Refusal } from '../../../client/session/events';
 import type { Connection } from '../connection';
 import type { Tags } from '../message';
 import { ERR } from '../numerics';
@@ -52,9 +52,6 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-text': ERR.NOTEXTTOSEND,
 };
 
-/** The error with which the chat servers refused a command. */
-export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
-
 /** Sends a chat error as a numeric reply. @param about the command's targets, as the client wrote them */
 export function refuse(reply: Reply, { code, message }: Refusal, ...about: string[]): void {
   reply.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
@@ -71,6 +68,11 @@ export async function queryList<What extends QueryKind>(
   const answer = await session.sendQuery(queryOf(what, args));
   if (answer.type === 'answer') return answer.rows as RowsOf<What>;
   if (answer.code !== 'not-found') refuse(reply, answer, command);
+}
+
+/** Looks up the owner of a nick; undefined if the user can see none. */
+export async function findPerson({ session }: Connection, nick: string) {
+  return (await session.query('whois', { nick }))?.[0];
 }
 
 /** Splits a comma-separated list, and drops empty items. */

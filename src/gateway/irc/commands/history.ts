@@ -236,14 +236,8 @@ async function markRead(connection: Connection, { params: [target, anchor], repl
     connection.onActive();
     if (index > 0) session.markRead(room, index);
     for (const other of gateway.byPerson.get(session.person) ?? []) {
-      if (
-        other !== connection &&
-        other.isRegistered &&
-        !other.output.isFull &&
-        other.capabilities.has('draft/read-marker')
-      ) {
+      if (other !== connection && other.accepts('draft/read-marker'))
         other.write({ command: 'MARKREAD', params: [target, `timestamp=${written}`] });
-      }
     }
   }
   await sendReadMarker(connection, target, reply);

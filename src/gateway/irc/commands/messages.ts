@@ -109,17 +109,10 @@ function post(
     if (outcome.type === 'error' && outcome.code === 'announcements' && message.target)
       outcome = await say({ ...command, inRoom: false });
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
-    if (tagError)
-      refuse(
-        reply,
-        { code: tagError.code, message: `the message was posted without its tags: ${explain(tagError).message}` },
-        target,
-      );
-    const [other] =
-      (roomIn(target) === undefined &&
-        kind !== 'notice' &&
-        (await connection.session.query('whois', { nick: target }))) ||
-      [];
+    const warning = tagError && `the message was posted without its tags: ${explain(tagError).message}`;
+    if (warning) refuse(reply, { code: tagError.code, message: warning }, target);
+    if (roomIn(target) !== undefined || kind === 'notice') return;
+    const other = (await connection.session.query('whois', { nick: target }))?.[0];
     if (other?.away) reply.numeric(RPL.AWAY, target, other.away);
   });
   connection.commands.onPosted(reply, outcomes);

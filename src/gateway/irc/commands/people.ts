@@ -12,7 +12,7 @@ import { ERR, RPL } from '../numerics';
 import { targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
+import { type Call, type Commands, findPerson, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
 
 /** How many nicks one command may name. */
 const MAX_NICKS = 8;
@@ -94,7 +94,7 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
 
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
   for (const nick of targetsIn(reply, params.at(-1) ?? '', MAX_NICKS)) {
-    const [found] = (await connection.session.query('whois', { nick })) ?? [];
+    const found = await findPerson(connection, nick);
     if (found) sendWhois(connection, found, reply);
     else reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
     reply.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS');
@@ -145,8 +145,7 @@ async function setName(connection: Connection, { params: [name = ''], reply }: C
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);
   for (const other of gateway.connections) {
-    if (other === connection || !other.isRegistered || other.output.isFull || !other.capabilities.has('setname'))
-      continue;
+    if (other === connection || !other.accepts('setname')) continue;
     if ([...other.rooms.keys()].some((room) => !isConversation(room) && connection.rooms.has(room)))
       other.write(answer);
     // A client may monitor any nick, so only the servers know whether it may see this person.
@@ -193,7 +192,7 @@ async function sendPresence(connection: Connection, nicks: readonly string[], re
 /** Looks up the owner of a nick and whether they are away; undefined if they are offline or unknown. */
 async function findOnline(connection: Connection, nick: string) {
   if (isConversation(nick)) return undefined;
-  const [found] = (await connection.session.query('whois', { nick })) ?? [];
+  const found = await findPerson(connection, nick);
   return found?.online ? { ...whoOf(found), nick, isAway: found.away !== '' } : undefined;
 }
 

@@ -4,6 +4,7 @@ import type { CommandOf } from '../../../chat/commands';
 import type { MemberRow } from '../../../chat/features/membership';
 import { badRoom, conversationName, fold, isGroup, maskOf, matches, nicksIn, roomName } from '../../../chat/names';
 import { explain } from '../../../chat/refusals';
+import type { Refusal } from '../../../client/session/events';
 import { whoOf } from '../../../client/text/names';
 import { deferred } from '../../../lib/deferred';
 import type { Profile } from '../cache';
@@ -12,7 +13,7 @@ import { ERR, RPL } from '../numerics';
 import { MODES, targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, queryList, type Refusal, refuse, roomIn, targetsIn } from './handler';
+import { type Call, type Commands, findPerson, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
 import { sendReadMarker } from './history';
 
 /** How many rooms one command may name. */
@@ -60,8 +61,7 @@ export async function showRoom(connection: Connection, room: string, reply = con
 /** Queries the members of a room, and stores them in the cache that all connections share. */
 async function fetchMembers(connection: Connection, room: string, reply: Reply): Promise<readonly MemberRow[]> {
   const { cache } = connection;
-  const rows = await queryList(connection, reply, 'NAMES', 'names', { room });
-  if (!rows) return [];
+  const rows = (await queryList(connection, reply, 'NAMES', 'names', { room })) ?? [];
   for (const row of rows) {
     cache.setAnonymous(whoOf(row), row.anonymous);
     if (row.online) cache.setAway(row.person, row.away);
@@ -125,21 +125,17 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
 
 async function joinGroup(connection: Connection, group: string, reply: Reply): Promise<void> {
   for (const nick of nicksIn(group)) {
-    if (!(await connection.session.query('whois', { nick })))
-      return reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
+    if (!(await findPerson(connection, nick))) return reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
   }
   await connection.openChannel(group);
 }
 
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
   for (const target of targetsIn(reply, targets, MAX_ROOMS)) {
-    const room = roomIn(target);
+    const room = roomIn(target) ?? target;
     // A group conversation cannot be left. PART only closes its channel, and the next message reopens it.
-    if (room && isGroup(room) && connection.leaveRoom(room, text)) continue;
-    const outcome = await connection.delivery.postExpecting(
-      { type: 'leave', room: room ?? target, text: plain(text) },
-      reply,
-    );
+    if (isGroup(room) && connection.leaveRoom(room, text)) continue;
+    const outcome = await connection.delivery.postExpecting({ type: 'leave', room, text: plain(text) }, reply);
     if (outcome.type === 'error') refuse(reply, outcome, target);
   }
 }
@@ -239,8 +235,7 @@ async function refuseIn(connection: Connection, reply: Reply, target: string, wh
     return reply.numeric(exists ? ERR.NOTONCHANNEL : ERR.NOSUCHCHANNEL, target, refusal.message);
   }
   if (refusal.code !== 'no-such-person') return refuse(reply, refusal, target);
-  const person = await connection.session.query('whois', { nick: who });
-  if (!person) return reply.numeric(ERR.NOSUCHNICK, who, refusal.message);
+  if (!(await findPerson(connection, who))) return reply.numeric(ERR.NOSUCHNICK, who, refusal.message);
   return reply.numeric(ERR.USERNOTINCHANNEL, who, target, refusal.message);
 }
 
@@ -278,7 +273,7 @@ async function changeMode(connection: Connection, reply: Reply, target: string, 
   const { who = '' } = command;
   // Reject +o for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick.
   if (who && command.on && connection.rooms.has(fold(target.slice(1)))) {
-    const [found] = (await connection.session.query('whois', { nick: who })) ?? [];
+    const found = await findPerson(connection, who);
     if (!found) return reply.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
     const isMember = found.rooms.some((room) => fold(room) === fold(target.slice(1)));
     if (!isMember) return reply.numeric(ERR.USERNOTINCHANNEL, who, target, 'This person is not in the room');
@@ -314,7 +309,7 @@ async function userMode(connection: Connection, { params: [target = '', changes]
   if (fold(target) !== fold(nick)) {
     return reply.numeric(ERR.USERSDONTMATCH, 'You can only see and change your own modes');
   }
-  const [self] = ((changes ?? 'B').includes('B') && (await connection.session.query('whois', { nick }))) || [];
+  const self = (changes ?? 'B').includes('B') ? await findPerson(connection, nick) : undefined;
   if (changes === undefined) {
     const { isInvisible, isBot } = cache.profileOf(me);
     const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}`;

@@ -7,7 +7,7 @@ import { whoOf } from '../../../client/text/names';
 import { hexOf, toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
-import { type Call, type Commands, queryList } from './handler';
+import { type Call, type Commands, findPerson, queryList } from './handler';
 import { MAX_MESSAGES } from './history';
 import { MAX_TARGETS } from './messages';
 import { MAX_ROOMS } from './rooms';
@@ -126,7 +126,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
 
 async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
   const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
-  if (!isMe && !(await connection.session.query('whois', { nick: target })))
+  if (!isMe && !(await findPerson(connection, target)))
     return reply.numeric(ERR.NOSUCHSERVER, target, 'There is no such server');
   for (const line of ABOUT) reply.numeric(RPL.INFO, line);
   reply.numeric(RPL.ENDOFINFO, 'End of INFO');
