@@ -17,7 +17,7 @@ import { SchemaError } from '../../lib/schema';
 import { isKeyText, isSignature } from '../../lib/signer';
 import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
 import type { GatewaySession } from '../gateway-session';
-import { json, problem, respond, statusOf, tooMany } from '../http/api/responses';
+import { json, respond, statusOf, tooMany } from '../http/api/responses';
 import { GRACE_MS, type PendingRequest, type Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
 import { fail, type Problem } from '../http-error';
@@ -82,28 +82,23 @@ export class SingleSignOn {
   }
 
   routes(requests: Requests) {
-    const serve = (
-      http: Bindings,
-      step: (given: URLSearchParams, request: PendingRequest) => Promise<Response>,
-      format: (why: Problem) => Response = problem,
-    ) =>
-      requests.run(
-        http,
-        (request) => {
-          if (!this.throttle.mayTry('', http.address, this.options.machine.clock.monotonicMs()))
-            throw tooMany('too many attempts to sign in');
-          request.setTimeout();
-          return step(new URLSearchParams(String(http.incoming.headers[SIGN_IN_HEADER])), request);
-        },
-        format,
-      );
+    const serve = (http: Bindings, step: (request: PendingRequest) => Promise<Response>, format?: typeof errorPage) => {
+      const throttled = (request: PendingRequest) => {
+        if (!this.throttle.mayTry('', http.address, this.options.machine.clock.monotonicMs()))
+          throw tooMany('too many attempts to sign in');
+        request.setTimeout();
+        return step(request);
+      };
+      return requests.run(http, throttled, format);
+    };
+    const fieldsOf = ({ incoming }: Bindings) => new URLSearchParams(String(incoming.headers[SIGN_IN_HEADER]));
     return new Hono<{ Bindings: Bindings }>()
       .get('/sign-in/provider', () => json({ name: this.name, isRequired: this.options.rules.isRequired }))
-      .post('/sign-in/start', ({ env }) => serve(env, (given) => this.start(given.get('key') ?? '')))
+      .post('/sign-in/start', ({ env }) => serve(env, () => this.start(fieldsOf(env).get('key') ?? '')))
       .get('/sign-in/callback', ({ env, req }) =>
         serve(env, () => this.onCallback(new URL(req.url).searchParams), errorPage),
       )
-      .post('/sign-in/finish', ({ env }) => serve(env, (given, request) => this.finish(given, request)));
+      .post('/sign-in/finish', ({ env }) => serve(env, (request) => this.finish(fieldsOf(env), request)));
   }
 
   /** Waits for the running checks, so that the tokens that they renew are stored. */

@@ -125,7 +125,7 @@ async function startOf(request: PendingRequest, { session }: Caller): Promise<nu
     throw new SchemaError('Last-Event-ID has to be the id of an event from this stream, which is a number');
   if (lastId !== '') return Number(lastId);
   if (consumer === undefined) return undefined;
-  const [found] = (await session.query('consumers', { name: consumer as string })) ?? [];
+  const [found] = (await session.query('consumers', { name: consumer })) ?? [];
   if (found) return found.position;
   fail('no-such-consumer', `you have no consumer ${consumer}; add it first`);
 }

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Dicer } from '@fastify/busboy';
 import { pushTo } from '../../../lib/multimap';
-import { type Fields, fromExactJson, SchemaError } from '../../../lib/schema';
+import { type Fields, fromExactJson, SchemaError, type ValuesOf } from '../../../lib/schema';
 import { fail, HttpError, type Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import { type FileContent, nameIn, readerOf } from '../files';
@@ -46,12 +46,12 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
 }
 
 /** Parses and validates a query string. A list repeats its parameter. @param subject as in `Operation` @throws SchemaError */
-export function fromQuery(fields: Fields, query: string, subject = 'name'): Readonly<Record<string, unknown>> {
+export function fromQuery<Given extends Fields>(fields: Given, query: string, subject = 'name'): ValuesOf<Given> {
   const given = new Map<string, string[]>();
   for (const [name, value] of new URLSearchParams(query)) pushTo(given, name === 'name' ? subject : name, value);
   const shapeOf = (name: string) => (Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : {});
   const values = Array.from(given, ([name, texts]) => [name, parseParameter(shapeOf(name), texts)]);
-  return fromExactJson(fields, Object.fromEntries(values));
+  return fromExactJson(fields, Object.fromEntries(values)) as ValuesOf<Given>;
 }
 
 function parseParameter({ type, items }: JsonSchema, texts: readonly string[]): unknown {

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { PictureUse } from '../../../chat/features/pictures';
 import { safeName, urlOfFile } from '../../../chat/messages/attachments';
-import { SchemaError, type ValuesOf } from '../../../lib/schema';
+import { SchemaError } from '../../../lib/schema';
 import { fail, HttpError } from '../../http-error';
 import { type FileContent, inMemory, storeFile, streamedBody } from '../files';
 import { type PendingRequest, STALL_MS, STALLED } from '../requests';
@@ -20,13 +20,7 @@ const READ_BYTES = 64 * 1024;
 export async function upload(request: PendingRequest, caller: Caller, url: string): Promise<Response> {
   const { session } = caller;
   const { query, content } = await sourceOf(request, caller);
-  const {
-    room,
-    name: wanted,
-    text = '',
-    target,
-    inRoom,
-  } = fromQuery(UPLOAD_FIELDS, query) as ValuesOf<typeof UPLOAD_FIELDS>;
+  const { room, name: wanted, text = '', target, inRoom } = fromQuery(UPLOAD_FIELDS, query);
   const name = safeName(wanted);
   const key = keyOf(request.http.incoming.headers, caller);
   const hash = createHash('sha256').update(JSON.stringify([room, name, text, target, ...(inRoom ? [inRoom] : [])]));
