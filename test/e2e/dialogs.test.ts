@@ -9,6 +9,7 @@ import {
   inspect,
   invite,
   LAPTOP,
+  openMenu,
   openSettings,
   PHONE,
   ports,
@@ -271,3 +272,32 @@ testPage(
   },
   { showsNotifications: true },
 );
+
+testPage('a changed status keeps its end, and an admin deletes a message without being a moderator', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const olga = await enter(await invite('olga'));
+  for (const [time, end] of [
+    ['', '2099)'],
+    ['14:30', '2099, 14:30)'],
+  ] as const) {
+    await openSettings(olga, 'Set a status');
+    await olga.getByLabel('Last day').fill('2099-03-01');
+    await olga.getByLabel('Time (optional)').fill(time);
+    await submit(olga, 'Your status', 'Away');
+    await says(olga, `Away (until Sunday, 1 March ${end}`);
+    await close(olga);
+    await openSettings(olga, 'Set a status');
+    await submit(olga, 'Your status', 'Sailing');
+    await says(olga, `Sailing (until Sunday, 1 March ${end}`);
+    await close(olga);
+  }
+
+  await ann.command('/people role olga admin');
+  await sees(olga, 'Administration', 'nav');
+  ann.post('1', 'spam');
+  await openMenu(olga.locator('.message', { hasText: 'spam' }));
+  await press(olga, 'Delete');
+  await press(olga.locator('.prompt'), 'Delete');
+  await olga.locator('.message', { hasText: 'spam' }).waitFor({ state: 'detached' });
+});

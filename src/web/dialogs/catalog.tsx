@@ -1,5 +1,6 @@
 /** The names, titles and icons of the dialogs. Only this file is in the initial bundle; the dialogs themselves are loaded lazily. */
 
+import { isConversation } from '../../chat/names';
 import type { Chat } from '../chat';
 import { Icon } from '../view/icon';
 
@@ -40,14 +41,19 @@ export function isGuest({ model }: Chat): boolean {
   return model.profiles?.of(model.person)?.guest === true;
 }
 
+/** Whether the user moderates the current room. Admins moderate all rooms, but no direct messages. */
+export function moderates({ model: { profiles, person, current } }: Chat): boolean {
+  if (isConversation(current.name)) return false;
+  return profiles?.of(person)?.admin || current.people.some((one) => one.moderator && one.person === person);
+}
+
 /** Whether to offer a dialog. The servers would refuse some people everything in it. */
 export function isOffered(chat: Chat, dialog: Dialog): boolean {
   const { profiles, person, current } = chat.model;
   const { admin = false, mayInvite = false } = profiles?.of(person) ?? {};
   if (dialog === 'invite') return mayInvite;
   if (dialog === 'admin' || ADMIN_PAGES.some((page) => page === dialog)) return admin;
-  const moderates = admin || current.people.some((one) => one.moderator && one.person === person);
-  if (dialog === 'add-people' && (current.preview || (current.isPrivate && !moderates))) return false;
+  if (dialog === 'add-people' && (current.preview || (current.isPrivate && !moderates(chat)))) return false;
   const forMembers: readonly Dialog[] = ['rooms', 'new-room', 'add-people', 'bots', 'locks'];
   return !(forMembers.includes(dialog) && isGuest(chat));
 }

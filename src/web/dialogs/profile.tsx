@@ -4,7 +4,7 @@ import { MAX_PAUSE_MINUTES } from '../../chat/limits';
 import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
 import type { RowOf } from '../../chat/queries';
 import { formatPauseEnd } from '../../client/model/settings';
-import { dateOf, endOfDay, localTimeZone } from '../../client/text/dates';
+import { clockOf, dateOf, endOfDay, localTimeZone } from '../../client/text/dates';
 import { formatStatus } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
@@ -47,9 +47,14 @@ export function Profile() {
 export function Status() {
   const { requests, model } = useDialogContext().chat;
   const own = model.profiles?.of(model.person);
+  const end = own?.statusUntil;
+  const endDay = end ? dateOf(end) : '';
+  const endTime = end && end !== endOfDay(endDay) ? clockOf(end) : '';
   const set = async (value: (name: string) => string): Promise<Outcome> => {
     const [day, time] = [value('day'), value('time')];
-    const until = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
+    const chosen = time ? Date.parse(`${day || dateOf(model.time)}T${time}`) : endOfDay(day);
+    // The fields have no seconds, so an unchanged end is not read back from them.
+    const until = day === endDay && time === endTime ? end : chosen;
     const minutes = value('pause') ? Math.floor(((until ?? Number.POSITIVE_INFINITY) - model.time) / 60_000) : 0;
     if (minutes > MAX_PAUSE_MINUTES)
       return { type: 'error', code: 'not-set', message: 'to pause notifications, choose a last day within 90 days' };
@@ -71,8 +76,8 @@ export function Status() {
           required
           autocapitalize="sentences"
         />
-        <Field label="Last day (optional)" name="day" type="date" />
-        <Field label="Time (optional)" name="time" type="time" />
+        <Field label="Last day (optional)" name="day" type="date" defaultValue={endDay} />
+        <Field label="Time (optional)" name="time" type="time" defaultValue={endTime} />
         <label class="setting">
           <Summary title="Pause notifications until then" />
           <input type="checkbox" name="pause" />

@@ -9,6 +9,7 @@ import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
+import { moderates } from '../dialogs/catalog';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
 import { IconButton, type IconName } from './icon';
@@ -112,8 +113,7 @@ export function MessageMenu({ chat, message: opened, near }: Props & { near: DOM
 function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
   const [exists, isOwn] = [!message.deleted, message.author === person];
-  // The room's moderators may also delete other people's messages.
-  const mayDelete = isOwn || current.people.some((one) => one.moderator && one.person === person);
+  const mayDelete = isOwn || moderates(chat);
   const mayPin = !current.row?.repliesOnly && !current.preview;
   const post = (type: 'pin' | 'unpin' | 'mark-unread') => chat.post({ type, room: current.name, index: message.index });
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
