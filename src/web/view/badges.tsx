@@ -5,7 +5,6 @@ import type { Command } from '../../chat/commands';
 import type { ByName } from '../../chat/rooms/address';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
-import { clockOf } from '../../client/text/dates';
 import { folded } from '../../client/text/folding';
 import { nameOf } from '../../client/text/names';
 import { badgesFor, isOwn, withoutIgnored } from '../../client/text/relevance';
@@ -13,7 +12,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
 import { Avatar, Profiles } from './avatar';
-import { dayOf } from './day';
+import { momentOf } from './day';
 import { Icon } from './icon';
 import { boundsOf } from './menu';
 import { pickReaction, showThread } from './message-menu';
@@ -96,10 +95,7 @@ export function Badges({ chat, message, pane }: Props) {
           {repliers.map((one, at) => (
             <Avatar key={at} of={one} size="small" />
           ))}
-          {replies.label}{' '}
-          <small>
-            {dayOf(thread.lastTime, chat.model.time, 'short')}, {clockOf(thread.lastTime)}
-          </small>
+          {replies.label} <small>{momentOf(thread.lastTime, chat.model.time)}</small>
         </button>
       )}
     </div>

@@ -8,7 +8,7 @@ import { sentence } from '../notice-text';
 import { load, save } from '../storage';
 import { focusRoom } from './focus';
 import { IconButton, type IconName } from './icon';
-import { boundsOf, type Choice } from './menu';
+import { type Choice, opensMenu } from './menu';
 
 const LEVELS: readonly (readonly [Level, IconName, string])[] = [
   ['all', 'bell', 'Notify me of all messages'],
@@ -37,14 +37,7 @@ export function Bell({ chat }: { chat: Chat }) {
     <IconButton
       icon={isOff || model.current.level === 'muted' ? 'bell-off' : until ? 'moon' : 'bell'}
       label={`Notification level${state && ` (notifications are ${state})`}`}
-      onClick={(event) =>
-        chat.navigation.open({
-          type: 'menu',
-          title: 'Notification level',
-          near: boundsOf(event),
-          choices: () => bellChoices(chat),
-        })
-      }
+      onClick={opensMenu(chat, 'Notification level', () => bellChoices(chat))}
     />
   );
 }

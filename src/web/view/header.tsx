@@ -11,7 +11,7 @@ import { screenSize } from '../screen';
 import { Bell, bellChoices } from './bell';
 import { Icon, IconButton } from './icon';
 import { withLinks, withRooms } from './markdown';
-import { boundsOf, type Choice } from './menu';
+import { type Choice, opensMenu } from './menu';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { RoomName } from './room-name';
@@ -33,8 +33,7 @@ export function Header({ chat }: { chat: Chat }) {
   if (isConversation(name)) actions.push({ icon: 'close', label: 'Close direct message', act: leave });
   const bell = () => (preview ? [] : bellChoices(chat));
   const choices = () => [...(isRoom ? dialogChoices(chat, 'members') : []), ...actions, ...bell()];
-  const showMenu = (event: Event) =>
-    navigation.open({ type: 'menu', title: 'Options', near: boundsOf(event), choices });
+  const showMenu = opensMenu(chat, 'Options', choices);
   const members = isRoom && people.length > 0 && (
     <button type="button" class="icon-button members" title="Members" onClick={() => chat.show('members')}>
       <Icon name="people" label="Members" />

@@ -6,19 +6,17 @@ import { isConversation } from '../../chat/names';
 import { countsOf, markDone } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
 import type { InboxEvent, ListedMessage, MessageEvent } from '../../client/session/events';
-import { clockOf } from '../../client/text/dates';
 import { formatUnreadMessages } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import { withMentionNames } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
-import { dayOf } from './day';
-import { focusRoom } from './focus';
+import { momentOf } from './day';
 import { Icon } from './icon';
-import { boundsOf, type Choice } from './menu';
+import { type Choice, opensMenu } from './menu';
 import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';
-import { Count, listedRooms } from './sidebar';
+import { Count, goTo, listedRooms } from './sidebar';
 
 export function Inbox({ chat }: { chat: Chat }) {
   const { model } = chat;
@@ -32,18 +30,15 @@ export function Inbox({ chat }: { chat: Chat }) {
   const taskOf = (message: ListedMessage) => <Task key={message.position} chat={chat} message={message} />;
   const open = (room: string) => {
     chat.navigation.beforeJump(model.current.name);
-    chat.open(room);
-    focusRoom();
+    goTo(chat, room);
   };
   const everything: Choice = {
     icon: 'check',
     label: 'All rooms, threads and direct messages',
     act: () => chat.act(markEverythingRead),
   };
-  const confirmMarkAll = (event: Event) =>
-    chat.navigation.open({ type: 'menu', title: 'Mark all read', near: boundsOf(event), choices: () => [everything] });
   const markAll = rooms.some((room) => countsOf(room).unread + countsOf(room).mentions > 0) && (
-    <button type="button" class="action" onClick={confirmMarkAll}>
+    <button type="button" class="action" onClick={opensMenu(chat, 'Mark all read', () => [everything])}>
       <Icon name="check" /> Mark all read
     </button>
   );
@@ -103,8 +98,7 @@ function Task({ chat, message }: { chat: Chat; message: ListedMessage }) {
     <MessageCard chat={chat} message={message}>
       <div class="task-actions">
         <button type="button" class="action" onClick={() => chat.navigation.open({ type: 'later', message })}>
-          <Icon name="clock" />{' '}
-          {unread || !remindAt ? 'Remind me' : `${dayOf(remindAt, chat.model.time, 'short')}, ${clockOf(remindAt)}`}
+          <Icon name="clock" /> {unread || !remindAt ? 'Remind me' : momentOf(remindAt, chat.model.time)}
         </button>
         {(unread || remindAt !== undefined) && (
           <button type="button" class="action" onClick={() => chat.act((model) => markDone(model, message))}>

@@ -55,3 +55,8 @@ export function Menu({ chat, title, near, choices, children }: Props) {
 export function boundsOf({ currentTarget }: Event): DOMRect {
   return (currentTarget as Element).getBoundingClientRect();
 }
+
+/** Returns a click handler that opens a menu next to the clicked button. */
+export function opensMenu({ navigation }: Chat, title: string, choices: () => readonly Choice[]) {
+  return (event: Event) => navigation.open({ type: 'menu', title, near: boundsOf(event), choices });
+}

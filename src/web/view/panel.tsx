@@ -6,7 +6,6 @@ import { formatUnreadReplies } from '../../chat/messages/replies';
 import { openItem, settleItem } from '../../client/model/attention';
 import { findRoom } from '../../client/model/rooms';
 import type { ListedMessage } from '../../client/session/events';
-import { clockOf } from '../../client/text/dates';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import { withMentionNames } from '../../client/text/names';
@@ -14,7 +13,7 @@ import type { Chat } from '../chat';
 import type { Panel as PanelLayer } from '../navigation';
 import { screenSize } from '../screen';
 import { Avatar, Nick, Profiles } from './avatar';
-import { dayOf } from './day';
+import { momentOf } from './day';
 import { focusRoom, focusSoon, onArrows } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { showThread } from './message-menu';
@@ -116,7 +115,7 @@ export function MessageCard(props: {
             </b>
           )}
           {message.unread && message.remindAt === undefined && <b class="count notifying">new</b>}
-          {dayOf(message.time, model.time, 'short')}, {clockOf(message.time)}
+          {momentOf(message.time, model.time)}
         </small>
         <Avatar of={message} bot={message.bot} />
         <span>

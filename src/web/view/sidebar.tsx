@@ -17,7 +17,7 @@ import { load, save } from '../storage';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
 import { Icon, IconButton } from './icon';
-import { boundsOf } from './menu';
+import { opensMenu } from './menu';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
@@ -75,8 +75,6 @@ export function Sidebar({ chat }: { chat: Chat }) {
     drawn.filter((room) => sectionOf(model, room) === section),
   );
   const waiting = inboxCount(model);
-  const showSettings = (event: Event) =>
-    navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: () => settingsOf(chat) });
   const status = model.profiles?.of(model.person)?.status;
   const pauseEnd = formatPauseEnd(model);
   const begin = () => navigation.open({ type: 'new-conversation' });
@@ -130,7 +128,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
         )}
         <DialogButton chat={chat} to="invite" class="item muted" />
         <DialogButton chat={chat} to="admin" class="item muted" />
-        <button type="button" class="item" onClick={showSettings}>
+        <button type="button" class="item" onClick={opensMenu(chat, 'Settings', () => settingsOf(chat))}>
           <Avatar
             of={model.nick}
             presence={model.connection.state === 'online' ? presenceOf(findPerson(model, model.nick)) : undefined}

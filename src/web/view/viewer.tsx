@@ -3,13 +3,12 @@
 import { useRef, useState } from 'preact/hooks';
 import type { Attachment } from '../../chat/messages/attachments';
 import type { MessageEvent } from '../../client/session/events';
-import { clockOf } from '../../client/text/dates';
 import { isIgnored } from '../../client/text/relevance';
 import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
 import { downloadLink } from '../file-login';
 import { Avatar, Nick } from './avatar';
-import { dayOf } from './day';
+import { momentOf } from './day';
 import { isPicture } from './files';
 import { Icon, IconButton } from './icon';
 import { Modal } from './modal';
@@ -51,8 +50,7 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
           <p>
             <Nick of={message} bot={message.bot} />
             <small>
-              {dayOf(message.time, chat.model.time, 'short')}, {clockOf(message.time)} · <bdi>{name}</bdi> ·{' '}
-              {formatBytes(bytes)}
+              {momentOf(message.time, chat.model.time)} · <bdi>{name}</bdi> · {formatBytes(bytes)}
             </small>
           </p>
           {previous && <IconButton icon="back" label="Previous image" onClick={() => show(previous)} />}
