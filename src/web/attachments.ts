@@ -1,5 +1,6 @@
 /** The files that wait in a message input until the user sends them. They are kept in memory only. */
 
+import { idOrName, recipientsOf } from '../client/model/rooms';
 import type { ClientEvent } from '../client/session/events';
 import type { FileToSend } from '../client/session/transfers';
 import type { Chat } from './chat';
@@ -28,10 +29,7 @@ export class Attachments {
   /** Images are decoded one at a time, to limit memory use. Uploads wait in the same queue, which keeps their order. */
   private queue = Promise.resolve();
 
-  constructor(
-    private readonly chat: Chat,
-    private readonly upload: (file: FileToSend, id: string) => void,
-  ) {}
+  constructor(private readonly chat: Chat) {}
 
   /** Whether closing the tab would lose a file that is waiting or uploading. */
   get hasUnsent(): boolean {
@@ -76,7 +74,9 @@ export class Attachments {
         const { prepared, keepsLocation, id } = attached;
         if (!prepared) return;
         const file = { ...prepared.original, ...(!keepsLocation && prepared.withoutLocation) };
-        this.upload({ ...file, ...message, text: at === 0 ? message.text : '' }, id);
+        const { client, model } = this.chat;
+        const destination = { ...recipientsOf(model, message.room), room: idOrName(model, message.room) };
+        client.transfers.upload({ ...file, ...message, ...destination, text: at === 0 ? message.text : '' }, id);
       });
     }
   }

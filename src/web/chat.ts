@@ -13,16 +13,7 @@ import type { ChatModel, Notice } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
-import {
-  errorNotice,
-  findRoom,
-  idOrName,
-  NO_ROOM,
-  notice,
-  recipientsOf,
-  showRoom,
-  viewerOf,
-} from '../client/model/rooms';
+import { errorNotice, findRoom, idOrName, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, opening } from '../client/model/update';
@@ -92,12 +83,7 @@ export class Chat {
   readonly redraw = () => this.options.onChange();
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
-  readonly attachments: Attachments = new Attachments(this, (file, id) =>
-    this.client.transfers.upload(
-      { ...file, ...recipientsOf(this.model, file.room), room: idOrName(this.model, file.room) },
-      id,
-    ),
-  );
+  readonly attachments: Attachments = new Attachments(this);
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(
@@ -132,15 +118,15 @@ export class Chat {
     // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
     const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
-    this.client = this.connect(
+    this.client = this.connect({
       outbox,
       code,
-      (event) => this.onEvent(event),
-      (profiles) => {
+      onEvent: (event) => this.onEvent(event),
+      onProfiles: (profiles) => {
         this.act((model) => ({ ...model, profiles }));
         this.offlineCopy.saveSoon();
       },
-    );
+    });
     for (const effect of effects) this.execute(effect);
     this.listen();
     keepProbing(this.client);
@@ -249,8 +235,8 @@ export class Chat {
     if (!isTouch()) focusInput(pane);
   }
 
-  forgetMissingRoom(): void {
-    this.missingRoom = undefined;
+  setMissingRoom(missing: Chat['missingRoom']): void {
+    this.missingRoom = missing;
     this.redraw();
   }
 
@@ -290,22 +276,10 @@ export class Chat {
     return 'problem' in result ? result.problem : '';
   }
 
-  private connect(
-    outbox: Outbox,
-    code: string,
-    onEvent: Chat['onEvent'],
-    onProfiles?: ConnectOptions['onProfiles'],
-  ): Client {
+  private connect(own: Pick<ConnectOptions, 'outbox' | 'code' | 'onEvent' | 'onProfiles'>): Client {
     const { greeting, socket, signer } = this.options;
-    return new Client({
-      ...clientOptions(greeting, socket, signer),
-      code,
-      history: HISTORY_MESSAGES,
-      hidesHints: () => !this.drafts.hasTypedCommand,
-      outbox,
-      onEvent,
-      onProfiles,
-    });
+    const hidesHints = () => !this.drafts.hasTypedCommand;
+    return new Client({ ...clientOptions(greeting, socket, signer), history: HISTORY_MESSAGES, hidesHints, ...own });
   }
 
   private readonly onViewChange = () => {
@@ -384,13 +358,8 @@ export class Chat {
     const { model: before } = this;
     // Tell the user about an outage only if messages were lost or duplicated.
     if (event.type === 'outage' && event.lost + event.doubled === 0) return;
-    this.act((model) => {
-      if (event.type === 'answer' && event.what === 'similar') {
-        this.missingRoom = event;
-        return model;
-      }
-      return onEvent(model, event);
-    }, event);
+    if (event.type === 'answer' && event.what === 'similar') return this.setMissingRoom(event);
+    this.act((model) => onEvent(model, event), event);
     this.attachments.onEvent(event);
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
@@ -427,16 +396,17 @@ export class Chat {
     }
     this.followLink();
     void this.checkSignInMethods();
-    withPush((push) => push.start(this, (on) => this.client.active(on)));
+    withPush((push) => push.start(this));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
     for (const outbox of this.orphanedOutboxes) {
-      const client = this.connect(outbox, '', (event) => {
+      const onEvent = (event: ClientEvent) => {
         if (event.type === 'ended') client.dispose();
         if (event.type === 'error')
           this.act((model) =>
             notice(model, `a message from a tab that you closed may not have been sent: ${event.message}`),
           );
-      });
+      };
+      const client = this.connect({ outbox, code: '', onEvent });
       client.close();
     }
   }

@@ -33,15 +33,13 @@ export interface OfflineCopy {
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
   const loaded = joined.filter(({ entries }) => entries.length > 0).length;
-  const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => {
-    return {
-      name,
-      topic,
-      isPrivate,
-      level,
-      entries: lastMessages(entries, MAX_UNITS / loaded, model.settings.ignored),
-    };
-  });
+  const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => ({
+    name,
+    topic,
+    isPrivate,
+    level,
+    entries: lastMessages(entries, MAX_UNITS / loaded, model.settings.ignored),
+  }));
   const nicks = new Set([model.nick, ...rooms.flatMap(({ name }) => (isConversation(name) ? nicksIn(name) : []))]);
   return {
     nick: model.nick,

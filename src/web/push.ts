@@ -25,16 +25,16 @@ const ONLY_OPEN = 'notifications work only while this tab is open';
 export let pushState: PushState = 'off';
 
 /** Call once, when the client is online. From then on the subscription follows the `notify` preference. */
-export function start(chat: Chat, setActive: (on: boolean) => void): void {
+export function start(chat: Chat): void {
   let [wanted, read, renewedMs] = [chat.model.preferences.notify, '', 0];
   const onInput = () => {
     read = '';
-    setActive(!document.hidden);
+    chat.client.active(!document.hidden);
   };
   for (const type of INPUTS)
     addEventListener(type, () => document.hidden || onInput(), { capture: true, passive: true });
   addEventListener('visibilitychange', onInput);
-  addEventListener('pagehide', () => setActive(false));
+  addEventListener('pagehide', () => chat.client.active(false));
   if (!document.hidden) onInput();
   const sync = (isRequested: boolean) => {
     renewedMs = performance.now();

@@ -1,7 +1,7 @@
 /** Creates and uses passkeys. The servers verify them (lib/webauthn.ts). */
 
 import { sha256 } from '#crypto';
-import type { AckEvent, ErrorEvent } from '../../client/session/events';
+import { type AckEvent, type ErrorEvent, errorEvent } from '../../client/session/events';
 import { systemClock } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { passkeyChallenge } from '../../protocol/wire/proof';
@@ -36,7 +36,8 @@ export async function createPasskey({ requests, model }: Chat): Promise<AckEvent
     .create({ publicKey })
     .catch(() => null)) as PublicKeyCredential | null;
   const spki = (credential?.response as AuthenticatorAttestationResponse | undefined)?.getPublicKey?.();
-  if (!credential || !spki) return failure('No passkey was created. Try again, or get a recovery code.');
+  if (!credential || !spki)
+    return errorEvent('no-passkey', 'No passkey was created. Try again, or get a recovery code.');
   return requests.post({
     type: 'add-passkey',
     name: `passkey from ${deviceName()}`,
@@ -53,7 +54,8 @@ export async function signInWithPasskey(): Promise<ErrorEvent> {
   const credential = (await navigator.credentials
     .get({ publicKey: { challenge, userVerification: 'required', timeout: PROMPT_MS } })
     .catch(() => null)) as PublicKeyCredential | null;
-  if (!credential) return failure('No passkey was used. Try again, or enter a recovery code or a link.');
+  if (!credential)
+    return errorEvent('no-passkey', 'No passkey was used. Try again, or enter a recovery code or a link.');
   const response = credential.response as AuthenticatorAssertionResponse;
   const passkey = {
     id: idOf(credential),
@@ -73,8 +75,4 @@ async function gatewayTime(): Promise<number> {
 
 function idOf({ rawId }: PublicKeyCredential): string {
   return sha256(new Uint8Array(rawId)).slice(0, 32);
-}
-
-function failure(message: string): ErrorEvent {
-  return { type: 'error', code: 'no-passkey', message };
 }

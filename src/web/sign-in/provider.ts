@@ -1,7 +1,7 @@
 /** The browser's half of single sign-on. gateway/sign-in/service.ts has the other. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { type ErrorEvent, SESSION_ENDED } from '../../client/session/events';
+import { type ErrorEvent, errorEvent } from '../../client/session/events';
 import type { DeviceKey } from '../../client/session/identity';
 import { keyText } from '../../lib/signer';
 import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
@@ -67,5 +67,5 @@ async function post<Body extends object>(step: string, fields: Record<string, st
 }
 
 function failure(message: string): ErrorEvent {
-  return { ...SESSION_ENDED, code: 'not-allowed', message };
+  return errorEvent('not-allowed', message);
 }

@@ -5,7 +5,7 @@ import type { ErrorEvent } from '../../client/session/events';
 import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { NEXT_LINK, save } from '../storage';
-import { Card } from '../view/welcome';
+import { Card, Ending } from '../view/welcome';
 import { keyForSignIn, signIn } from './attempt';
 import { hasPasskeys, signInWithPasskey } from './passkey';
 import { finishSignIn, startSignIn, useProvider } from './provider';
@@ -15,10 +15,9 @@ const SIGNED_OUT = 'You are not signed in.';
 const REFUSALS: Readonly<Record<string, string>> = {
   'not-invited': SIGNED_OUT,
   'bad-code': 'This link or code is wrong, has expired, was revoked, or has already been used.',
-  'other-person': 'This browser is signed in to a different account. Sign out first, or use another browser.',
 };
 
-export function formatRefusal({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): string {
+function formatRefusal({ code, message }: ErrorEvent): string {
   return REFUSALS[code] ?? sentence(message);
 }
 
@@ -118,13 +117,11 @@ export function OtherAccount() {
     location.reload();
   };
   return (
-    <Card title={chatName()}>
-      <p role="alert">{REFUSALS['other-person']}</p>
+    <Ending text="This browser is signed in to a different account. Sign out first, or use another browser.">
       <button type="button" class="primary" onClick={signOut}>
         Sign out
       </button>
-      <a href=".">Open the chat again</a>
-    </Card>
+    </Ending>
   );
 }
 

@@ -1,6 +1,5 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
-import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
 import { addOutsiders, formatTyping, inboxCount } from '../../client/model/attention';
@@ -77,7 +76,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const title = `${waiting > 0 ? `(${waiting}) ` : ''}${namedLabel(model.profiles, name) || 'No room'} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
-  const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';
+  const { panel } = chat.navigation;
+  const isThreadAlone = panel === 'thread' && screenSize() !== 'wide';
   const notices = (
     <>
       <Outsiders chat={chat} />
@@ -106,7 +106,10 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
               {!isThreadAlone && notices}
               {model.current.preview ? <JoinPrompt chat={chat} /> : <RoomComposer chat={chat} />}
             </div>
-            {panelOf(chat, isThreadAlone && notices)}
+            {panel === 'thread' && <ThreadView chat={chat}>{isThreadAlone && notices}</ThreadView>}
+            {panel === 'search' && <Search chat={chat} />}
+            {panel === 'inbox' && <Inbox chat={chat} />}
+            {panel === 'pins' && <PinsView key={model.current.draftId} chat={chat} />}
             <div class="sr-only" role="log" aria-label="New messages">
               {announcements.map(([key, text]) => (
                 <p key={key}>{text}</p>
@@ -147,28 +150,6 @@ function onShortcut(chat: Chat, event: KeyboardEvent): void {
 /** Stops shortcuts from firing during IME composition. Checks `keyCode`, as Safari omits `isComposing` on the last key. */
 function leaveToInputMethod(event: KeyboardEvent): void {
   if (event.isComposing || event.keyCode === COMPOSING) event.stopPropagation();
-}
-
-function panelOf(chat: Chat, notices: ComponentChildren) {
-  const { thread } = chat.model;
-  switch (chat.navigation.panel) {
-    case 'thread':
-      return (
-        thread && (
-          <ThreadView chat={chat} thread={thread}>
-            {notices}
-          </ThreadView>
-        )
-      );
-    case 'search':
-      return <Search chat={chat} />;
-    case 'inbox':
-      return <Inbox chat={chat} />;
-    case 'pins':
-      return <PinsView key={chat.model.current.draftId} chat={chat} />;
-    case undefined:
-      return null;
-  }
 }
 
 function Banner({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
@@ -260,7 +241,7 @@ function MissingRoom({ chat }: { chat: Chat }) {
           Create the public room {label(name)}
         </button>
       )}
-      <button type="button" onClick={() => chat.forgetMissingRoom()}>
+      <button type="button" onClick={() => chat.setMissingRoom(undefined)}>
         Cancel
       </button>
     </div>

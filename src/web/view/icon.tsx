@@ -1,5 +1,7 @@
 /** Stroked SVG icons on a 24 × 24 grid. They take the colour and size of the surrounding text. */
 
+import type { ComponentProps } from 'preact';
+
 const circle = (x: number, y: number, r: number) =>
   `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 const box = (x: number, y: number, width: number, height: number) =>
@@ -63,16 +65,7 @@ export function Icon({ name, label }: { name: IconName; label?: string }) {
   );
 }
 
-interface IconButtonProps {
-  readonly icon: IconName;
-  readonly label: string;
-  readonly onClick: (event: MouseEvent & { currentTarget: HTMLElement }) => void;
-  readonly tabIndex?: number;
-  readonly autofocus?: boolean;
-  readonly 'aria-expanded'?: boolean;
-}
-
-export function IconButton({ icon, label, ...rest }: IconButtonProps) {
+export function IconButton({ icon, label, ...rest }: { icon: IconName; label: string } & ComponentProps<'button'>) {
   return (
     <button type="button" class="icon-button" aria-label={label} title={label} {...rest}>
       <Icon name={icon} />

@@ -1,6 +1,6 @@
 /** The frame of a side panel, and the components that the panels' lists share. */
 
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, RenderableProps } from 'preact';
 import { useContext } from 'preact/hooks';
 import { formatUnreadReplies } from '../../chat/messages/replies';
 import { openItem, settleItem } from '../../client/model/attention';
@@ -79,12 +79,7 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
  * A message in a list, such as the search results. A click shows it in its room or thread.
  * @param props.newReplies set if the card stands for the message's thread
  */
-export function MessageCard(props: {
-  chat: Chat;
-  message: ListedMessage;
-  newReplies?: number;
-  children?: ComponentChildren;
-}) {
+export function MessageCard(props: RenderableProps<{ chat: Chat; message: ListedMessage; newReplies?: number }>) {
   const { chat, message, newReplies, children } = props;
   const { model, navigation } = chat;
   const room = findRoom(model, message.room);

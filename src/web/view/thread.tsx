@@ -2,7 +2,6 @@
 
 import type { ComponentChildren } from 'preact';
 import { roomLabel } from '../../chat/names';
-import type { ThreadModel } from '../../client/model/room-model';
 import { toggleFollow } from '../../client/model/thread';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
@@ -12,8 +11,9 @@ import { Panel } from './panel';
 import { JoinPrompt } from './room-intro';
 
 /** @param props.children notices to show above the input */
-export function ThreadView(props: { chat: Chat; thread: ThreadModel; children: ComponentChildren }) {
-  const { chat, thread, children } = props;
+export function ThreadView({ chat, children }: { chat: Chat; children: ComponentChildren }) {
+  const { thread } = chat.model;
+  if (!thread) return null;
   const { preview } = chat.model.current;
   const follow = !preview && (
     <button type="button" class="action" onClick={() => chat.act(toggleFollow)}>

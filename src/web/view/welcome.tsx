@@ -53,10 +53,11 @@ export function Waiting({ text }: { text: string }) {
 }
 
 /** The screen shown if this browser cannot run the chat. */
-export function Ending({ text }: { text: string }) {
+export function Ending({ text, children }: { text: string; children?: ComponentChildren }) {
   return (
     <Card title={chatName()}>
       <p role="alert">{text}</p>
+      {children}
       <a href=".">Open the chat again</a>
     </Card>
   );
