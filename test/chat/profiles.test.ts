@@ -176,6 +176,10 @@ describe('when bob is shown as bobby, and his full name is Bob Okafor', () => {
   test.each([
     ['Maria Lopez', '@Maria Lopezz', '', /^@Maria notified nobody/],
     ['Bobby', '@bobby hi', '', /fits several.*write @bob.*write @alice/],
+    ['Bob please', '@Bob please sign', '@Bob=bob', /write @alice$/],
+    ['Bob Please', '@BOB please sign', '@BOB=bob', /write @alice$/],
+    ['Bob I', '@Bob I agree', '@Bob=bob', /write @alice$/],
+    ['Bob van Dyke', '@Bob van Dyke hi', '@Bob van Dyke=alice', /bobby was not notified; write @bob/],
     ['bob please', '@bob please sign', '@bob=bob', /fits several.*write @alice$/],
   ])('and alice as %j, the sender of %j is told who was missed', (name, text, found, told) => {
     expect(mention(name, text)).toMatchObject({ found, told: expect.stringMatching(told) });

@@ -12,10 +12,12 @@ import { findMentions, isWordEnd } from './mentions';
 const MAX_NAME_LOOKUPS = 1024;
 /** A Korean syllable is simplified to as many as three letters. */
 const MAX_LETTERS = 3 * MAX_PROFILE_UNITS;
+/** Matches the end of `Bob Smith` or `Bob van Dyke`, but not of `Bob please` or `Bob I`. */
+const SURNAME = /\s\p{Lu}\S+$/u;
 
 /**
- * Finds the mentions by username, display name or full name. The longest counts, except that an exactly spelled username always does.
- * Otherwise somebody could call themselves "bob please", and get Bob's mentions.
+ * Finds the mentions by username, display name or full name. The longest counts, except that an exactly spelled username always does,
+ * and one in another case unless the sender adds a surname. Otherwise somebody could call themselves "bob please", and get Bob's mentions.
  * @param sender undefined for an import, which sees everybody
  * @param missed receives each name that fits nobody or several, with the people whom it fits
  */
@@ -66,10 +68,11 @@ export function resolveMentions(
       const [name, people] = longestName(phrase, nick.length + Number(isExact));
       // Only a name that everybody sees can override a username in another case. A full name could do so unnoticed.
       const isShown = people.some(({ key }) => forms.get(key)?.simple[0] === simplify(name));
-      if (holder && (isExact || name.length <= nick.length || !isShown)) {
+      if (holder && (isExact || !SURNAME.test(name) || !isShown)) {
         if (people.some((one) => one !== holder)) missed?.set(name, people);
         return mention(holder, people.includes(holder) ? name : nick);
       }
+      if (holder && !people.includes(holder)) missed?.set(name, [holder]);
       if (people.length === 1) return mention(people[0] as Person, name);
       const typed = name || /^\p{L}(?:[-._]?[\p{L}\p{N}\p{M}])*/u.exec(phrase)?.[0];
       if (typed) missed?.set(typed, people);
