@@ -8,10 +8,12 @@
 
 import { addTo, removeFrom } from '../../lib/multimap';
 import { composed } from '../../lib/unicode';
-import { isWordEnd, isWordStart, proseOf } from './mentions';
+import { isWordEnd, isWordStart, NO_KEYWORDS, NO_MENTION, proseOf } from './mentions';
 
 /** Keywords are matched in this many UTF-16 units at the start of a text. */
 export const KEYWORD_UNITS = 8192;
+/** Matches what a bot has marked as plain. */
+const PLAIN = new RegExp(`${NO_KEYWORDS}.*`, 'g');
 
 /** A state of the automaton. `undefined` stands for the empty prefix. */
 interface Prefix {
@@ -52,7 +54,7 @@ export class KeywordIndex<Owner> {
   }
 
   ownersIn(text: string): readonly Owner[] {
-    const prose = proseOf(comparable(text.slice(0, KEYWORD_UNITS)));
+    const prose = proseOf(comparable(text.slice(0, KEYWORD_UNITS))).replace(PLAIN, '');
     const found = new Set<Prefix>();
     let prefix: Prefix | undefined;
     for (let at = 0; at < prose.length; at += 1) {
@@ -60,7 +62,8 @@ export class KeywordIndex<Owner> {
       if (!prefix && !this.next(undefined, prose.charCodeAt(at))) continue;
       prefix = this.next(prefix, symbolAt(prose, at));
       let keyword = this.keywordEnding(prefix);
-      if (!keyword || found.has(keyword) || !isWordEnd(prose, at + 1)) continue;
+      // `NO_MENTION` follows the last word of an open stream, which may go on.
+      if (!keyword || found.has(keyword) || !isWordEnd(prose, at + 1) || prose[at + 1] === NO_MENTION) continue;
       for (; keyword && !found.has(keyword); keyword = this.linksOf(keyword).keyword) found.add(keyword);
     }
     return [...new Set([...found].flatMap((keyword) => [...(this.byKeyword.get(keyword) ?? [])]))];

@@ -40,6 +40,8 @@ const IS_INSIDE = new RegExp(
 
 /** An invisible character (word joiner). What directly follows it is no mention. */
 export const NO_MENTION = '\u2060';
+/** Another invisible character (invisible separator). The rest of its line has no keywords. */
+export const NO_KEYWORDS = '\u2063';
 
 const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
 /** `@name` anywhere, or `name:` at the start, as on IRC. Chinese and Japanese keyboards type the wide forms. */

@@ -29,16 +29,17 @@ export class Call extends Lookup {
   constructor(
     caller: Caller,
     url: string,
-    private readonly request: PendingRequest,
+    readonly request: PendingRequest,
     private readonly args: Fields,
     readonly grant: <Use extends keyof Grants>(use: Use, details: Grants[Use]) => string,
   ) {
     super(caller, url);
   }
 
-  /** @returns '' for a missing argument. A list is joined with commas, as in a form */
-  text(name: string): string {
-    return [this.args[name]].flat().map(stringOf).join().toWellFormed();
+  /** @param isChunk keeps half a surrogate pair @returns '' for a missing argument. A list is joined with commas, as in a form */
+  text(name: string, isChunk = false): string {
+    const text = [this.args[name]].flat().map(stringOf).join();
+    return isChunk ? text : text.toWellFormed();
   }
 
   flag(name: string): boolean {

@@ -2,7 +2,7 @@
 import { NO_MENTION } from '../../chat/notifications/mentions';
 import { tooMany } from '../http/api/responses';
 import { fail } from '../http-error';
-import { fieldsOf, listOf, stringOf } from '../webhooks/json';
+import { type Fields, fieldsOf, listOf, stringOf } from '../webhooks/json';
 import { marked } from '../webhooks/plain-text';
 import type { Call } from './call';
 import { channelId } from './ids';
@@ -10,16 +10,25 @@ import { sourceOf, splitAtOpenCode } from './mrkdwn';
 
 /** Ends the message while its stream is open. It also keeps the spaces at the end of a chunk. */
 const OPEN_END = `${NO_MENTION}…`;
-/** The least time between two appends to a stream. Each sends the whole text to every reader. */
+/** The least time between two edits of a stream. Each sends the whole text to every reader. */
 export const APPEND_MS = 250;
 /** How often a call starts over because the message was changed through another gateway. */
 const MAX_CONFLICTS = 8;
 
-/** The text of a stream after a call. Earlier text is converted again, because a chunk can end inside a mention or code. */
-export function streamText(call: Call, earlier = '', end = OPEN_END): Promise<string> {
+/** A chunk may end with the first half of a surrogate pair. It waits in the message as an invisible character from U+E0400 on. */
+const [HALF_PAIR, WAITING_HALF, WAITING_OFFSET] = [/[\ud800-\udbff]$/, /[\u{e0400}-\u{e07ff}]$/u, 0xe0400 - 0xd800];
+const shiftedBy = (offset: number) => (one: string) => String.fromCodePoint((one.codePointAt(0) ?? 0) + offset);
+
+function chunksOf(call: Call): Fields[] {
+  const first = { type: 'markdown_text', text: call.text('markdown_text', true) };
+  return [first, ...listOf(call.json('chunks')), { blocks: call.json('blocks') }].map(fieldsOf);
+}
+
+/** The text of a stream with more chunks. Earlier text is converted again, because a chunk can end inside a mention or code. */
+export function streamText(call: Call, chunks = chunksOf(call), earlier = '', end = OPEN_END): Promise<string> {
   const blocks: unknown[] = [];
-  let text = earlier + call.text('markdown_text');
-  for (const chunk of [...listOf(call.json('chunks')), { blocks: call.json('blocks') }].map(fieldsOf)) {
+  let text = earlier.replace(WAITING_HALF, shiftedBy(-WAITING_OFFSET));
+  for (const chunk of chunks) {
     if (chunk.type === 'markdown_text') text += stringOf(chunk.text);
     if (listOf(chunk.blocks).length === 0) continue;
     blocks.push({ type: 'markdown', text }, chunk.blocks);
@@ -27,27 +36,41 @@ export function streamText(call: Call, earlier = '', end = OPEN_END): Promise<st
   }
   // A notification cannot be taken back, so a reference waits while it may still become code.
   const [settled, open] = splitAtOpenCode(text);
-  if (end) text = settled + marked(open, 'none');
+  if (end) text = (settled + marked(open, 'keywords')).replace(HALF_PAIR, shiftedBy(WAITING_OFFSET));
   return call.markdownOf({ blocks: [...blocks, { type: 'markdown', text: text + end }] });
 }
 
-/** The latest call in progress for each stream. Calls that a bot makes without waiting take effect in their order. */
-const latestCalls = new Map<string, Promise<unknown>>();
+/** The latest edit in progress for each stream. While it waits for the one before, further appends can add to its `chunks`. */
+const latestEdits = new Map<
+  string,
+  { readonly chunks: Fields[]; readonly result: Promise<unknown>; isOpen: boolean }
+>();
 
-export function continueStream(call: Call, action: 'append' | 'stop'): Promise<unknown> {
+/** Calls that a bot makes without waiting take effect in their order. */
+export async function continueStream(call: Call, action: 'append' | 'stop'): Promise<unknown> {
   const key = call.caller.hashOf(call.url, call.text('channel'), call.text('ts'));
-  const result = Promise.allSettled([latestCalls.get(key)]).then(() => edit(call, action));
-  latestCalls.set(key, result);
-  return result.finally(() => latestCalls.get(key) === result && latestCalls.delete(key));
+  const [before, chunks] = [latestEdits.get(key), chunksOf(call)];
+  if (before?.isOpen && action === 'append') {
+    call.request.markSubmitted();
+    for (const chunk of chunks) before.chunks.push(chunk);
+    return before.result;
+  }
+  const result: Promise<unknown> = Promise.allSettled([before?.result]).then(() => {
+    latest.isOpen = false;
+    return edit(call, chunks, action);
+  });
+  const latest = { chunks, result, isOpen: action === 'append' };
+  latestEdits.set(key, latest);
+  return result.finally(() => latestEdits.get(key) === latest && latestEdits.delete(key));
 }
 
-async function edit(call: Call, action: 'append' | 'stop') {
+async function edit(call: Call, chunks: Fields[], action: 'append' | 'stop') {
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('message_not_owned_by_app', 'a bot can continue only its own streams');
     if (!message.text.endsWith(OPEN_END)) fail('message_not_in_streaming_state', 'the message is no open stream');
     const earlier = sourceOf({ ...message, text: message.text.slice(0, -OPEN_END.length) });
-    const text = (await streamText(call, earlier, action === 'stop' ? '' : OPEN_END)) || '…';
+    const text = (await streamText(call, chunks, earlier, action === 'stop' ? '' : OPEN_END)) || '…';
     const edited = await call.toSlackMessage(room, { ...message, text, mentions: [] });
     const response = { channel: channelId(room), ts: edited.ts, ...(action === 'stop' && { message: edited }) };
     if (text === message.text) return response;

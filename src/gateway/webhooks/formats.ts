@@ -5,34 +5,15 @@ import { folded } from '../../client/text/folding';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { literal, literalUrl } from './literal';
-import { markPlain, PARSING_FIELDS } from './plain-text';
+import { levelOf, marked, markPlain, PARSING_FIELDS } from './plain-text';
 import { plainMessage, type Workspace } from './slack-message';
 import { labelled, lines, link, named } from './text-layout';
 
-interface Format {
-  readonly keys: readonly string[];
-  /** @returns '' if the fields have no text, or are not in this format */
-  read(fields: Fields): string;
-}
-
 const NO_WORKSPACE: Workspace = { nameOf: () => undefined, mayQuote: () => true, leaveOut: () => {} };
 
-/** The known payload formats. One body may match several, which are then shown in this order. */
-const FORMATS: readonly Format[] = [
-  { keys: ['title'], read: ({ title }) => stringOf(title) },
-  { keys: ['message'], read: ({ message }) => stringOf(message) },
-  // Slack and Mattermost.
-  {
-    keys: ['text', 'blocks', 'attachments'],
-    read: (fields) => plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields }), NO_WORKSPACE),
-  },
-  // Discord. Its Markdown needs no conversion.
-  { keys: ['content'], read: ({ content }) => stringOf(content) },
-  { keys: ['embeds'], read: ({ embeds }) => lines(listOf(embeds).map(fieldsOf).map(embedText)) },
-];
-
-/** The fields that hold a message's text, in display order. */
-export const TEXT_FIELDS: readonly string[] = [...FORMATS.flatMap(({ keys }) => keys), 'alerts'];
+const SLACK_FIELDS = ['text', 'blocks', 'attachments'];
+/** The fields that hold a message's text, in display order. `content` and `embeds` are Discord's, and `alerts` is Alertmanager's. */
+export const TEXT_FIELDS: readonly string[] = ['title', 'message', ...SLACK_FIELDS, 'content', 'embeds', 'alerts'];
 
 /** Delivery settings in Slack and Discord payloads. They are ignored, because a webhook has a fixed name and room. */
 const SETTINGS =
@@ -54,17 +35,23 @@ export function isForSlack(fields: Fields): boolean {
   return hasBlocks || PARSING_FIELDS.some((key) => key in fields);
 }
 
+/** One body may match several formats, which are then all shown. */
 export function jsonText(json: unknown): string {
   const fields = fieldsOf(json);
-  if (listOf(fields.alerts).some((one) => fieldsOf(one).labels)) return alertsText(fields);
-  if (!FORMATS.some(({ keys }) => keys.some((key) => key in fields))) return unknownText(json);
-  const found = FORMATS.map(({ keys, read }) => ({ keys, text: read(fields) })).filter(({ text }) => text !== '');
-  const shown = found.flatMap(({ keys }) => keys);
-  const rest = Object.entries(fields).filter(([key, value]) => !shown.includes(key) && !isSetting(key, value));
-  return lines(
-    found.map(({ text }) => text),
-    unknownText(Object.fromEntries(rest)),
-  );
+  const likeText = (text: string) => (isForSlack(fields) ? marked(text, levelOf(fields)) : text);
+  if (listOf(fields.alerts).some((one) => fieldsOf(one).labels)) return likeText(alertsText(fields));
+  if (!TEXT_FIELDS.some((key) => key !== 'alerts' && key in fields)) return likeText(unknownText(json));
+  const known: Fields = {
+    title: likeText(stringOf(fields.title)),
+    message: likeText(stringOf(fields.message)),
+    text: plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields }), NO_WORKSPACE),
+    // Discord's Markdown needs no conversion, and its embeds mention nobody.
+    content: likeText(stringOf(fields.content)),
+    embeds: marked(lines(listOf(fields.embeds).map(fieldsOf).map(embedText)), 'keywords'),
+  };
+  const isShown = (key: string) => stringOf(known[SLACK_FIELDS.includes(key) ? 'text' : key]) !== '';
+  const rest = Object.entries(fields).filter(([key, value]) => !isShown(key) && !isSetting(key, value));
+  return lines(Object.values(known).map(stringOf), likeText(unknownText(Object.fromEntries(rest))));
 }
 
 /** Whether a field is a delivery setting and not content, such as Apprise's `type: info` or Mattermost's `priority` object. */

@@ -4,14 +4,14 @@
  */
 
 import { isLongerThan, shorten, utf8Length } from '../../chat/messages/text';
-import { leadingName, NO_MENTION } from '../../chat/notifications/mentions';
+import { leadingName, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { fail } from '../http-error';
 import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { isForSlack, jsonText, TEXT_FIELDS } from './formats';
-import { fieldsOf, listOf, parseJson, truncateJson } from './json';
-import { marked, PARSING_FIELDS, trimMarks } from './plain-text';
+import { type Fields, fieldsOf, listOf, parseJson, truncateJson } from './json';
+import { marked, PARSING_FIELDS, trimMarks, WHOLE_ROOM } from './plain-text';
 
 /** Replaces the end of a message that is too long. */
 const TRUNCATION_NOTE = '\n[the rest was left out]';
@@ -116,11 +116,15 @@ function unescaped(value: string, contentType: string): string {
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const text = cleanText(isJson ? jsonText(value) : (value as string));
-  const { allowed_mentions: allowed } = fieldsOf(content);
-  // This is how a sender for Discord says that its text is plain.
-  const isPlain = allowed && listOf(fieldsOf(allowed).parse).length === 0;
-  const mark = (isPlain || isForSlack(fieldsOf(value))) && leadingName(text) ? NO_MENTION : '';
-  return text && trimMarks(truncateText(mark + (isPlain ? marked(text, 'none') : text), maxBytes, isCut));
+  const mark = isForSlack(fieldsOf(value)) && leadingName(text) ? NO_MENTION : '';
+  return text && trimMarks(truncateText(mark + markDisallowed(text, fieldsOf(content)), maxBytes, isCut));
+}
+
+/** A sender for Discord may list the kinds of mentions that it allows. With none, its text is plain. */
+function markDisallowed(text: string, { allowed_mentions: allowed }: Fields): string {
+  const kinds = listOf(fieldsOf(allowed).parse);
+  if (!allowed || kinds.includes('everyone')) return text;
+  return kinds.includes('users') ? text.replace(WHOLE_ROOM, `${NO_MENTION}$&`) : marked(text, 'nothing');
 }
 
 function nonEmpty(text: string): string {
@@ -134,8 +138,15 @@ export function cleanText(text: string): string {
   return sanitized.slice(sanitized.lastIndexOf('\n', sanitized.search(/\S/)) + 1);
 }
 
+/** Appends a note to a finished text, and truncates it. Neither the note nor code that loses its end mentions anybody. */
+export function withNote(text: string, note: string, maxBytes: number): string {
+  const prose = proseOf(text);
+  const whole = `${text}\n${note}`.replace(/[@＠]/g, (sign, at) => (prose[at] === sign ? sign : NO_MENTION + sign));
+  return trimMarks(truncateText(whole, maxBytes));
+}
+
 /** Truncates a text to `maxBytes`, and appends a note if so. @param isCut it was truncated earlier, so always append the note */
-export function truncateText(text: string, maxBytes: number, isCut = false): string {
+function truncateText(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
   return shorten(text, maxBytes - utf8Length(TRUNCATION_NOTE)) + TRUNCATION_NOTE;
 }

@@ -1,56 +1,83 @@
 /**
- * Keeps text that is plain at Slack from mentioning anybody here (ADR 59). Pure. `markPlain` marks each `@` of such text before a
- * message is converted. `trimMarks` removes the needless marks afterwards, as only the finished text shows what is code or a URL.
+ * Keeps text that is plain at Slack from notifying anybody here (ADR 59). Pure. `markPlain` marks each `@` and line of such text before
+ * a message is converted. `trimMarks` removes the needless marks afterwards, as only the finished text shows what is code or a URL.
  */
-import { NO_MENTION, proseOf } from '../../chat/notifications/mentions';
+import { NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
 import { type Fields, stringOf } from './json';
+import { BROADCAST } from './slack-message';
 
-/** What mentions somebody in a text: nothing, only references such as `<!here>`, or also a bare `@here`. */
-type Mentions = 'none' | 'references' | 'all';
+/** What notifies somebody in a text. Each level adds to the one before: keywords, references such as `<!here>`, a bare `@here`. */
+type Level = 'nothing' | 'keywords' | 'references' | 'all';
 
 /** The fields of a message that say how Slack parses its text. */
 export const PARSING_FIELDS = ['link_names', 'parse', 'mrkdwn'];
 
 const ANY_SIGN = /[@＠]|(?<=<)[!#]/g;
-/** Captures an `@` that is not part of a reference. */
-const BARE_SIGN = /<(?:@|!(?!date))[^<>|@＠]+(?:\|@?[^<>@＠]*)?>|([@＠])/g;
-/** A link or a date. Its label is always plain. */
-const LINK = /<(?:[a-z][a-z\d+.-]*:|!date)[^<>]*>/gi;
+/** Captures the kind, target and label of a reference or a link. The other alternative is a bare `@`. */
+const REFERENCE_OR_SIGN = /<(!date|[@#!]|[a-z][a-z\d+.-]*:)([^<>|]+)(?:\|[@#]?([^<>]*))?>|[@＠]/gi;
 /** Matches between `<@U1>` and a word or mention that touches it. Without a space there, it would name nobody or somebody else. */
 const BESIDE_USER = /(?<=[\p{Cased}\d])(?=<@U)|(?<=<@U[^<>]{1,99}>)(?=[\p{Cased}\d]|<@U)/gu;
-const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#])`);
+/** Matches the `@` of a mention of the whole room. */
+export const WHOLE_ROOM = /[@＠](?=(?:channel|all|everyone|room|here)(?![a-z\d]))/giu;
+const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 /** Matches the two characters before the `@` of an e-mail address. */
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
+/** Matches the code, list marks and emphasis at the start of a line of prose, which no mark may precede. */
+const LEADING_MARKUP = /^(?:[\s\0*_~+-]|\d+[.)] )*/;
 
-/** The content of a message in Slack's format, marked as its `PARSING_FIELDS` and types of text require. */
-export function markPlain({ text, blocks, attachments, link_names, parse, mrkdwn }: Fields): Fields {
-  const usual = /^(?:1|true)$/i.test(stringOf(link_names)) || parse === 'full' ? 'all' : 'references';
-  const mentionsIn = ({ type, verbatim }: Fields): Mentions => {
-    if (type === 'mrkdwn') return verbatim ? 'references' : 'all';
-    return !type || type === 'markdown' ? usual : 'none';
-  };
-  const mark = (value: unknown, mentions: Mentions): unknown => {
-    if (typeof value === 'string') return marked(value, mentions);
-    if (Array.isArray(value)) return value.map((one) => mark(one, mentions));
-    if (typeof value !== 'object' || value === null) return value;
-    return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, mark(one, mentionsIn(value as Fields))]));
-  };
-  return {
-    text: mark(text, /^(?:0|false)$/i.test(stringOf(mrkdwn)) ? 'none' : usual),
-    blocks: mark(blocks, usual),
-    attachments: mark(attachments, usual),
-  };
+/** The level of a message's `text`. */
+export function levelOf({ link_names, parse, mrkdwn }: Fields): Level {
+  if (/^(?:0|false)$/i.test(stringOf(mrkdwn))) return 'nothing';
+  return /^(?:1|true)$/i.test(stringOf(link_names)) || parse === 'full' ? 'all' : 'references';
 }
 
-export function marked(text: string, mentions: Mentions): string {
-  if (mentions === 'none') return text.replace(ANY_SIGN, `${NO_MENTION}$&`);
-  const spaced = text.replace(BESIDE_USER, ' ');
-  if (mentions === 'all') return spaced.replace(LINK, (link) => marked(link, 'references'));
-  return spaced.replace(BARE_SIGN, (whole, sign) => (sign ? NO_MENTION + sign : whole));
+/** The content of a message in Slack's format, marked as its `PARSING_FIELDS` and types of text require. */
+export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fields {
+  const usual = levelOf({ ...parsing, mrkdwn: true });
+  const levelAt = ({ type, verbatim }: Fields, key: string): Level => {
+    if (type === 'mrkdwn') return verbatim ? 'references' : 'all';
+    // Attachments have no type. Slack links no names in their titles and footers.
+    if (!type || type === 'markdown') return ['pretext', 'text', 'value'].includes(key) ? usual : 'references';
+    const isPlain = key === 'alt_text' || (key === 'text' && (type === 'plain_text' || type === 'raw_text'));
+    return isPlain ? 'nothing' : 'keywords';
+  };
+  const mark = (value: unknown, level: Level): unknown => {
+    if (typeof value === 'string') return marked(value, level);
+    if (Array.isArray(value)) return value.map((one) => mark(one, level));
+    if (typeof value !== 'object' || value === null) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, one]) => [key, mark(one, levelAt(value as Fields, key))]),
+    );
+  };
+  return { text: mark(text, levelOf(parsing)), blocks: mark(blocks, usual), attachments: mark(attachments, usual) };
+}
+
+export function marked(text: string, level: Level): string {
+  if (level === 'nothing') return marked(text, 'keywords').replace(/^(?=.*\S)/gm, NO_KEYWORDS);
+  if (level === 'keywords') return text.replace(ANY_SIGN, `${NO_MENTION}$&`);
+  return text.replace(BESIDE_USER, ' ').replace(REFERENCE_OR_SIGN, (whole, kind, to, label = '') => {
+    if (!kind) return level === 'all' ? whole : NO_MENTION + whole;
+    // A user may be called `all`, and a user group like any person. Each is shown as `@name`.
+    if (kind === '@' && (/\s/.test(to) || `@${to} @${label}`.match(WHOLE_ROOM))) return marked(whole, 'keywords');
+    const isGroup = kind === '!' && !BROADCAST.test(to);
+    return (isGroup ? NO_MENTION : '') + whole.slice(0, 2) + marked(whole.slice(2), 'keywords');
+  });
 }
 
 /** Removes the marks from code, URLs and e-mail addresses, which people copy. The text must not be changed afterwards. */
 export function trimMarks(text: string): string {
+  const trimmed = trimMentionMarks(text.replaceAll(NO_KEYWORDS, ''));
+  if (!text.includes(NO_KEYWORDS)) return trimmed;
+  const [sent, prose] = [text.split('\n'), proseOf(trimmed).split('\n')];
+  const withMark = (line: string, index: number) => {
+    const at = prose[index]?.match(LEADING_MARKUP)?.[0].length ?? 0;
+    const needsMark = sent[index]?.includes(NO_KEYWORDS) && at < line.length;
+    return needsMark ? line.slice(0, at) + NO_KEYWORDS + line.slice(at) : line;
+  };
+  return trimmed.split('\n').map(withMark).join('\n');
+}
+
+function trimMentionMarks(text: string): string {
   if (!text.includes(NO_MENTION)) return text;
   const parts = text.split(MARKS);
   const prose = proseOf(parts.join(''));

@@ -35,12 +35,14 @@ const REFERENCE = /<([@#!]|(?=[a-z][a-z\d+.-]*:\/\/|mailto:|tel:))([^<>|]+)(?:\|
 /** Captures a run of `:emoji:` names. The other alternatives skip code, references and URLs, where colons are not emoji. */
 const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?::[a-z0-9_+-]+:)+)/gs;
 /** Captures Slack's `*bold*`, which would be italics in Markdown. The other alternatives skip code. */
-const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
+const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~\u2063])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
 /** Captures Slack's `~strikethrough~`, which has two tildes in Markdown. */
-const STRUCK_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_*])~([^\s~/](?:[^~\n]*[^\s~])?)~(?![\w~/])/gs;
+const STRUCK_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_*\u2063])~([^\s~/](?:[^~\n]*[^\s~])?)~(?![\w~/])/gs;
 /** Matches between `<!channel>` and a word or link that touches it. Without a space there, `@channel` would be no mention. */
 const BESIDE_BROADCAST =
   /(?<=[\p{L}\p{N}>])(?=<!(?:channel|everyone|here))|(?<=<!(?:channel|everyone|here)[|@a-z]{0,10}>)(?=[\p{L}\p{N}<])/gu;
+/** Matches the target of a reference to the whole room. `<!all>` is Mattermost's. */
+export const BROADCAST = /^(?:channel|everyone|here|all)$/;
 const STYLES = { code: '`', strike: '~~', italic: '_', bold: '**' } as const;
 /** The fields in which any type of block may have text, in display order. */
 const TEXT_KEYS = [
@@ -125,7 +127,7 @@ class MessageReader {
     if (sign === '') return link(label, to);
     const [kind = '', id = kind, , address] = to.split('^');
     if (kind === 'date') return link(label || id, address);
-    if (label !== '') this.labels.set(id, label.replace(/^[@#]/, '').slice(0, MAX_NAME_UNITS));
+    if (label && !BROADCAST.test(id)) this.labels.set(id, label.replace(/^\u2060?[@#]/, '').slice(0, MAX_NAME_UNITS));
     return this.mention(sign === '#' ? '#' : '@', id);
   }
 

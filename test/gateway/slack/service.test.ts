@@ -681,6 +681,34 @@ story('simultaneous appends at two gateways all arrive, and one that is too long
   expect((await call('chat.stopStream', { ts })).message.text).toBe('aaa');
 });
 
+story('appends that wait for an edit share the next one, in their order', async ({ call }) => {
+  const { ts } = await call('chat.startStream');
+  const held = deferred();
+  const pause = jest.spyOn(Lookup.prototype, 'pause').mockReturnValue(held.promise);
+  const started = jest.spyOn(METHODS as Json, 'chat.appendStream');
+  const calls: Promise<Json>[] = [];
+  for (const markdown_text of 'abcde') {
+    calls.push(call('chat.appendStream', { ts, markdown_text, chunks: markdown_text === 'c' ? '{' : '' }));
+    await until('the call has started', () => started.mock.calls.length === calls.length);
+  }
+  held.resolve();
+  expect((await Promise.all(calls)).map(({ ok }) => ok)).toEqual([true, true, false, true, true]);
+  expect(pause.mock.calls.filter(([ms]) => ms === APPEND_MS)).toHaveLength(2);
+  expect((await call('chat.stopStream', { ts })).message.text).toBe('abde');
+});
+
+story('a character that is split between two chunks of a stream arrives whole', async (scene) => {
+  const { call, url, atOther, headers } = scene;
+  const chunk = (text: string) => ({ chunks: JSON.stringify([{ type: 'markdown_text', text }]) });
+  const { ts, channel } = await call('chat.startStream', chunk('a\ud840'));
+  await fetch(`${atOther(url)}/slack/api/chat.appendStream`, {
+    method: 'POST',
+    headers: { ...headers, 'content-type': 'application/json' },
+    body: JSON.stringify({ ts, channel, markdown_text: '\udc0b \ud83c' }),
+  });
+  expect((await call('chat.stopStream', { ts, ...chunk('\udf89') })).message.text).toBe('a𠀋 :tada:');
+});
+
 story('a bot without free consumers gets no socket URL, and an earlier URL is closed after a pause', async (scene) => {
   const { call, gateway, token } = scene;
   const { url } = await call('apps.connections.open');

@@ -1,11 +1,14 @@
 import fc from 'fast-check';
+import { KeywordIndex } from '../../../src/chat/notifications/keywords';
 import { findMentions } from '../../../src/chat/notifications/mentions';
-import { readWebhook } from '../../../src/gateway/webhooks/parse';
+import { readWebhook, withNote } from '../../../src/gateway/webhooks/parse';
 
 const read = (payload: object, maxBytes = 4096) =>
   readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', maxBytes) ?? '';
 const mentionsIn = (text: string) =>
   findMentions(text, (nick) => (nick === 'bob' ? 7 : undefined)).mentions.map(({ from, to }) => text.slice(from, to));
+const keywords = new KeywordIndex<string>();
+for (const word of ['bob', 'fire', '500']) keywords.set(word, [word]);
 const section = (type: string, text: string, more = {}) => ({ type: 'section', text: { type, text, ...more } });
 const text = '@bob <!here|@here>';
 
@@ -28,16 +31,54 @@ test.each<[object, string]>([
   [{ blocks: [section('mrkdwn', '<https://a.org|ticket @channel> <!date^1^x|@all> @bob')] }, '@bob'],
   [{ text: '<https://a.org|@bob> 1 < 2 | @here > 0', link_names: true }, '@here'],
   [{ text: 'cc<@U1|bob><@U1|bob>s' }, '@bob,@bob'],
+  [{ text: '<!subteam^S1|@all> <!subteam^S2|bob> <!subteam^here> <!other|here>' }, ''],
+  [{ text: '<@U1|all> <@U2|@here now> <@channel> <@U3|x @all> <#C1|x @all>' }, ''],
+  [{ text: '<!here|@channel> <!channel|you> <!all>', parse: 'none' }, '@here,@channel,@all'],
+  [{ blocks: [{ type: 'markdown', text: '<@bob said> <@all!> <!subteam^S1|@all>' }] }, ''],
+  [{ attachments: [{ title: '@all', author_name: '@all', footer: '@all', fallback: '@room' }], link_names: 1 }, ''],
+  [
+    { attachments: [{ pretext: '@bob', text: '@here', fields: [{ title: '@all', value: '@bob' }] }] },
+    '@bob,@here,@bob',
+  ],
+  [{ text: 'x', title: '@all', ticket: '@all', link_names: false }, ''],
+  [{ blocks: [{ type: 'divider', block_id: '@all' }] }, ''],
+  [{ message: '@all', mrkdwn: false }, ''],
+  [{ ticket: '@all', mrkdwn: false }, ''],
+  [{ content: '@bob', embeds: [{ title: '@all', description: '@here' }] }, '@bob'],
+  [{ content: '@bob @everyone', allowed_mentions: { parse: ['users'] } }, '@bob'],
 ])('the payload %j mentions "%s"', (payload, expected) => {
   expect(mentionsIn(read(payload)).join()).toBe(expected);
 });
 
-test('code, URLs and e-mail addresses in plain text stay exactly as they were sent', () => {
-  const sent = 'a@b.org `npm i @types/node` https://a.org/@bob\n```\n<!DOCTYPE html> @Test\n```';
-  expect(read({ text: sent, mrkdwn: false })).toBe(sent);
+test.each<[object, string]>([
+  [{ text: 'fire', link_names: false }, 'fire'],
+  [{ text: 'fire\r500\n- *fire*\n`a` fire ```\nb\n``` fire', mrkdwn: false }, ''],
+  [{ content: 'fire', allowed_mentions: { parse: [] } }, ''],
+  [{ blocks: [section('plain_text', 'a fire'), section('mrkdwn', 'error 500')] }, '500'],
+  [{ blocks: [{ type: 'image', alt_text: 'fire' }, { rows: [[{ type: 'raw_text', text: 'a\nfire' }]] }] }, ''],
+])('the payload %j has the keywords "%s"', (payload, expected) => {
+  expect(keywords.ownersIn(read(payload)).join()).toBe(expected);
 });
 
-test('no plain text mentions anybody, however it is split, cleaned or truncated', () => {
+test('the last word of an open stream is no keyword, because it may go on', () => {
+  expect(keywords.ownersIn('500 fire\u2060…')).toEqual(['500']);
+});
+
+test('lists, quotations and emphasis in plain text still begin their lines', () => {
+  expect(read({ text: '- a\n1. b\n> c\n*d*', mrkdwn: false })).toBe('- \u2063a\n1. \u2063b\n> c\n**\u2063d**');
+});
+
+test('a note mentions nobody, nor does code that is cut to make room for it', () => {
+  for (const maxBytes of [64, 200])
+    expect(mentionsIn(withNote(`@bob \` @all ${'x'.repeat(50)}\``, '[@here]', maxBytes))).toEqual(['@bob']);
+});
+
+test('code, URLs and e-mail addresses in plain text stay exactly as they were sent', () => {
+  const sent = 'a@b.org `npm i @types/node` https://a.org/@bob\n```\n<!DOCTYPE html> @Test\n```';
+  expect(read({ text: sent, mrkdwn: false })).toBe(`\u2063${sent}`);
+});
+
+test('no plain text notifies anybody, however it is split, cleaned or truncated', () => {
   const pieces = '@,＠,bob,bob:,@bob,@all,<!here>,<@bob>,<,>,&lt;,`,```,\n, ,a,_,:x:,mailto:,://,\u0001,\u001b,\u2060';
   const words = fc.array(fc.constantFrom(...pieces.split(',')), { maxLength: 50, size: 'max' });
   const property = fc.property(words, (start) => {
@@ -49,6 +90,7 @@ test('no plain text mentions anybody, however it is split, cleaned or truncated'
       { attachments: [{ blocks: [{ type: 'rich_text_section', elements }] }] },
     ])
       expect(mentionsIn(read(payload, 64))).toEqual([]);
+    expect(keywords.ownersIn(read({ text: parts.join(''), mrkdwn: false }, 64))).toEqual([]);
   });
   fc.assert(property, { numRuns: 1000, seed: 1 });
 });

@@ -9,7 +9,7 @@ import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
 import { fail, HttpError, type Problem } from '../../http-error';
 import { hostEventOf } from '../../webhooks/code-hosts';
-import { readForm, readWebhook, truncateText } from '../../webhooks/parse';
+import { readForm, readWebhook, withNote } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
@@ -118,7 +118,7 @@ async function storeFiles(
   } catch (error) {
     if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
     const why = error.code === 'cancelled' ? 'the upload took too long' : error.message;
-    return [say(truncateText(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
+    return [say(withNote(text, `[files were left out: ${why}]`, limits.textBytes))];
   } finally {
     cancelTimeout?.();
   }
