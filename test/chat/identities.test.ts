@@ -104,6 +104,19 @@ test('an email address matches a sign-in only to an unused account, and is erase
   expect(JSON.stringify([chat.state.beginSnapshot().image.lists, audited(chat)])).not.toMatch(/maria|:"token"/i);
 });
 
+test('an erased guest who never used single sign-on cannot join by it, until an admin frees the address', () => {
+  const chat = new Chat();
+  for (const who of ['gus', 'again']) {
+    const erase = { type: 'erase-person', who, confirmed: true } as const;
+    chat.ok(ALICE, { type: 'invite-guest', nick: who, room: 'lobby', until: 0, code: code(who) });
+    chat.ok(ALICE, { type: 'set-email', who, email }, erase, erase);
+    expect(chat.signIn('maria', MARIA, { email })).toMatch(/removed gus/);
+  }
+  expect(JSON.stringify(restored(chat.state).beginSnapshot().image.lists)).not.toMatch(/maria/);
+  chat.ok(ALICE, { type: 'set-email', who: 'gus', email: '' });
+  expect(chat.signIn('maria', MARIA, { email })).toBe('maria');
+});
+
 test("linking an identity to an account needs the member's consent, and again after a recovery", () => {
   const [chat, consent] = [new Chat(), code('consent')];
   expect(chat.signIn('robert', BOB)).toMatch(/link that account/);

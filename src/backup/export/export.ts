@@ -1,7 +1,7 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import type { Credential, LASTING_KINDS } from '../../chat/access/credential-table';
-import { EmailAddresses, Identities } from '../../chat/access/identity-state';
+import { EmailAddresses, emailOf, Identities } from '../../chat/access/identity-state';
 import { Permissions } from '../../chat/access/permissions';
 import { Branding, pictureOf } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
@@ -11,7 +11,7 @@ import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { type Attachment, isOfFile } from '../../chat/messages/attachments';
 import { decodeDetails } from '../../chat/messages/event-kinds';
-import { eventsOf } from '../../chat/messages/events';
+import { type EventRun, eventsOf } from '../../chat/messages/events';
 import { replyDetailsIn } from '../../chat/messages/replies';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { isTimeZone } from '../../chat/notifications/quiet-hours';
@@ -22,11 +22,11 @@ import { conversationOf } from '../../chat/rooms/rooms';
 import { runsOf } from '../../store/history/block';
 import { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';
-import { readSegment } from '../../store/history/segment';
+import { readSegment, type SegmentInfo } from '../../store/history/segment';
 import { isIndex } from '../../store/history/target-index';
 import { finish } from '../../store/journal/file-tasks';
 import type { Backup } from '../folder';
-import { EXPORTED_MESSAGE_KINDS, isExported, VERSION, type WrittenRecord } from './records';
+import { EXPORTED_MESSAGE_KINDS, isExported, MESSAGE_LINK, VERSION, type WrittenRecord } from './records';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
@@ -36,18 +36,15 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* roomsOf(chat);
   const history = new History(segments, chat.position);
   yield* picturesOf(chat, history, backup);
-  for (const info of segments) {
-    const runs = (await finish(readSegment(info), backup.files))
-      // Alerts are left out, because they are about this cluster's hosts.
-      .filter(({ room }) => !isIndex(room) && !isOfFile(room) && !room.includes(ALERT_SENDER))
-      .flatMap(runsOf);
-    for (const run of runs.sort((a, b) => a.position - b.position)) {
+  const linked = await linkedPositions(chat, segments, backup);
+  for (const segment of segments) {
+    for (const run of await runsIn(segment, backup)) {
       const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);
       if (!kind && !isExported(run.kind)) continue;
       const eventFields = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
       for (const event of eventsOf([run])) {
-        const { index, text, target = 0 } = event;
+        const { index, position, text, target = 0 } = event;
         // Skip events that the chat no longer retains. History files may still contain events of conversations that have ended.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         // The details of an edit are its mentions. People get new numbers in an import, so it finds the mentions again.
@@ -61,6 +58,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             type: 'message',
             ...eventFields,
             id: index - deleted,
+            ...(linked.has(position) && { position }),
             ...(target > deleted && { target: target - deleted, ...(threadOnly && { threadOnly }) }),
             ...(root > deleted && { root: root - deleted }),
             kind,
@@ -81,6 +79,25 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
     }
   }
   yield { type: 'end' };
+}
+
+/** The events of a segment's rooms, in order. Alerts are left out, because they are about this cluster's hosts. */
+async function runsIn(segment: SegmentInfo, backup: Backup): Promise<readonly EventRun[]> {
+  return (await finish(readSegment(segment), backup.files))
+    .filter(({ room }) => !isIndex(room) && !isOfFile(room) && !room.includes(ALERT_SENDER))
+    .flatMap(runsOf)
+    .sort((a, b) => a.position - b.position);
+}
+
+/** The positions that links name. An import gives new positions, and needs these to correct the links. */
+async function linkedPositions(chat: ChatMachine, segments: readonly SegmentInfo[], backup: Backup) {
+  const linked = new Set<number>();
+  const scan = (text: string) => {
+    for (const [, , position] of text.matchAll(MESSAGE_LINK)) linked.add(Number(position));
+  };
+  for (const { topic } of chat.roomsByKey.values()) scan(topic);
+  for (const segment of segments) for (const { texts } of await runsIn(segment, backup)) scan(texts.toStrings().join());
+  return linked;
 }
 
 /** The chunk records of a file, which directly precede its message. Stops at the first chunk that was lost. */
@@ -157,10 +174,11 @@ function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }:
 
 /** The refresh token is a secret, and is left out. */
 function signOnOf(chat: ChatMachine, key: PersonKey) {
-  const [email, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
-  if (!linked) return { email };
+  const [address, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
+  const email = emailOf(chat, key) ? { email: address } : { emailHash: address };
+  if (!linked) return email;
   const { issuer, id, inAdminGroup, standing } = linked;
-  return { email, identity: { issuer, id, inAdminGroup, suspended: standing.isSuspended } };
+  return { ...email, identity: { issuer, id, inAdminGroup, suspended: standing.isSuspended } };
 }
 
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {

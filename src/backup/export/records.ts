@@ -25,6 +25,8 @@ import { PERSON_KEY } from '../../lib/signer';
 
 export const VERSION = 1;
 export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
+/** Captures the room and the position of a link to a message. */
+export const MESSAGE_LINK = /synod:\/\/([^/\s]+)\/(\d{1,15})\b/g;
 
 /** Whether a non-message event is exported: edits, reactions and the like are. Deletions are omitted with their messages. */
 export function isExported(kind: string): boolean {
@@ -40,6 +42,7 @@ const time = z.iso
   .transform((text) => Date.parse(text))
   .refine((ms) => ms >= 0, 'expected a time since 1970');
 const fileId = z.string().regex(/^[0-9a-f]{32}$/, 'expected 32 hexadecimal digits');
+const sha256 = z.string().regex(IDENTITY_ID, 'expected 64 hexadecimal digits');
 const pixels = count.min(1).max(65_535).optional();
 /** A name like `@bob` is refused: it would import a private conversation as a room that everybody can read. */
 const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
@@ -96,10 +99,11 @@ export const ChatRecord = z.discriminatedUnion('type', [
     role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),
     until: time.optional(),
     email: z.string().regex(EMAIL_ADDRESS, 'expected an e-mail address').toLowerCase().optional(),
+    emailHash: sha256.optional(),
     identity: z
       .strictObject({
         issuer: z.string().min(1).max(MAX_ISSUER_UNITS),
-        id: z.string().regex(IDENTITY_ID, 'expected 64 hexadecimal digits'),
+        id: sha256,
         origin: z.enum(['provider', 'member', 'unconfirmed']).optional(),
         inAdminGroup: z.boolean(),
         suspended: z.boolean(),
@@ -149,6 +153,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     type: z.literal('message'),
     ...eventFields,
     id: count.optional(),
+    position: count.optional(),
     target: count.optional(),
     root: count.optional(),
     threadOnly: z.boolean().optional(),

@@ -17,6 +17,7 @@ import { type Backup, SCRATCH } from '../folder';
 import { isArchive, withArchive } from './archive';
 import { Catalogue, JSON_LINES } from './catalogue';
 import { linesOf, Sorter } from './files';
+import { ExportedLinks } from './links';
 import { IMPORT_ROUND, type ImportedMessage, NewChat, type NewChatOptions } from './new-chat';
 import type { Downloads } from './slack/downloads';
 import { SlackExport } from './slack/export';
@@ -46,7 +47,7 @@ interface Source {
   readonly keyOf: (record: RoomRecord) => number;
   /** The contents of files, if they do not come as `chunk` records. */
   readonly files?: SlackFiles;
-  readonly links?: SlackLinks;
+  readonly links: SlackLinks | ExportedLinks;
 }
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
@@ -90,7 +91,8 @@ async function withSource<Result>(
       latest.set(roomOf(record), time);
       return time;
     };
-    return use({ catalogue: new Catalogue(limits, JSON_LINES), records: readRecords(input, linesOf(input)), keyOf });
+    const [catalogue, links] = [new Catalogue(limits, JSON_LINES), new ExportedLinks(options.report)];
+    return use({ catalogue, records: readRecords(input, linesOf(input)), keyOf, links });
   }
   return withArchive(input, (archive) => {
     const files = new SlackFiles(options.downloads);
@@ -149,7 +151,6 @@ function* lossesOf(record: RecordOf<'message' | 'event'>, textBytes: number): It
   if (record.type === 'message' && text.trim() === '') yield 'a message without text';
   if (record.kind === 'edit' && isLongerThan(text, textBytes)) yield 'the end of an edit above limits.textBytes';
   if (hasControls(text)) yield 'the control characters of a text';
-  if (text.includes('synod://')) yield 'the target of a synod:// link, as messages get new positions';
   if (file && safeName(file.name) !== file.name) yield "a part of a file's name that is unsafe or too long";
 }
 
@@ -177,14 +178,15 @@ async function writeHistory(
     const target = targetsOf(record)
       .map((id) => (id === last?.id && room === last.room ? last.message : known?.get(id)))
       .find(Boolean);
+    record.text &&= links.rewrite(record.text, record.room, chat);
     if (record.type === 'event') return chat.addEvent(record, time, target);
     if (record.target !== undefined && !target) report.skipped('other', 'the unknown target of a reply', shown(room));
-    if (links) record.text = links.rewrite(record.text, record.room, chat);
     const runs = chat.addMessage(record, time, target, content);
     const parts = runs.filter(({ kind }) => kind !== 'chunk');
     const [first] = parts;
-    links?.place(record.room, record.id, first?.position);
-    if (links && hasSlackLink(record.text)) for (const part of parts) withSlackLinks.push([record, part]);
+    links.place(record, first?.position);
+    if (catalogue.origin.kind === 'slack' && hasSlackLink(record.text))
+      for (const part of parts) withSlackLinks.push([record, part]);
     // The further files of a Slack message have its ID, which goes on naming the first.
     const message =
       known?.get(record.id) ??
@@ -208,12 +210,11 @@ async function writeHistory(
   }
   // A link to a later message was added by an edit at Slack, and so it is here.
   for (const [{ room, nick }, part] of withSlackLinks) {
-    const text = links?.rewrite(part.texts.at(0), room, chat);
+    const text = links.rewrite(part.texts.at(0), room, chat);
     const edit = { type: 'event', kind: 'edit', room, nick, time: latestMs, target: part.index, text } as const;
     if (text !== part.texts.at(0)) history.append(chat.addEvent(edit, retentionTimeOf(latestMs, nowMs), part));
   }
-  if (links)
-    for (const { id } of catalogue.rooms.all()) chat.setTopic(id, links.rewrite(chat.roomOf(id).topic, id, chat));
+  for (const { id } of catalogue.rooms.all()) chat.setTopic(id, links.rewrite(chat.roomOf(id).topic, id, chat));
   if (orphans > 0)
     tell(`left out ${counted(orphans, 'event')}, whose target is not an earlier message of the same room`);
   return history;

@@ -1,7 +1,7 @@
 /** Gives every imported person a way in: single sign-on by their address, or else a personal link. */
 
 import { madeWith } from '../../chat/access/credential-table';
-import { EmailAddresses } from '../../chat/access/identity-state';
+import { emailOf } from '../../chat/access/identity-state';
 import { LINK_MS } from '../../chat/features/invitations';
 import { Profiles } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
@@ -28,14 +28,13 @@ interface InvitationOptions {
 /** Adds the one-time codes to the chat. @returns the links as CSV, and the lines that explain them */
 export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc }: InvitationOptions) {
   const me = [...chat.admins].find((key) => key === chat.personOf(device));
-  const emailOf = (key: PersonKey) => chat.table(EmailAddresses).get(key)?.id ?? '';
   const isAllowed = (email: string) =>
     oidc?.domains?.some((one) => email.endsWith(`@${one.toLowerCase()}`)) ?? email !== '';
   const ended = endedGuests(chat, chat.monotonicTime).filter((key) => chat.people.get(key)?.state === 'invited');
   const signInMethodOf = ({ key, role, state }: Person) => {
     if (state !== 'invited' || ended.includes(key)) return key === me ? 'link' : undefined;
     if (!oidc || role === 'guest') return 'link';
-    if (isAllowed(emailOf(key))) return 'sign-on';
+    if (isAllowed(emailOf(chat, key))) return 'sign-on';
     return oidc.required ? 'none' : 'link';
   };
   const withMethod = (method: ReturnType<typeof signInMethodOf>) =>
@@ -56,7 +55,7 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
       key,
       nick,
       link,
-      csv: csvLine(nick, chat.table(Profiles).of(key).name, emailOf(key), role, link, expires),
+      csv: csvLine(nick, chat.table(Profiles).of(key).name, emailOf(chat, key), role, link, expires),
     };
   });
   const [own, stranded] = [rows.find(({ key }) => key === me), withMethod('none').map(({ nick }) => nick)];

@@ -138,14 +138,18 @@ export class NewChat {
     this.options.report.imported('authors', `not among the people, as removed ${role}s`);
   }
 
+  isPublic(room: RoomRef): boolean {
+    return typeof room === 'string' && !this.roomOf(room).options.includes('invite-only');
+  }
+
   /** A link to a message. Elsewhere, a private room goes by its ID in the source, so that its name is not disclosed. */
   linkTo(to: RoomRef, position: number, from: RoomRef): string {
     if (typeof to !== 'string') {
       const [own, ...others] = to.map((one) => this.nickOf(one));
       return linkTo(conversationName(others), position, own);
     }
-    const { key, name, options, formerNames } = this.roomOf(to);
-    if (to === from || !options.includes('invite-only')) return linkTo(name, position);
+    const { key, name, formerNames } = this.roomOf(to);
+    if (to === from || this.isPublic(to)) return linkTo(name, position);
     if (formerNames[0]) return linkTo(formerNames[0].name, position);
     const alias = this.naming.give('room', { id: to, name: to }, (one) => !this.state.holderOfName(one));
     this.state.table(Rooms).update(key, { formerNames: [{ name: alias, until: 0, isHeld: true }] });
@@ -361,7 +365,8 @@ export class NewChat {
   }
 
   /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */
-  private addSignOn(person: EditablePerson, { email, identity, removed }: Partial<RecordOf<'person'>>): void {
+  private addSignOn(person: EditablePerson, record: Partial<RecordOf<'person'>>): void {
+    const { emailHash, email = emailHash, identity, removed } = record;
     if (isBot(person)) return;
     const { state } = this;
     const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];

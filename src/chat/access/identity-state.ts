@@ -64,15 +64,20 @@ export const Identities = table('identities', {
   deleteOn: { personForgotten: ['key'] },
 });
 
-/** The addresses of people, from an admin, an import or their first sign-in. `id` is the address in lower case. */
+/** The addresses of people, from an admin, an import or their first sign-in. `id` is the address in lower case, or after an erasure its SHA-256. */
 export const EmailAddresses = table('emailAddresses', {
   row: record({ person: PersonKey, id: EmailAddress }),
   key: ({ person }) => person,
   indexes: { id: ({ id }) => id },
   unique: ['id'],
   bounds: (limits) => ({ rows: limits.people }),
-  deleteOn: { personForgotten: ['key'], personErased: ['key'] },
+  deleteOn: { personForgotten: ['key'] },
 });
+
+/** @returns '' if the person has no address, or was erased */
+export function emailOf(state: ChatState, person: PersonKey): string {
+  return state.table(EmailAddresses).get(person)?.id.match(EMAIL_ADDRESS)?.[0] ?? '';
+}
 
 /** The person who has this ID in `Identities` or `EmailAddresses`. */
 export function holderOfId(state: ChatState, ids: typeof EmailAddresses, id: string): Person | undefined {

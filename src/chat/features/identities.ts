@@ -1,5 +1,6 @@
 /** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
 
+import { sha256 } from '#crypto';
 import { firstOf } from '../../lib/first-of';
 import { count, flag, nameOrId, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access/access';
@@ -9,6 +10,7 @@ import {
   EMAIL_ADDRESS,
   EmailAddress,
   EmailAddresses,
+  emailOf,
   holderOfId,
   Identities,
   IdentityId,
@@ -166,11 +168,21 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
     const hasAgreed = code?.kind === 'device code' && code.hash === consent && state.isUsable(code);
     return hasAgreed ? owner : refuse('browser-not-linked', owner.nick);
   }
-  const addressed = holderOfId(state, EmailAddresses, email);
+  const addressed = holderOfId(state, EmailAddresses, email) ?? holderOfId(state, EmailAddresses, hashOf(email));
   if (!addressed) return refuseNewPerson(state, false);
   if (addressed.state === 'invited') return addressed;
   if (addressed.state === 'removed') return refuseAccess(state, addressed);
   return refuse('email-not-linked', addressed.nick);
+}
+
+const hashOf = (email: string) => sha256(new TextEncoder().encode(email));
+
+/** Leaves only a hash of the address. Without that, an erased guest who was never linked could join as a new member. */
+function eraseAddress(state: ChatState, { key: person }: Person): void {
+  const [addresses, email] = [state.table(EmailAddresses), emailOf(state, person)];
+  if (email === '') return;
+  if (addresses.first('id', hashOf(email))) addresses.delete(person);
+  else addresses.put({ person, id: hashOf(email) });
 }
 
 function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer: string): Refusal | undefined {
@@ -366,13 +378,8 @@ const signOn = query('sign-on', {
 
 function signOnRow(state: ChatState, { key, nick: name }: Person) {
   const [{ issuer }, row] = [signInRules(state), state.table(Identities).get(key)];
-  const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({
-    name,
-    issuer,
-    status,
-    until,
-    email: state.table(EmailAddresses).get(key)?.id ?? '',
-  });
+  const email = emailOf(state, key);
+  const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({ name, issuer, status, until, email });
   if (row?.standing.isSuspended) return shown('suspended');
   if (row?.issuer !== issuerOfLinks(state)) return shown('not linked');
   const { graceUntil } = row.standing;
@@ -386,5 +393,5 @@ export const identities = feature({
   commands: [vouch, claimChecks, reportCheck, setEmail, unlink],
   queries: [signOn, mayVouch, claimedChecks],
   tables: [IdentityProvider, Identities, EmailAddresses],
-  triggers: { personRemoved: stopChecks },
+  triggers: { personRemoved: stopChecks, personErased: eraseAddress },
 });

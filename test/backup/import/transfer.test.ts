@@ -48,6 +48,44 @@ describe('in JSON Lines exports and imports,', () => {
     expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
   });
 
+  test("the hash of an erased person's address is kept, and shown to nobody", async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    world.does(ALICE, { type: 'set-email', who: 'bob', email: 'bob@example.org' });
+    world.does(ALICE, { type: 'erase-person', who: 'bob', confirmed: true });
+    const { folder, chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(jsonl(...(await exported(folder))).match(/"email\w*/g)).toEqual(['"emailHash']);
+    expect(runQuery(chat, keyFor(ALICE), 'sign-on', { nick: 'bob' })).toMatchObject([{ email: '' }]);
+  });
+
+  test('links in messages, edits and topics keep their targets, and one to a deleted message leads nowhere', async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    const post = (room: string, text: string) => world.does(ALICE, say(room, text)).events.at(-1)?.position;
+    world.does(ALICE, { type: 'join', room: 'old' });
+    const [gone, first, direct] = [post('old', 'gone'), post('old', 'first'), post('@bob', 'direct')];
+    post('old', `synod://old/${gone}, synod://old/${first}. synod://alice+bob/${direct} synod://guess/${direct}`);
+    const [fourth, fifth] = [post('old', 'fourth'), post('old', 'fifth')];
+    world.does(
+      ALICE,
+      { type: 'delete', room: 'old', index: 1 },
+      { type: 'edit', room: 'old', index: 2, text: `synod://old/${fourth}` },
+      { type: 'topic', room: 'old', text: `synod://old/${fifth}` },
+      { type: 'rename-room', room: 'old', name: 'new' },
+    );
+    const { folder, messages, chat, report } = await imported({
+      all: jsonl(...(await exported(await backupOf(world)))),
+    });
+    const [one, two, four, five] = messages.flatMap(({ position }) => position ?? []);
+    expect(messages.filter(({ position }) => position).map(({ id }) => id)).toEqual([1, 1, 3, 4]);
+    expect(messages.map(({ text }) => text)).toContain(
+      `synod://old/lost-${gone}, synod://new/${one}. synod://alice+bob/${two} synod://guess/${two}`,
+    );
+    expect(await exported(folder)).toContainEqual(
+      expect.objectContaining({ kind: 'edit', text: `synod://new/${four}` }),
+    );
+    expect(chat.roomNamed('new')?.topic).toBe(`synod://new/${five}`);
+    expect(report.join()).toContain('1 skipped: the target of a synod:// link');
+  });
+
   test('an export leaves out the alerts to admins', async () => {
     const world = new World().governedBy(ALICE);
     world.open(ALICE, 'alice');

@@ -98,7 +98,7 @@ export class ChannelHistory {
     this.imported.set(id, checksum);
     if (root < id) this.roots.add(root);
     this.notePin(id, message);
-    links.place(room, id);
+    links.place({ room, id });
     links.count(text, room, where);
     const record: RecordOf<'message'> = {
       type: 'message',
@@ -122,7 +122,7 @@ export class ChannelHistory {
   *finish(where: string): Iterable<ChatRecord> {
     const { report, room } = this.context;
     for (const id of this.roots) {
-      this.context.links.place(room, id);
+      this.context.links.place({ room, id });
       if (!this.imported.has(id))
         yield {
           type: 'message',

@@ -19,7 +19,7 @@ export class SlackLinks {
   }
 
   /** Notes that a message is imported, and later where. Of several with one ID, the first counts. */
-  place(room: RoomRef, id: number | undefined, position?: number): void {
+  place({ room, id }: { room: RoomRef; id?: number | undefined }, position?: number): void {
     if (this.linkedIds.has(id) && !this.positions.get(`${room} ${id}`)) this.positions.set(`${room} ${id}`, position);
   }
 
