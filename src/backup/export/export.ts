@@ -52,7 +52,11 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const { root = 0, threadOnly } = replyDetailsIn(run.details);
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
         const file = attached && chat.table(Files).ofMessage({ room: run.room, index })[0];
-        if (file) yield* chunksOfFile(file, eventFields, history, backup);
+        if (file) {
+          const sizes = { bytes: file.bytes, previewBytes: file.previewBytes, chunkBytes: file.chunkBytes };
+          for await (const chunk of chunksOf(file, history, backup))
+            yield { type: 'chunk', ...eventFields, file: file.id, ...sizes, data: chunk.toString('base64') };
+        }
         if (kind)
           yield {
             type: 'message',
@@ -100,31 +104,22 @@ async function linkedPositions(chat: ChatMachine, segments: readonly SegmentInfo
   return linked;
 }
 
-/** The chunk records of a file, which directly precede its message. Stops at the first chunk that was lost. */
-async function* chunksOfFile(
-  { id: file, number, chunks, bytes, previewBytes, chunkBytes }: StoredFile,
-  eventFields: { readonly room: string | string[]; readonly time: string; readonly nick: string },
-  history: History,
-  backup: Backup,
-): AsyncIterable<WrittenRecord> {
+/** The chunks of a file, with its preview. Stops at the first one that was lost. */
+async function* chunksOf({ number, chunks }: StoredFile, history: History, backup: Backup): AsyncIterable<Buffer> {
   for (let index = 1; index <= chunks; index += 1) {
     const chunk = await finish(readFileChunk(history, number, index), backup.files);
     if (!chunk) return;
-    const data = Buffer.from(chunk).toString('base64');
-    yield { type: 'chunk', ...eventFields, file, bytes, previewBytes, chunkBytes, data };
+    yield Buffer.from(chunk);
   }
 }
 
 /** The chat's name and icon, and the photos. A picture of which a chunk was lost is left out. */
 async function* picturesOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
   const dataOf = async (file: StoredFile | undefined) => {
-    const chunks: Uint8Array[] = [];
-    for (let index = 1; file && index <= contentChunks(file); index += 1) {
-      const chunk = await finish(readFileChunk(history, file.number, index), backup.files);
-      if (!chunk) return undefined;
-      chunks.push(chunk);
-    }
-    return file && Buffer.concat(chunks).toString('base64');
+    if (!file) return undefined;
+    const chunks: Buffer[] = [];
+    for await (const chunk of chunksOf(file, history, backup)) chunks.push(chunk);
+    return chunks.length < contentChunks(file) ? undefined : Buffer.concat(chunks, file.bytes).toString('base64');
   };
   const [[branding], [permissions]] = [chat.table(Branding).rows(), chat.table(Permissions).rows()];
   if (branding || permissions)

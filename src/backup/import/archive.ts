@@ -75,13 +75,7 @@ async function filesInZip(input: string, descriptor: number): Promise<readonly A
 
 /** Entries are inflated in one call, because a stream for each of many small files is slow, and yauzl verifies no checksums. */
 function fileInZip(input: string, descriptor: number, entry: Entry): ArchiveFile {
-  const {
-    relativeOffsetOfLocalHeader: offset,
-    compressedSize,
-    compressionMethod,
-    uncompressedSize: bytes,
-    crc32: checksum,
-  } = entry;
+  const { relativeOffsetOfLocalHeader: offset, compressedSize, compressionMethod, uncompressedSize: bytes } = entry;
   // Slack writes names in UTF-8 without setting the flag that says so.
   const name = entry.fileNameRaw.toString().replaceAll('\\', '/');
   const read = () => {
@@ -91,7 +85,7 @@ function fileInZip(input: string, descriptor: number, entry: Entry): ArchiveFile
       const stored = readAt(descriptor, start, Math.min(compressedSize, MAX_ENTRY_BYTES));
       const sizes = { maxOutputLength: bytes + 1, chunkSize: bytes + 64 };
       const content = compressionMethod === 0 ? stored : inflateRawSync(stored, sizes);
-      if (crc32(content) === checksum) return content;
+      if (crc32(content) === entry.crc32) return content;
     } catch {}
     throw badInput(`${input}/${clean(name)}`, 'is damaged or encrypted; download the export again, or unpack it');
   };

@@ -18,10 +18,8 @@ import { isArchive, withArchive } from './archive';
 import { Catalogue, JSON_LINES } from './catalogue';
 import { linesOf, Sorter } from './files';
 import { ExportedLinks } from './links';
-import { IMPORT_ROUND, type ImportedMessage, NewChat, type NewChatOptions } from './new-chat';
-import type { Downloads } from './slack/downloads';
+import { IMPORT_ROUND, type ImportedMessage, type ImportOptions, NewChat } from './new-chat';
 import { SlackExport } from './slack/export';
-import { SlackFiles } from './slack/files';
 import { hasSlackLink, type SlackLinks } from './slack/links';
 
 /** The estimated size of a stored event besides its text. */
@@ -29,24 +27,15 @@ const EVENT_BYTES = 64;
 
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
 
-export interface ImportOptions extends NewChatOptions {
-  /** The approximate size of each history segment. */
-  readonly segmentBytes: number;
-  readonly downloads: Downloads;
-  /** Called often with what the import is doing. */
-  readonly progress: (text: string) => void;
-}
-
 interface Source {
   readonly catalogue: Catalogue;
   /** Present if all people and rooms are known before the records are read. */
   readonly chat?: NewChat;
   readonly records: Iterable<ChatRecord>;
-  readonly photos?: AsyncIterable<RecordOf<'photo'>>;
   /** The time in milliseconds by which a record is sorted. */
   readonly keyOf: (record: RoomRecord) => number;
-  /** The contents of files, if they do not come as `chunk` records. */
-  readonly files?: SlackFiles;
+  /** Has the photos and the contents of files, which otherwise come as records. */
+  readonly slack?: SlackExport;
   readonly links: SlackLinks | ExportedLinks;
 }
 
@@ -62,7 +51,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
   if (backup.label()) throw badInput(backup.folder, 'holds a backup already; name an empty folder');
   const scratch = path.join(backup.folder, SCRATCH);
   return withSource(input, options, async (source) => {
-    await source.files?.download(options.progress);
+    await source.slack?.files.download(options.progress);
     const sorter = new Sorter<SortedRecord>(scratch, SORTED_AT_ONCE);
     const { chat, targets } = await collect(input, source, options, sorter);
     const history = await writeHistory(chat, sorter, targets, backup, { ...options, ...source });
@@ -95,8 +84,7 @@ async function withSource<Result>(
     return use({ catalogue, records: readRecords(input, linesOf(input)), keyOf, links });
   }
   return withArchive(input, (archive) => {
-    const files = new SlackFiles(options.downloads);
-    const slack = new SlackExport(input, archive, { ...options, files, maxFileBytes: limits.fileBytes });
+    const slack = new SlackExport(input, archive, options);
     const catalogue = new Catalogue(limits, slack.origin);
     for (const record of slack.directory()) catalogue.add(record, input);
     // This checks --me before the downloads, which can take hours.
@@ -104,24 +92,16 @@ async function withSource<Result>(
     // The ID of a Slack message is its time in microseconds, and its events directly follow it.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>
       (record.id ?? record.target ?? 0) / 1000;
-    return use({
-      catalogue,
-      chat,
-      records: slack.records(chat),
-      photos: slack.photos(),
-      keyOf,
-      files,
-      links: slack.links,
-    });
+    return use({ catalogue, chat, records: slack.records(chat), keyOf, slack, links: slack.links });
   });
 }
 
 /** Reads all records: people and rooms go into the catalogue, and the rest into the sorter. */
 async function collect(input: string, source: Source, options: ImportOptions, sorter?: Sorter<SortedRecord>) {
-  const { catalogue, records, photos, keyOf } = source;
+  const { catalogue, records, slack, keyOf } = source;
   const targets: Targets = new Map();
   let last: { readonly room: string; readonly id: number | undefined; readonly key: number } | undefined;
-  for await (const photo of photos ?? []) sorter?.add(0, photo);
+  for await (const photo of slack?.photos() ?? []) sorter?.add(0, photo);
   for (const record of records) {
     catalogue.add(record, input);
     if (record.type === 'photo' || record.type === 'chat') sorter?.add(0, record);
@@ -160,7 +140,7 @@ async function writeHistory(
   sorter: Sorter<SortedRecord>,
   targets: Targets,
   backup: Backup,
-  { progress, tell, segmentBytes, files, links, catalogue, report, machine }: ImportOptions & Source,
+  { progress, tell, segmentBytes, slack, links, catalogue, report, machine }: ImportOptions & Source,
 ): Promise<History> {
   const history = new History([], 0);
   let last:
@@ -185,8 +165,7 @@ async function writeHistory(
     const parts = runs.filter(({ kind }) => kind !== 'chunk');
     const [first] = parts;
     links.place(record, first?.position);
-    if (catalogue.origin.kind === 'slack' && hasSlackLink(record.text))
-      for (const part of parts) withSlackLinks.push([record, part]);
+    if (slack && hasSlackLink(record.text)) for (const part of parts) withSlackLinks.push([record, part]);
     // The further files of a Slack message have its ID, which goes on naming the first.
     const message =
       known?.get(record.id) ??
@@ -198,7 +177,7 @@ async function writeHistory(
   for (const { key, item: record } of sorter.sorted()) {
     const file = record.type === 'message' ? record.file : undefined;
     latestMs = Math.floor(key);
-    const runs = add(record, retentionTimeOf(latestMs, nowMs), file && (await files?.contentOf(file.id)));
+    const runs = add(record, retentionTimeOf(latestMs, nowMs), file && (await slack?.files.contentOf(file.id)));
     if (record.type === 'event' && runs.length === 0) orphans += 1;
     done += 1;
     history.append(runs);

@@ -53,11 +53,12 @@ import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './c
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
 import type { ImportReport } from './report';
+import type { Downloads } from './slack/downloads';
 
 /** The round of all imported messages. */
 export const IMPORT_ROUND = 0;
 
-export interface NewChatOptions {
+export interface ImportOptions {
   readonly limits: ChatLimits;
   readonly access: AccessRules;
   /** The user who runs the import: their device key and, if they are one of the imported people, their nick. */
@@ -66,6 +67,11 @@ export interface NewChatOptions {
   /** Called with a notice for each thing that had to be changed or left out. */
   readonly tell: (text: string) => void;
   readonly report: ImportReport;
+  /** The approximate size of each history segment. */
+  readonly segmentBytes: number;
+  readonly downloads: Downloads;
+  /** Called often with what the import is doing. */
+  readonly progress: (text: string) => void;
 }
 
 /** `author`: a person's number, or 0 for an author without an account. */
@@ -93,7 +99,7 @@ export class NewChat {
   /** @throws ExitError */
   constructor(
     private readonly catalogue: Catalogue,
-    private readonly options: NewChatOptions,
+    private readonly options: ImportOptions,
   ) {
     const { state } = this;
     const { limits, access, machine } = options;

@@ -106,8 +106,7 @@ export class Call extends Lookup {
       if (personOf(id)) names.set(id, (await this.rows('users', { person: personOf(id) }))?.[0]?.nick);
       else names.set(id, (await this.rows('own-rooms', roomQueryOf(id)))?.[0]?.name);
     }
-    const workspace = { nameOf: (id: string) => names.get(id), mayQuote: () => true, leaveOut() {} };
-    const text = trimMarks(cleanText(plainMessage(markPlain(fieldsOf(value)), workspace)));
+    const text = trimMarks(cleanText(plainMessage(markPlain(fieldsOf(value)), { nameOf: (id) => names.get(id) })));
     const name = leadingName(text);
     return name && (await this.rows('own-rooms', { room: `@${name}` })) ? NO_MENTION + text : text;
   }

@@ -128,13 +128,8 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     return { channel: channelObject(room ?? fail('user_not_found', 'users has to list IDs of people in the chat')) };
   },
   'conversations.members': async (call) => {
-    const members = await membersOf(call, await call.channel());
-    return pageOf(
-      call,
-      'members',
-      members.map((one) => userId(one)),
-      String,
-    );
+    const ids = (await membersOf(call, await call.channel())).map((one) => userId(one));
+    return pageOf(call, 'members', ids, String);
   },
   'conversations.setTopic': async (call) => {
     const [room, topic] = [await call.channel(), await call.content('topic')];

@@ -85,12 +85,9 @@ export class SlackService {
       const reason = error instanceof HttpError ? error.code : 'gateway-fault';
       this.machine.timers.after(REFUSAL_MS, () => socket.close(1008, reason));
     };
-    this.sockets.set(
-      socket,
-      serve()
-        .catch(onError)
-        .finally(() => this.sockets.delete(socket)),
-    );
+    const served = serve().catch(onError);
+    this.sockets.set(socket, served);
+    void served.finally(() => this.sockets.delete(socket));
     return true;
   };
 

@@ -6,10 +6,8 @@ import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { literal, literalUrl } from './literal';
 import { levelOf, marked, markPlain, PARSING_FIELDS } from './plain-text';
-import { plainMessage, type Workspace } from './slack-message';
+import { plainMessage } from './slack-message';
 import { labelled, lines, link, named } from './text-layout';
-
-const NO_WORKSPACE: Workspace = { nameOf: () => undefined, mayQuote: () => true, leaveOut: () => {} };
 
 const SLACK_FIELDS = ['text', 'blocks', 'attachments'];
 /** The fields that hold a message's text, in display order. `content` and `embeds` are Discord's, and `alerts` is Alertmanager's. */
@@ -44,7 +42,7 @@ export function jsonText(json: unknown): string {
   const known: Fields = {
     title: likeText(stringOf(fields.title)),
     message: likeText(stringOf(fields.message)),
-    text: plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields }), NO_WORKSPACE),
+    text: plainMessage(markPlain({ link_names: !isForSlack(fields), ...fields })),
     // Discord's Markdown needs no conversion, and its embeds mention nobody.
     content: likeText(stringOf(fields.content)),
     embeds: marked(lines(listOf(fields.embeds).map(fieldsOf).map(embedText)), 'keywords'),

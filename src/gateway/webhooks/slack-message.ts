@@ -12,11 +12,11 @@ import { labelled, lines, link, named } from './text-layout';
 /** Information about the Slack workspace that the message itself does not contain. */
 export interface Workspace {
   /** The name of a user or a channel. */
-  nameOf(id: string): string | undefined;
+  nameOf?(id: string): string | undefined;
   /** Whether all readers of this message may read that channel; undefined: the channel is unknown. */
-  mayQuote(channel: string): boolean | undefined;
+  mayQuote?(channel: string): boolean | undefined;
   /** Reports content that the conversion omits. @param what such as "the preview of a link" */
-  leaveOut(what: string): void;
+  leaveOut?(what: string): void;
 }
 
 /** The nesting limit. Slack's own blocks are about eight levels deep. */
@@ -61,7 +61,7 @@ const TEXT_KEYS = [
 const HIDDEN_KEYS =
   /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
 
-export function plainMessage(message: unknown, workspace: Workspace): string {
+export function plainMessage(message: unknown, workspace: Workspace = {}): string {
   return new MessageReader(workspace).message(fieldsOf(message)).replace(TOKEN, '');
 }
 
@@ -133,7 +133,7 @@ class MessageReader {
 
   private mention(sign: '@' | '#', id: unknown): string {
     const key = stringOf(id);
-    return sign + (this.workspace.nameOf(key) ?? this.labels.get(key) ?? key);
+    return sign + (this.workspace.nameOf?.(key) ?? this.labels.get(key) ?? key);
   }
 
   // ---- Blocks -----------------------------------------------------------------------------------------------------
@@ -259,7 +259,7 @@ class MessageReader {
    */
   private forwarded(one: Fields, source: string): string {
     const channel = stringOf(one.channel_id) || /\/archives\/(\w+)/.exec(source)?.[1];
-    const mayQuote = channel === undefined || (this.workspace.mayQuote(channel) ?? Boolean(one.is_share));
+    const mayQuote = !channel || !this.workspace.mayQuote || (this.workspace.mayQuote(channel) ?? one.is_share);
     if (!mayQuote) return this.omit('a message that was quoted from a private channel');
     const blocks = listOf(one.message_blocks).flatMap((part) => listOf(fieldsOf(fieldsOf(part).message).blocks));
     const body = this.bodyOf(one, one.blocks ?? blocks);
@@ -284,7 +284,7 @@ class MessageReader {
   }
 
   private omit(what: string): string {
-    this.workspace.leaveOut(what);
+    this.workspace.leaveOut?.(what);
     return '';
   }
 }

@@ -14,10 +14,10 @@ import { badInput, type ChatRecord, clean, type RecordOf, shown } from '../../ex
 import { type ArchiveFile, MAX_ENTRY_BYTES } from '../archive';
 import type { Origin } from '../catalogue';
 import { parseList } from '../json-list';
-import type { NewChat } from '../new-chat';
+import type { ImportOptions, NewChat } from '../new-chat';
 import type { ImportReport } from '../report';
 import { Authors, flag, maybeText, User } from './authors';
-import type { SlackFiles } from './files';
+import { SlackFiles } from './files';
 import { ChannelHistory, filesOf, Pin, refuseMessage, SlackMessage } from './history';
 import { SlackLinks } from './links';
 import { peopleOf } from './people';
@@ -52,16 +52,10 @@ const Channel = z.object({
 });
 type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly isDirect: boolean };
 
-export interface SlackOptions {
-  readonly files: SlackFiles;
-  readonly report: ImportReport;
-  readonly maxFileBytes: number;
-  readonly progress: (text: string) => void;
-}
-
 /** Converts a Slack export to records, which refer to people, rooms and files by their Slack IDs. */
 export class SlackExport {
   readonly origin: Origin;
+  readonly files: SlackFiles;
   readonly links = new SlackLinks();
   private readonly users = new Map<string, User>();
   private readonly people: Map<string, RecordOf<'person'>>;
@@ -77,8 +71,9 @@ export class SlackExport {
   constructor(
     private readonly input: string,
     archive: readonly ArchiveFile[],
-    private readonly options: SlackOptions,
+    private readonly options: ImportOptions,
   ) {
+    this.files = new SlackFiles(options.downloads);
     const entries = entriesOf(input, archive, options.report);
     const take = <Item>(list: string, item: z.ZodType<Item>) => {
       const file = entries.get(`${list}.json`);
@@ -131,15 +126,16 @@ export class SlackExport {
 
   /** Makes the second pass, for topics, messages and events. Their mentions get the names that `chat` has given. @throws ExitError */
   *records(chat: NewChat): Iterable<ChatRecord> {
+    const { authors, files, links } = this;
     let done = 0;
     for (const channel of this.channels.values()) {
       const room = participantsOf(channel) ?? channel.id;
       const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
       const topic = plainMessage({ text }, this.workspaceFor(chat, channel, channel.id));
       const label = shown(channel.name ?? channel.id);
-      if (room === channel.id) this.links.count(chat.setTopic(room, topic), room, label);
+      if (room === channel.id) links.count(chat.setTopic(room, topic), room, label);
       else this.options.report.lost(label, { 'the topic of a direct message': channel.topic?.value });
-      const history = new ChannelHistory({ ...this.options, authors: this.authors, links: this.links, channel, room });
+      const history = new ChannelHistory({ report: this.options.report, authors, files, links, channel, room });
       for (const file of this.days.get(channel) ?? []) {
         const where = clean(file.name);
         const workspace = this.workspaceFor(chat, channel, where);
@@ -151,7 +147,7 @@ export class SlackExport {
       }
       yield* history.finish(label);
     }
-    this.links.reportTo(this.options.report);
+    links.reportTo(this.options.report);
   }
 
   private addChannel(one: z.infer<typeof Channel>, list: (typeof LISTS)[number], folder: string): void {
@@ -168,7 +164,7 @@ export class SlackExport {
 
   /** Assigns the files with messages to their channels, and reports the entries that are not imported. */
   private findDays(entries: ReadonlyMap<string, ArchiveFile>): void {
-    const { files, report } = this.options;
+    const { report } = this.options;
     for (const [name, file] of entries) {
       const folder = DAY_FILE.exec(name)?.[1]?.normalize();
       // If a public and a private channel share a folder, their messages cannot be told apart, so all go to the private one.
@@ -180,17 +176,18 @@ export class SlackExport {
           ? 'in a folder that two channels share; rename one in its list'
           : 'in a folder of no listed channel';
         for (const _ of this.listIn(file, z.unknown())) report.skipped('messages', why, clean(name));
-      } else if (!files.offer(name, file) && !isEmptyList(file))
+      } else if (!this.files.offer(name, file) && !isEmptyList(file))
         report.skipped('other', 'an unsupported part of the export', clean(name));
     }
   }
 
   private scan(): void {
-    const { files, report, maxFileBytes, progress } = this.options;
-    const maxBytes = Math.min(maxFileBytes, MAX_ENTRY_BYTES);
+    const { report, limits, progress } = this.options;
+    const maxBytes = Math.min(limits.fileBytes, MAX_ENTRY_BYTES);
     for (const user of this.users.values()) {
       const url = photoOf(user);
-      if (url || files.stored.has(user.id)) files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
+      if (url || this.files.stored.has(user.id))
+        this.files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
     }
     // Parsing is slow, and only a message with a file, a bot or an unlisted user has anything for this pass.
     const isWanted = (json: string) => {
@@ -205,23 +202,23 @@ export class SlackExport {
     for (const day of [...this.days.values()].flat()) {
       for (const message of this.listIn(day, SlackMessage, isWanted)) {
         this.authors.learnFrom(message);
-        for (const { id, size, mimetype, url_private = '', url_private_download: url = url_private } of filesOf(
-          message,
-        ))
-          if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes }, mimetype);
+        for (const file of refuseMessage(message) ? [] : filesOf(message)) {
+          const url = file.url_private_download ?? file.url_private ?? '';
+          if (file.id) this.files.want(file.id, { url, bytes: file.size, maxBytes }, file.mimetype);
+        }
       }
       progress(`checked ${this.messages} messages`);
     }
-    for (const { name } of files.unused()) report.skipped('other', 'a file of no imported message', clean(name));
+    for (const { name } of this.files.unused()) report.skipped('other', 'a file of no imported message', clean(name));
   }
 
   async *photos(): AsyncIterable<RecordOf<'photo'>> {
-    const { files, report } = this.options;
+    const { report } = this.options;
     for (const user of this.users.values()) {
-      const content = await files.contentOf(user.id);
-      if (!files.stored.has(user.id) && !photoOf(user)) continue;
+      const content = await this.files.contentOf(user.id);
+      if (!this.files.stored.has(user.id) && !photoOf(user)) continue;
       const isInvalid = content && refusePicture({ type: typeOf(content), bytes: content.length });
-      const { how, missing = isInvalid && 'not PNG, JPEG or WebP' } = files.statusOf(user.id);
+      const { how, missing = isInvalid && 'not PNG, JPEG or WebP' } = this.files.statusOf(user.id);
       if (missing) report.skipped('photos', missing, shown(user.name ?? user.id));
       else report.imported('photos', how);
       if (content && !missing) yield { type: 'photo', nick: user.id, data: Buffer.from(content).toString('base64') };

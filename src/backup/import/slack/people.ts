@@ -3,7 +3,7 @@
 import { EMAIL_ADDRESS } from '../../../chat/access/identity-state';
 import { YEAR_10000 } from '../../../chat/features/guests';
 import { isTimeZone } from '../../../chat/notifications/quiet-hours';
-import { addCount } from '../../../lib/multimap';
+import { addCount, pushTo } from '../../../lib/multimap';
 import { type RecordOf, shown } from '../../export/records';
 import type { ImportReport } from '../report';
 import { SLACKBOT, type User } from './authors';
@@ -64,24 +64,18 @@ function homeOf(users: readonly User[]): User | undefined {
 
 /** An address claims its account at single sign-on, so a shared one is kept only for a single active user. */
 function addressesOf(users: readonly User[], report: ImportReport): ReadonlyMap<string, string> {
-  const all = users.flatMap((user) =>
-    user.profile?.email && !user.is_bot ? { user, email: user.profile.email.toLowerCase() } : [],
-  );
-  const [holders, activeHolders, kept] = [
-    new Map<string, number>(),
-    new Map<string, number>(),
-    new Map<string, string>(),
-  ];
-  for (const { user, email } of all) {
-    addCount(holders, email, 1);
-    if (!user.deleted) addCount(activeHolders, email, 1);
-  }
-  for (const { user, email } of all) {
-    const isUsable = EMAIL_ADDRESS.test(email) && (user.deleted ? holders : activeHolders).get(email) === 1;
-    if (isUsable) {
-      kept.set(user.id, email);
-      report.imported('addresses');
-    } else report.skipped('addresses', 'invalid, or shared by several people', shown(user.name ?? user.id));
+  const holders = new Map<string, User[]>();
+  for (const user of users)
+    if (user.profile?.email && !user.is_bot) pushTo(holders, user.profile.email.toLowerCase(), user);
+  const kept = new Map<string, string>();
+  for (const [email, all] of holders) {
+    const [owner, rival] = all.length > 1 ? all.filter(({ deleted }) => !deleted) : all;
+    for (const user of all) {
+      if (user === owner && !rival && EMAIL_ADDRESS.test(email)) {
+        kept.set(user.id, email);
+        report.imported('addresses');
+      } else report.skipped('addresses', 'invalid, or shared by several people', shown(user.name ?? user.id));
+    }
   }
   return kept;
 }
