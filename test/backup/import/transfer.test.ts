@@ -64,13 +64,17 @@ describe('in JSON Lines exports and imports,', () => {
     const [gone, first, direct] = [post('old', 'gone'), post('old', 'first'), post('@bob', 'direct')];
     post('old', `synod://old/${gone}, synod://old/${first}. synod://alice+bob/${direct} synod://guess/${direct}`);
     const [fourth, fifth] = [post('old', 'fourth'), post('old', 'fifth')];
-    world.does(
+    const group = world.group(
       ALICE,
       { type: 'delete', room: 'old', index: 1 },
       { type: 'edit', room: 'old', index: 2, text: `synod://old/${fourth}` },
       { type: 'topic', room: 'old', text: `synod://old/${fifth}` },
       { type: 'rename-room', room: 'old', name: 'new' },
     );
+    const found = world.history
+      .filter(({ position }) => position === gone || position === first)
+      .map(({ room, index, position, author }) => ({ room, index, position, author, isText: true, isDeleted: false }));
+    world.apply({ type: 'resolved', resolved: [], group, messages: found, erasedAt: 0 });
     const { folder, messages, chat, report } = await imported({
       all: jsonl(...(await exported(await backupOf(world)))),
     });
@@ -83,7 +87,8 @@ describe('in JSON Lines exports and imports,', () => {
       expect.objectContaining({ kind: 'edit', text: `synod://new/${four}` }),
     );
     expect(chat.roomNamed('new')?.topic).toBe(`synod://new/${five}`);
-    expect(report.join()).toContain('1 skipped: the target of a synod:// link');
+    // The edited message counts too: it comes before its target, and only its edit has the corrected link.
+    expect(report.join()).toContain('2 skipped: the target of a synod:// link');
   });
 
   test('an export leaves out the alerts to admins', async () => {
