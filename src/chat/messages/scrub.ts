@@ -1,4 +1,4 @@
-/** Strips erased content from events (ADR 37). */
+/** Strips erased content from events (ADR 37), and what guests may not read. */
 
 import { storedDetails } from '../notifications/notified';
 import { type Erasure, type ReplacedText, TOPIC } from './erasure';
@@ -81,4 +81,9 @@ function tombstoneOf(run: EventRun): Partial<EventRun> {
 /** These runs as readers may see them, with all erased content removed. */
 export function withoutErased(runs: readonly EventRun[], erasures: readonly Erasure[]): readonly EventRun[] {
   return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => scrub(one, run))), runs);
+}
+
+/** A notice of `announceStopped` as a room with guests would have got it. */
+export function withoutCauses(notice: string): string {
+  return notice.replace(/^(The \w+ \S+ has stopped working): .*/gm, '$1.');
 }

@@ -89,6 +89,7 @@ export function announceStopped(
     for (const room of roomsOf(bot)) pushTo(byRoom, room, bot);
   for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
     const hasGuests = application.hasGuests(state.editRoom(room));
+    // `withoutCauses` relies on this wording.
     const sentences = stopped
       .slice(0, MAX_ANNOUNCED_BOTS)
       .map((bot) => `The ${bot.role} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);
@@ -97,11 +98,6 @@ export function announceStopped(
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;
     application.addEvent(state.editRoom(room), withoutCommand(by.nick, by.number), notice);
   }
-}
-
-/** A notice of `announceStopped` as a room with guests would have got it. */
-export function withoutCauses(notice: string): string {
-  return notice.replace(/^(The \w+ \S+ has stopped working): .*/gm, '$1.');
 }
 
 /**

@@ -139,7 +139,7 @@ class Headless {
     for (const timer of this.timers) clearTimeout(timer);
     input.pause();
     this.client.dispose();
-    await this.output.end();
+    await this.output.end(status > 128);
     return status;
   }
 

@@ -59,7 +59,7 @@ export function readLines(input: Readable, handlers: LineHandlers): void {
   });
 }
 
-/** How long `end` waits for a slow reader of the output, milliseconds. */
+/** How long `end` waits for a slow reader after a signal, milliseconds. */
 const DRAIN_TIMEOUT_MS = 1000;
 
 export class Output {
@@ -90,9 +90,12 @@ export class Output {
     this.stream.once('drain', this.onDrain);
   }
 
-  /** Waits briefly for the output to drain, then restores the stream's original error listeners. */
-  async end(): Promise<void> {
-    if (this.drained) await settledWithin(DRAIN_TIMEOUT_MS, this.drained);
+  /** Waits until the reader has all output, which an exit would discard. Then restores the stream's original error listeners. */
+  async end(isInterrupted: boolean): Promise<void> {
+    if (!this.failed && this.stream.writableLength > 0) {
+      const flushed = new Promise((resolve) => this.stream.write('', resolve));
+      await (isInterrupted ? settledWithin(DRAIN_TIMEOUT_MS, flushed) : flushed);
+    }
     if (this.failed) return; // The error has been reported. The other listeners would report it again.
     this.stream.off('error', this.onError);
     for (const listener of this.otherListeners) this.stream.on('error', listener);

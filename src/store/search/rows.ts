@@ -3,10 +3,9 @@
 import { Erasure } from '../../chat/messages/erasure';
 import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/messages/event-kinds';
 import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/messages/events';
-import { withoutErased } from '../../chat/messages/scrub';
+import { withoutCauses, withoutErased } from '../../chat/messages/scrub';
 import { searchedText, spacedWordsOf } from '../../chat/messages/search-words';
 import { fold } from '../../chat/names';
-import { withoutCauses } from '../../chat/people/bot-owners';
 import { Digest } from '../../chat/state/digest';
 import { blocksIn, runsOf } from '../history/block';
 import type { IndexTask } from './tasks';
