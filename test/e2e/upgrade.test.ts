@@ -1,21 +1,25 @@
-/** This version and the next in one cluster, with real processes. */
+/** The latest release and this build in one cluster, with real processes. */
+
 import { readFileSync } from 'node:fs';
 import { EXIT } from '../../src/lib/exit';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
-import { FORMAT } from '../../src/store/journal/folder';
 import { installNextVersion } from '../harness/next-version';
 import { Cluster, synod } from './cluster';
 import { BIN } from './constants';
 import { checkTranscripts, Load } from './load';
+import { installRelease } from './releases/program';
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-test('a cluster is upgraded one process at a time under load, with one rollback', async () => {
+test('a cluster of the latest release is upgraded one process at a time under load, with one rollback', async () => {
   cluster = await Cluster.create();
   // Snapshots of both versions have to be the same bytes.
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
-  const next = installNextVersion(cluster.folder);
+  const release = installRelease(cluster.folder);
+  // Until this build has a protocol of its own, a renumbered copy of it shows the switch.
+  const next = PROTOCOL_VERSION > release.protocol ? BIN : installNextVersion(cluster.folder);
+  cluster.bin = release.bin;
   cluster.startAll();
   await cluster.untilServing();
   const load = await Load.start(cluster, 1);
@@ -36,15 +40,16 @@ test('a cluster is upgraded one process at a time under load, with one rollback'
 
   await restart(1, next);
   await restart(2, next);
-  expect(await version()).toBe(PROTOCOL_VERSION);
+  expect(await version()).toBe(release.protocol);
   // An old server gets everything from new ones, and reads what a new one wrote.
-  await restart(3, BIN, true);
-  await restart(2, BIN);
+  await restart(3, release.bin, true);
+  await restart(2, release.bin);
   await restart(3, next);
-  expect(await version()).toBe(PROTOCOL_VERSION);
+  expect(await version()).toBe(release.protocol);
   await restart(2, next);
-  for (const id of cluster.serverIds) await cluster.until(() => formatOf(id) === FORMAT + 1, `a new format at ${id}`);
-  expect(await version()).toBe(PROTOCOL_VERSION + 1);
+  for (const id of cluster.serverIds)
+    await cluster.until(() => formatOf(id) === release.format + 1, `a new format at ${id}`);
+  expect(await version()).toBe(release.protocol + 1);
   await cluster.signal('balancer', 'SIGTERM');
   cluster.startBalancer();
   await load.acks(200);
@@ -56,7 +61,7 @@ test('a cluster is upgraded one process at a time under load, with one rollback'
 
   // Now it is too late to go back.
   for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
-  cluster.bin = BIN;
+  cluster.bin = release.bin;
   cluster.startServer(1);
   expect(await cluster.ended('server 1')).toBe(EXIT.data);
   await cluster.untilLogged('server 1', /holds data of format/);

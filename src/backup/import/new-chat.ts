@@ -23,7 +23,7 @@ import { ChatMachine } from '../../chat/machine';
 import { typeOf } from '../../chat/messages/attachments';
 import type { EventRun, Happening } from '../../chat/messages/events';
 import { isLongerThan, shorten } from '../../chat/messages/text';
-import { AUDIT_ROOM, conversationName, fold, nickName } from '../../chat/names';
+import { ALERT_SENDER_NICK, AUDIT_ROOM, conversationName, fold, HOST_ADMIN_NICK, nickName } from '../../chat/names';
 import { resolveMentions } from '../../chat/notifications/named-mentions';
 import { storedDetails } from '../../chat/notifications/notified';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS } from '../../chat/people/display-names';
@@ -165,7 +165,9 @@ export class NewChat {
   /** The nick in the new chat, also of somebody who is not known yet. */
   nickOf(written: string): string {
     const entry = this.catalogue.people.add(written);
-    return this.nicks.get(entry) ?? this.giveNick(entry);
+    // The chat's own notices must not get a name that a person can take.
+    const isBuiltIn = this.catalogue.isExport && [ALERT_SENDER_NICK, HOST_ADMIN_NICK].includes(written);
+    return this.nicks.get(entry) ?? (isBuiltIn ? written : this.giveNick(entry));
   }
 
   setTopic(written: string, topic: string): string {

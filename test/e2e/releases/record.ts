@@ -1,9 +1,12 @@
 /** Makes the files of a release in test/releases: a team uses the chat, which is then exported and stopped. */
+
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../../src/lib/version';
 import { LOCK } from '../../../src/store/journal/folder';
 import { addPasskey } from '../../passkey';
+import { storedLayouts } from './layouts';
+import { recordProgram } from './program';
 import { KEYS, TeamChat } from './team-chat';
 
 /** A file of more than one chunk. */
@@ -21,7 +24,7 @@ export async function recordRelease(folder: string): Promise<void> {
     cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
     await chat.start();
     const credentials = await useChat(chat);
-    await fillParts(chat, [chat.api(credentials.ann), chat.api(credentials.bob)]);
+    await fillParts(chat, [chat.api(credentials.ann), chat.api(credentials.bob), chat.api(credentials.carol)]);
     await chat.api(credentials.ann).post('post', { room: 'lobby', text: 'The release is out' });
     const records = await chat.export();
     await cluster.signal('server 1', 'SIGTERM');
@@ -29,6 +32,8 @@ export async function recordRelease(folder: string): Promise<void> {
     rmSync(path.join(folder, 'data-folder', LOCK));
     writeFileSync(path.join(folder, 'export.jsonl'), records);
     writeFileSync(path.join(folder, 'credentials.json'), `${JSON.stringify(credentials, null, 2)}\n`);
+    writeFileSync(path.join(folder, 'layouts.txt'), `${storedLayouts().join('\n')}\n`);
+    recordProgram(folder);
   } finally {
     await cluster.stop();
   }
@@ -38,7 +43,7 @@ async function useChat(chat: TeamChat) {
   const enter = async (nick: keyof typeof KEYS, { code = '' } = {}) => {
     let token = '';
     await chat.signIn(KEYS[nick], { nick, code }, async (session) => {
-      token = secretOf(await session.invite({ type: 'add-token', name: 'script' }));
+      token = secretOf(await session.invite({ type: 'add-token', name: 'script', full: true }));
     });
     return chat.api(token);
   };
@@ -97,11 +102,17 @@ async function talk(ann: Api, bob: Api): Promise<string> {
   await ann.post('post', { room: '@bob,carol', text: 'Among three' });
   await ann.post('set-chat-name', { name: 'Our chat' });
   await ann.post('lock', { name: 'staging' });
-  await bob.post('set-profile', { name: 'Bob Müller', title: 'Head of plans' });
+  await bob.post('set-profile', { name: 'Bob Müller', realName: 'Robert Müller', title: 'Head of plans' });
   await bob.post('photo', readFileSync(path.join(ROOT, 'src/web/static/icon.png')));
   await bob.post('keyword', { text: 'release' });
   await bob.post('favourite', { room });
   await bob.post('level', { room, level: 'all' });
+  await bob.post('away', { text: 'On leave' });
+  await bob.post('later', { room, index: 2 });
+  await bob.post('read', { room, index: 2 });
+  await bob.post('quiet-hours', { from: '22:00', to: '07:00', timeZone: 'Europe/Berlin' });
+  await ann.post('set-email', { who: 'bob', email: 'bob@example.org' });
+  await ann.post('add-join-link');
   await bob.post('add-recovery-code');
   await ann.post('invite-person', { nick: 'ivy' });
   return (await bob.post('upload?room=plans&name=numbers.bin&text=Numbers', FILE)).url;
@@ -121,6 +132,7 @@ async function addBots(chat: TeamChat, ann: Api, bob: Api) {
     unusedWebhook: String((await ann.post('add-webhook', { nick: 'deploys', room: 'plans' })).link),
   };
   await chat.api(made.bot).post('post', { room: 'lobby', text: 'Build passed', notice: true });
+  await chat.api(made.bot).post('add-consumer', { name: 'builds' });
   await chat.fetch(made.webhook, { method: 'POST', body: 'Disk is full' });
   return made;
 }

@@ -1,7 +1,8 @@
 /**
- * What each release left in test/releases (record.ts). Every later version imports its export, and then everything is used again.
+ * What each release left in test/releases (record.ts). Every later version imports its export and opens its data folder, and then everything is used again.
  * SYNOD_REWRITE=1 adds the files of a new version. It never replaces any.
  */
+
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { DAY_MS } from '../../../src/chat/limits';
@@ -9,28 +10,49 @@ import { ROOT, VERSION } from '../../../src/lib/version';
 import { passkeyProof } from '../../passkey';
 import { person } from '../../people';
 import { until } from '../../protocol/transport/until';
+import { storedLayouts } from './layouts';
 import { type Credentials, FILE, GUEST_UNTIL, recordRelease } from './record';
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/releases');
+/** The current version may be recorded only by this run. */
+const VERSIONS = [...new Set([...readdirSync(RELEASES), VERSION])];
 /** Each version, and the file from which the chat starts. The data folder of 0.3.0 is refused (old-data.test.ts). */
-const SOURCES = readdirSync(RELEASES).flatMap((version): [string, string][] =>
+const SOURCES = VERSIONS.flatMap((version): [string, string][] =>
   (version === '0.3.0' ? ['export.jsonl'] : ['export.jsonl', 'data-folder']).map((source) => [version, source]),
 );
 
-test('test/releases has credentials, a data folder and an export recorded for the current version', async () => {
+test('test/releases has the files recorded for the current version', async () => {
   const folder = path.join(RELEASES, VERSION);
   if (process.env.SYNOD_REWRITE && !existsSync(folder)) await recordRelease(folder);
-  expect(readdirSync(folder)).toEqual(['credentials.json', 'data-folder', 'export.jsonl']);
+  expect(readdirSync(folder)).toEqual([
+    'credentials.json',
+    'data-folder',
+    'export.jsonl',
+    'layouts.txt',
+    'program.json.br',
+  ]);
 });
+
+const linesOf = (text: string) => text.trimEnd().split('\n');
+
+test.each(VERSIONS.filter((version) => version !== '0.3.0'))(
+  'the commands, events and tables of %s keep their numbers and fields',
+  (version) => {
+    const present = new Set(storedLayouts());
+    const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8'));
+    expect(released.filter((line) => !present.has(line))).toEqual([]);
+  },
+);
 
 describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (version, source) => {
   const fileOf = (name: string) => path.join(RELEASES, version, name);
-  const kept: Credentials & { voicedWebhook: string } = JSON.parse(readFileSync(fileOf('credentials.json'), 'utf8'));
+  let kept: Credentials & { voicedWebhook: string };
   let chat: TeamChat;
   let report = '';
 
   beforeAll(async () => {
+    kept = JSON.parse(readFileSync(fileOf('credentials.json'), 'utf8'));
     chat = await TeamChat.create();
     if (source === 'data-folder') cpSync(fileOf(source), chat.cluster.dataDir(1), { recursive: true });
     else report = (await chat.run('import', fileOf(source))).stderr;
@@ -45,6 +67,18 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
   };
   const linesIn = async (room: string, token?: string) =>
     (await messagesIn(room, token)).map(({ nick, text }: Record<string, string>) => `${nick}: ${text}`);
+
+  // This comes before the tests that post. The records of 0.3.0 are converted, and so differ.
+  if (version !== '0.3.0') {
+    test('a new export has all that the recorded one has', async () => {
+      // An import gives the messages new numbers.
+      const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
+      const recordsOf = (text: string) => linesOf(text).map((line) => ({ ...JSON.parse(line), ...ignored }));
+      const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8'));
+      // The first record depends on the clock, and the running chat may add notices before the last.
+      expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
+    });
+  }
 
   test('rooms and direct messages have their messages', async () => {
     expect(await linesIn('lobby')).toEqual([

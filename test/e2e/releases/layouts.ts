@@ -1,0 +1,43 @@
+/** Describes how commands, events and tables are stored. A recorded data folder has examples of only some of them. */
+import { Entry } from '../../../src/chat/commands';
+import { numbered } from '../../../src/chat/feature';
+import { FEATURES } from '../../../src/chat/features';
+import { ChatFacts, TABLES } from '../../../src/chat/state/snapshot';
+import type { Schema } from '../../../src/lib/schema';
+
+/** Each table, and each member of a union or an enumeration, has its own line. So appending one changes no other line. */
+export function storedLayouts(): readonly string[] {
+  const lines = new Set<string>();
+  const add = (place: string, schema: Schema<unknown>) => lines.add(`${place}: ${describe(place, schema)}`);
+
+  function describe(name: string, schema: Schema<unknown>): string {
+    const { holds } = schema;
+    switch (holds.kind) {
+      case 'record': {
+        const fields = Object.entries(holds.fields).map(([field, one]) => `${field} ${describe(field, one)}`);
+        return `${'type' in schema ? schema.type : ''}(${fields.join(', ')})`;
+      }
+      case 'list':
+        return `[${describe(name, holds.item)}]`;
+      case 'checked':
+      case 'converted':
+        return describe(name, holds.inner);
+      case 'union':
+        for (const [at, member] of holds.members.entries()) add(`type ${holds.numbers[at]}`, member);
+        return 'union';
+      case 'one of':
+        for (const [at, value] of holds.names.entries()) lines.add(`${name} ${at}: ${value}`);
+        return 'enum';
+      default:
+        return holds.kind;
+    }
+  }
+
+  add('entry', Entry);
+  add('snapshot', ChatFacts);
+  for (const [at, { name, row }] of TABLES.entries()) add(`table ${at} ${name}`, row);
+  // The details of events are stored as JSON, so fields may be added.
+  const kinds = numbered(FEATURES.map(({ events }) => events.map(({ kind }): string => kind)));
+  for (const [number, kind] of kinds) lines.add(`event ${number}: ${kind}`);
+  return [...lines];
+}

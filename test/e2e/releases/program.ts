@@ -1,0 +1,45 @@
+/** The program of the latest release, kept for the upgrade test. It has no web app, and uses the dependencies of this checkout. */
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { buildSync } from 'esbuild';
+import { ROOT, VERSION } from '../../../src/lib/version';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
+import { FORMAT } from '../../../src/store/journal/folder';
+
+interface Program {
+  readonly protocol: number;
+  readonly format: number;
+  readonly files: readonly (readonly [name: string, text: string])[];
+}
+
+const FILE = 'program.json.br';
+
+export function recordProgram(folder: string): void {
+  const { outputFiles } = buildSync({
+    absWorkingDir: ROOT,
+    entryPoints: { main: 'src/main.ts', worker: 'src/store/search/worker.ts' },
+    outdir: 'dist/program',
+    platform: 'node',
+    packages: 'external',
+    supported: { 'dynamic-import': false },
+    bundle: true,
+    minifyWhitespace: true,
+    write: false,
+  });
+  const files = outputFiles.map((file) => [path.relative(ROOT, file.path), file.text] as const);
+  const program: Program = { protocol: PROTOCOL_VERSION, format: FORMAT, files };
+  writeFileSync(path.join(folder, FILE), brotliCompressSync(JSON.stringify(program)));
+}
+
+/** Unpacks the release that package.json names into a folder. @returns its executable, and the versions that it uses */
+export function installRelease(folder: string) {
+  const packed = readFileSync(path.join(ROOT, 'test/releases', VERSION, FILE));
+  const { protocol, format, files }: Program = JSON.parse(String(brotliDecompressSync(packed)));
+  const at = (name: string) => path.join(folder, 'release', name);
+  mkdirSync(at('dist/program'), { recursive: true });
+  for (const [name, text] of files) writeFileSync(at(name), text);
+  for (const name of ['src/bin.js', 'package.json']) cpSync(path.join(ROOT, name), at(name));
+  symlinkSync(path.join(ROOT, 'node_modules'), at('node_modules'));
+  return { bin: at('src/bin.js'), protocol, format };
+}
