@@ -157,8 +157,8 @@ export function limits(present: string): string {
     if (found.length !== 1) throw new Error(`${found.length} constants in src match ${source}`);
     const [[home, text]] = found as [[string, string]];
     const factors = declaration.exec(text)?.[1]?.split(' * ') ?? [];
-    const value = (factor: string) =>
-      /^\d/.test(factor) ? Number(factor.replaceAll('_', '')) : constant(`${path.basename(home, '.ts')}/${factor}`);
+    const sourceOf = (one: string) => (text.includes(`const ${one} =`) ? `${path.basename(home, '.ts')}/${one}` : one);
+    const value = (one: string) => (/^\d/.test(one) ? Number(one.replaceAll('_', '')) : constant(sourceOf(one)));
     return factors.reduce((product, factor) => product * value(factor), 1);
   }
 
