@@ -16,6 +16,7 @@ import {
   PAUSE_MS,
   TICK_MS,
 } from '../config/balancer-limits';
+import { unreachable } from '../lib/assert';
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import type {
@@ -301,7 +302,8 @@ export class Balancer {
     if (client?.server !== server.id) return;
     if (frame.type === 'refund') this.flow.rateOf(client.account, nowMs).refund(frame.bytes);
     else if (frame.type === 'gateway') this.clients.setHosted(client, frame.clients);
-    else this.onUnassign(client);
+    else if (frame.type === 'unassign') this.onUnassign(client);
+    else unreachable(frame);
   }
 
   /** Handles a server ending a client's assignment. The client must send `hello` again. */

@@ -17,7 +17,7 @@ import { type Backup, SCRATCH } from '../folder';
 import { isArchive, withArchive } from './archive';
 import { Catalogue, JSON_LINES } from './catalogue';
 import { linesOf, Sorter } from './files';
-import { ExportedLinks } from './links';
+import { ExportedLinks, reportingLostLinks } from './links';
 import { IMPORT_ROUND, type ImportedMessage, type ImportOptions, NewChat } from './new-chat';
 import { SlackExport } from './slack/export';
 import { hasSlackLink, type SlackLinks } from './slack/links';
@@ -80,8 +80,8 @@ async function withSource<Result>(
       latest.set(roomOf(record), time);
       return time;
     };
-    const [catalogue, links] = [new Catalogue(limits, JSON_LINES), new ExportedLinks(options.report)];
-    return use({ catalogue, records: readRecords(input, linesOf(input)), keyOf, links });
+    const records = reportingLostLinks(readRecords(input, linesOf(input)), options.report);
+    return use({ catalogue: new Catalogue(limits, JSON_LINES), records, keyOf, links: new ExportedLinks() });
   }
   return withArchive(input, (archive) => {
     const slack = new SlackExport(input, archive, options);

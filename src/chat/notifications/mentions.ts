@@ -40,8 +40,10 @@ const IS_INSIDE = new RegExp(
 
 /** An invisible character (word joiner). What directly follows it is no mention. */
 export const NO_MENTION = '\u2060';
-/** Another invisible character (invisible separator). The rest of its line has no keywords. */
+/** Another invisible character (invisible separator). The rest of its line has no keywords. Clients remove it. */
 export const NO_KEYWORDS = '\u2063';
+/** Ends a bot's streamed answer while it is open. It also keeps the spaces at the end of a chunk. */
+export const OPEN_END = `${NO_MENTION}…`;
 
 const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
 /** `@name` anywhere, or `name:` at the start, as on IRC. Chinese and Japanese keyboards type the wide forms. */

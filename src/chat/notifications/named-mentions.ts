@@ -12,7 +12,7 @@ import { findMentions, isWordEnd } from './mentions';
 const MAX_NAME_LOOKUPS = 1024;
 /** A Korean syllable is simplified to as many as three letters. */
 const MAX_LETTERS = 3 * MAX_PROFILE_UNITS;
-/** Matches the end of `Bob Smith` or `Bob van Dyke`, but not of `Bob please` or `Bob I`. */
+/** Matches a capitalized last word, as in `Bob van Dyke`. It may be no surname, so the sender is told that `bob` was passed over. */
 const SURNAME = /\s\p{Lu}\S+$/u;
 
 /**

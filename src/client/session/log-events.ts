@@ -4,12 +4,27 @@ import type { MessageKind } from '../../chat/features/messages';
 import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind } from '../../chat/messages/event-kinds';
 import { rootOf } from '../../chat/messages/replies';
 import { isConversation } from '../../chat/names';
+import { NO_KEYWORDS, OPEN_END } from '../../chat/notifications/mentions';
 import { displayNameOf, type FullName } from '../../chat/people/display-names';
 import type { WireEvent } from '../../protocol/wire/events';
 import type { MessageEvent, RoomEvent } from './events';
 
 /** Converts a log event to a client event. undefined for a non-message event from a newer protocol version. */
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
+  const converted = convert(event);
+  // An open stream keeps its marks, because its next edit is made from this text.
+  const hasMarks = converted?.text.includes(NO_KEYWORDS) && !converted.text.endsWith(OPEN_END);
+  return converted && hasMarks ? { ...converted, ...withoutMarks(converted) } : converted;
+}
+
+/** The marks of plain text are for the servers. They would spoil a path or a code that somebody copies. */
+function withoutMarks({ text, mentions }: Pick<MessageEvent, 'text' | 'mentions'>) {
+  const upTo = (end?: number) => text.slice(0, end).replaceAll(NO_KEYWORDS, '');
+  const moved = mentions?.map(({ person, from, to }) => ({ person, from: upTo(from).length, to: upTo(to).length }));
+  return { text: upTo(), ...(moved && { mentions: moved }) };
+}
+
+function convert(event: WireEvent): MessageEvent | RoomEvent | undefined {
   const { kind, position, room, index, round, nick, text, time, session, seq, target, roomId, nickNow } = event;
   const conversation = isConversation(room) && roomId;
   const author = event.author || undefined;

@@ -1,3 +1,7 @@
+/**
+ * `public.json`: the list of public keys in a cluster, by holder. It is not secret, and the same on every host. Running
+ * processes read it again when it changes.
+ */
 import path from 'node:path';
 import * as z from 'zod';
 import { shellWord } from '../../lib/format';

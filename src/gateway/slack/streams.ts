@@ -1,5 +1,5 @@
 /** A streamed answer is one message that each call edits. That message is the stream's only state, so any gateway can continue it (ADR 59). */
-import { NO_MENTION } from '../../chat/notifications/mentions';
+import { OPEN_END } from '../../chat/notifications/mentions';
 import { tooMany } from '../http/api/responses';
 import { fail } from '../http-error';
 import { type Fields, fieldsOf, listOf, stringOf } from '../webhooks/json';
@@ -8,8 +8,6 @@ import type { Call } from './call';
 import { channelId } from './ids';
 import { sourceOf, splitAtOpenCode } from './mrkdwn';
 
-/** Ends the message while its stream is open. It also keeps the spaces at the end of a chunk. */
-const OPEN_END = `${NO_MENTION}…`;
 /** The least time between two edits of a stream. Each sends the whole text to every reader. */
 export const APPEND_MS = 250;
 /** How often a call starts over because the message was changed through another gateway. */

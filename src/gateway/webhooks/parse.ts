@@ -11,7 +11,7 @@ import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { isForSlack, jsonText, TEXT_FIELDS } from './formats';
 import { type Fields, fieldsOf, listOf, parseJson, truncateJson } from './json';
-import { marked, PARSING_FIELDS, trimMarks, WHOLE_ROOM } from './plain-text';
+import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
 /** Replaces the end of a message that is too long. */
 const TRUNCATION_NOTE = '\n[the rest was left out]';
@@ -116,15 +116,25 @@ function unescaped(value: string, contentType: string): string {
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const text = cleanText(isJson ? jsonText(value) : (value as string));
-  const mark = isForSlack(fieldsOf(value)) && leadingName(text) ? NO_MENTION : '';
+  const mark = leadingName(text) && !mayAddressByName(fieldsOf(content)) ? NO_MENTION : '';
   return text && trimMarks(truncateText(mark + markDisallowed(text, fieldsOf(content)), maxBytes, isCut));
+}
+
+/** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title. */
+function mayAddressByName(fields: Fields): boolean {
+  const { text, content, attachments, embeds, allowed_mentions } = fields;
+  const startsWithAttachment = !text && !content && (attachments || embeds);
+  return !isForSlack(fields) && !allowed_mentions && !startsWithAttachment;
 }
 
 /** A sender for Discord may list the kinds of mentions that it allows. With none, its text is plain. */
 function markDisallowed(text: string, { allowed_mentions: allowed }: Fields): string {
   const kinds = listOf(fieldsOf(allowed).parse);
-  if (!allowed || kinds.includes('everyone')) return text;
-  return kinds.includes('users') ? text.replace(WHOLE_ROOM, `${NO_MENTION}$&`) : marked(text, 'nothing');
+  if (!allowed) return text;
+  if (!kinds.includes('everyone') && !kinds.includes('users')) return marked(text, 'nothing');
+  const broadcasts = new Set(Array.from(text.matchAll(BROADCAST_SIGN), ({ index }) => index));
+  const isAllowed = (at: number) => kinds.includes(broadcasts.has(at) ? 'everyone' : 'users');
+  return text.replace(/[@＠]/g, (sign, at) => (isAllowed(at) ? sign : NO_MENTION + sign));
 }
 
 function nonEmpty(text: string): string {

@@ -18,7 +18,7 @@ const REFERENCE_OR_SIGN = /<(!date|[@#!]|[a-z][a-z\d+.-]*:)([^<>|]+)(?:\|[@#]?([
 /** Matches between `<@U1>` and a word or mention that touches it. Without a space there, it would name nobody or somebody else. */
 const BESIDE_USER = /(?<=[\p{Cased}\d])(?=<@U)|(?<=<@U[^<>]{1,99}>)(?=[\p{Cased}\d]|<@U)/gu;
 /** Matches the `@` of a mention of the whole room. */
-export const WHOLE_ROOM = /[@＠](?=(?:channel|all|everyone|room|here)(?![a-z\d]))/giu;
+export const BROADCAST_SIGN = /[@＠](?=(?:channel|all|everyone|room|here)(?![-._]?[a-z\d]))/giu;
 const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 /** Matches the two characters before the `@` of an e-mail address. */
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
@@ -45,6 +45,8 @@ export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fi
     if (typeof value === 'string') return marked(value, level);
     if (Array.isArray(value)) return value.map((one) => mark(one, level));
     if (typeof value !== 'object' || value === null) return value;
+    const { type, usergroup_id } = value as Fields;
+    if (type === 'usergroup') return mark({ type: 'text', text: `@${stringOf(usergroup_id)}` }, level);
     return Object.fromEntries(
       Object.entries(value).map(([key, one]) => [key, mark(one, levelAt(value as Fields, key))]),
     );
@@ -58,7 +60,7 @@ export function marked(text: string, level: Level): string {
   return text.replace(BESIDE_USER, ' ').replace(REFERENCE_OR_SIGN, (whole, kind, to, label = '') => {
     if (!kind) return level === 'all' ? whole : NO_MENTION + whole;
     // A user may be called `all`, and a user group like any person. Each is shown as `@name`.
-    if (kind === '@' && (/\s/.test(to) || `@${to} @${label}`.match(WHOLE_ROOM))) return marked(whole, 'keywords');
+    if (kind === '@' && (/\s/.test(to) || `@${to} @${label}`.match(BROADCAST_SIGN))) return marked(whole, 'keywords');
     const isGroup = kind === '!' && !BROADCAST.test(to);
     return (isGroup ? NO_MENTION : '') + whole.slice(0, 2) + marked(whole.slice(2), 'keywords');
   });

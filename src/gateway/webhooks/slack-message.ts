@@ -40,7 +40,7 @@ const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~\u2063])\*([^\s*](?:[^*\n]*
 const STRUCK_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_*\u2063])~([^\s~/](?:[^~\n]*[^\s~])?)~(?![\w~/])/gs;
 /** Matches between `<!channel>` and a word or link that touches it. Without a space there, `@channel` would be no mention. */
 const BESIDE_BROADCAST =
-  /(?<=[\p{L}\p{N}>])(?=<!(?:channel|everyone|here))|(?<=<!(?:channel|everyone|here)[|@a-z]{0,10}>)(?=[\p{L}\p{N}<])/gu;
+  /(?<=[\p{L}\p{N}>])(?=<!(?:channel|everyone|here))|(?<=<!(?:channel|everyone|here)[|@a-z\u2060]{0,11}>)(?=[\p{L}\p{N}<])/gu;
 /** Matches the target of a reference to the whole room. `<!all>` is Mattermost's. */
 export const BROADCAST = /^(?:channel|everyone|here|all)$/;
 const STYLES = { code: '`', strike: '~~', italic: '_', bold: '**' } as const;

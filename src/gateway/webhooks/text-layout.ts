@@ -1,4 +1,5 @@
 /** Helpers that lay out the parts of a webhook payload as plain text. */
+import { NO_KEYWORDS } from '../../chat/notifications/mentions';
 import { stringOf } from './json';
 
 /** Joins the parts with line breaks, skipping blank ones. */
@@ -13,7 +14,8 @@ export function lines(...parts: readonly (string | readonly string[])[]): string
 export function link(label: string, to: unknown): string {
   const address = stringOf(to);
   if (address === '' || address === `mailto:${label}` || address === `tel:${label}`) return label;
-  return label === '' || address === label || address.endsWith(`//${label}`) ? address : `${label} (${address})`;
+  const shown = label.replace(NO_KEYWORDS, '');
+  return shown === '' || address === shown || address.endsWith(`//${shown}`) ? address : `${label} (${address})`;
 }
 
 export function labelled(kind: 'file' | 'image', label: string, address: unknown): string {

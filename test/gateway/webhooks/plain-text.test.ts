@@ -1,12 +1,16 @@
 import fc from 'fast-check';
 import { KeywordIndex } from '../../../src/chat/notifications/keywords';
 import { findMentions } from '../../../src/chat/notifications/mentions';
+import { eventOf } from '../../../src/client/session/log-events';
 import { readWebhook, withNote } from '../../../src/gateway/webhooks/parse';
+import type { WireEvent } from '../../../src/protocol/wire/events';
 
 const read = (payload: object, maxBytes = 4096) =>
   readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', maxBytes) ?? '';
 const mentionsIn = (text: string) =>
-  findMentions(text, (nick) => (nick === 'bob' ? 7 : undefined)).mentions.map(({ from, to }) => text.slice(from, to));
+  findMentions(text, (nick) => (['bob', 'room-bot'].includes(nick) ? 7 : undefined)).mentions.map(({ from, to }) =>
+    text.slice(from, to),
+  );
 const keywords = new KeywordIndex<string>();
 for (const word of ['bob', 'fire', '500']) keywords.set(word, [word]);
 const section = (type: string, text: string, more = {}) => ({ type: 'section', text: { type, text, ...more } });
@@ -46,6 +50,12 @@ test.each<[object, string]>([
   [{ ticket: '@all', mrkdwn: false }, ''],
   [{ content: '@bob', embeds: [{ title: '@all', description: '@here' }] }, '@bob'],
   [{ content: '@bob @everyone', allowed_mentions: { parse: ['users'] } }, '@bob'],
+  [{ content: 'bob: @bob @everyone', allowed_mentions: { parse: ['everyone'] } }, '@everyone'],
+  [{ text: '<!here|@here>deploy <!everyone|@everyone><https://a.org|b>' }, '@here,@everyone'],
+  [{ text: '<@U3|room-bot> <@U4|all.>' }, '@room-bot'],
+  [{ embeds: [{ title: 'bob: hi' }] }, ''],
+  [{ attachments: [{ title: 'bob: hi' }] }, ''],
+  [{ blocks: [{ type: 'usergroup', usergroup_id: 'bob' }] }, ''],
 ])('the payload %j mentions "%s"', (payload, expected) => {
   expect(mentionsIn(read(payload)).join()).toBe(expected);
 });
@@ -66,6 +76,23 @@ test('the last word of an open stream is no keyword, because it may go on', () =
 
 test('lists, quotations and emphasis in plain text still begin their lines', () => {
   expect(read({ text: '- a\n1. b\n> c\n*d*', mrkdwn: false })).toBe('- \u2063a\n1. \u2063b\n> c\n**\u2063d**');
+});
+
+test.each(['message', 'edit'] as const)(
+  'a reader of a %s gets plain text as it was sent, with its mentions',
+  (kind) => {
+    const stored = read({ blocks: [section('plain_text', '483920\n~/bin/x'), section('mrkdwn', '@bob')] });
+    const details = JSON.stringify(findMentions(stored, () => 7));
+    expect(eventOf({ kind, room: 'lobby', text: stored, details } as WireEvent)).toMatchObject({
+      text: '483920\n~/bin/x\n@bob',
+      mentions: [{ from: 15, to: 19 }],
+    });
+  },
+);
+
+test('a button whose label is its URL shows it once', () => {
+  const url = 'https://a.org';
+  expect(read({ blocks: [{ type: 'button', text: { type: 'plain_text', text: url }, url }] })).toBe(url);
 });
 
 test('a note mentions nobody, nor does code that is cut to make room for it', () => {
