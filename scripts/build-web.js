@@ -56,9 +56,9 @@ const withoutRules = {
   setup: (build) =>
     build.onLoad({ filter: /src\/(chat|client\/commands|protocol\/wire)\/[\w/-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
-      const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
+      const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest, true));
       for (const rule of rules.reverse())
-        contents = `${contents.slice(0, rule.pos)}${ts.isObjectLiteralExpression(rule) ? '{}' : 'undefined'}${contents.slice(rule.end)}`;
+        contents = `${contents.slice(0, rule.pos)}${replacementOf(rule)}${contents.slice(rule.end)}`;
       return {
         contents: contents.replace(ENTRIES_OF_SERVERS, '').replace(SCHEMA_CALL, '/* @__PURE__ */ $&'),
         loader: 'ts',
@@ -89,6 +89,12 @@ const SERVER_CONSTANTS = [
   ...['REFUSAL_TEXTS', 'CODES', 'Refusal'],
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
 ];
+
+/** The fields of a command must stay an object, also if a constant has them. */
+function replacementOf(rule) {
+  const isFields = rule.parent.expression?.text === 'gatewayCommand' && rule === rule.parent.arguments[1];
+  return isFields || ts.isObjectLiteralExpression(rule) ? '{}' : 'undefined';
+}
 
 /** The expressions that the web app does not need, such as the handler of each command, in the order of the text. */
 function rulesIn(node) {

@@ -4,7 +4,7 @@ import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
 import { toExitError } from './cli/errors';
-import { outputFlushed } from './cli/output';
+import { needsReader, outputFlushed } from './cli/output';
 import { commandLine } from './cli/program';
 import { EXIT, ExitError } from './lib/exit';
 import { announce, parseLogLevel } from './lib/log';
@@ -57,10 +57,11 @@ function report(error: unknown): number {
   return expected?.status ?? EXIT.invariant;
 }
 
-/** Exits after a write error on standard output. A closed pipe, as in `synod … | head`, counts as success. */
+/** Exits after a write error on standard output. A closed pipe, as in `synod … | head`, is no failure. */
 function endWithoutOutput(error: NodeJS.ErrnoException): void {
-  if (error.code === 'EPIPE') process.exit(EXIT.ok);
-  process.exit(report(new ExitError(EXIT.disk, `cannot write to standard output: ${error.message}`)));
+  if (error.code !== 'EPIPE')
+    process.exit(report(new ExitError(EXIT.disk, `cannot write to standard output: ${error.message}`)));
+  if (needsReader()) process.exit(EXIT.ok);
 }
 
 // biome-ignore lint/complexity/noUselessEmptyExport: without an export, the bundler takes this file for CommonJS

@@ -1,6 +1,7 @@
 /** Standard output. Node queues what a pipe cannot take yet, and an exit discards that queue. */
 
 let lastWrite: Promise<unknown> = Promise.resolve();
+let onlyPrints = false;
 
 /** @returns a promise to await before writing much more. It also resolves on an error, which main.ts handles */
 export function writeOutput(text: string): Promise<unknown> {
@@ -10,4 +11,13 @@ export function writeOutput(text: string): Promise<unknown> {
 
 export function outputFlushed(): Promise<unknown> {
   return lastWrite;
+}
+
+/** For a command that does nothing but print, at length. Others finish their work, and exit with their own status. */
+export function exitWhenReaderLeaves(): void {
+  onlyPrints = true;
+}
+
+export function needsReader(): boolean {
+  return onlyPrints;
 }

@@ -35,3 +35,8 @@ test('a reader that pauses gets all lines of a long output', async () => {
 test('a command that waits for its reader exits with 0 when the reader leaves', async () => {
   expect(await afterPause('true')).toBe('');
 });
+
+test('a command that fails keeps its exit status when the reader has left', async () => {
+  const line = `"${process.execPath}" "${BIN}" status --config "${out}" | true`;
+  await expect(promisify(execFile)('bash', ['-o', 'pipefail', '-c', line])).rejects.toMatchObject({ code: 69 });
+});

@@ -26,7 +26,7 @@ import { PERSON_KEY } from '../../lib/signer';
 export const VERSION = 1;
 export const EXPORTED_MESSAGE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
 /** Captures the room and the position of a link to a message. */
-export const MESSAGE_LINK = /synod:\/\/([^/\s]+)\/(\d{1,15})\b/g;
+export const MESSAGE_LINK = /synod:\/\/([^/\s]+)\/(\d{1,15})(?![a-zA-Z\d])/g;
 
 /** Whether a non-message event is exported: edits, reactions and the like are. Deletions are omitted with their messages. */
 export function isExported(kind: string): boolean {

@@ -54,7 +54,7 @@ export class KeywordIndex<Owner> {
   }
 
   ownersIn(text: string): readonly Owner[] {
-    const prose = proseOf(comparable(text.slice(0, KEYWORD_UNITS))).replace(PLAIN, '');
+    const prose = comparable(proseOf(text).slice(0, KEYWORD_UNITS)).replace(PLAIN, '');
     const found = new Set<Prefix>();
     let prefix: Prefix | undefined;
     for (let at = 0; at < prose.length; at += 1) {

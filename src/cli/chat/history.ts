@@ -9,7 +9,7 @@ import { datedLine, foundLine } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { tell } from '../context';
 import { usageError } from '../errors';
-import { writeOutput } from '../output';
+import { exitWhenReaderLeaves, writeOutput } from '../output';
 import { chatTargetOf, roomOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
@@ -28,6 +28,7 @@ const MAX_TRIES = 60;
 const SEARCH_S = 90;
 
 export async function history(flags: HistoryFlags): Promise<void> {
+  exitWhenReaderLeaves();
   const target = chatTargetOf(flags);
   const { room: named = DEFAULT_ROOM, from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
   const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomOf(named, target.limits);

@@ -2,12 +2,13 @@
 
 import { exportBackup } from '../../backup/export/export';
 import { withBackup } from '../../backup/folder';
-import { writeOutput } from '../output';
+import { exitWhenReaderLeaves, writeOutput } from '../output';
 
 /** The size of the output buffer, in UTF-16 units. */
 const BUFFER_UNITS = 64 * 1024;
 
 export function exportChat(folder: string): Promise<void> {
+  exitWhenReaderLeaves();
   return withBackup(folder, 'read', async (backup) => {
     let text = '';
     for await (const record of exportBackup(backup)) {

@@ -1,4 +1,5 @@
 /** `synod log`: prints the rounds in the log of a stopped server, one on each line. */
+
 import type { Entry } from '../../chat/commands';
 import { showBallot } from '../../paxos/ballot';
 import type { AcceptedValue } from '../../paxos/messages';
@@ -6,6 +7,7 @@ import { decodeBatch } from '../../protocol/wire/batch';
 import { configOf, printResult, type ReportFlags, serverOf, tell } from '../context';
 import { usageError } from '../errors';
 import { checkDataFolders, openFolderOf } from '../folders';
+import { exitWhenReaderLeaves } from '../output';
 
 export interface LogFlags extends ReportFlags {
   readonly id: number;
@@ -14,6 +16,7 @@ export interface LogFlags extends ReportFlags {
 }
 
 export async function log(flags: LogFlags): Promise<void> {
+  exitWhenReaderLeaves();
   const config = configOf(flags);
   await checkDataFolders(config);
   const server = serverOf(config, flags.id);

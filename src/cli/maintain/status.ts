@@ -23,6 +23,7 @@ import { latestOf } from '../../server/peers/member-change';
 import { configOf, idsOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
 import { checkDataFolders } from '../folders';
+import { exitWhenReaderLeaves } from '../output';
 import { type StatusKeys, statusKeys } from '../security';
 import { ANSWER_TIMEOUT_MS, type Connecting, requestFrom, requestMembers } from './server-requests';
 
@@ -37,6 +38,7 @@ export interface StatusFlags extends ReportFlags {
 
 /** @returns the exit status: 0 if anything answered; with `check` only if no check finds a problem */
 export async function status(flags: StatusFlags): Promise<number> {
+  if (flags.watch) exitWhenReaderLeaves();
   if (flags.check && flags.watch) throw usageError('--check and --watch: use only one of them');
   const config = configOf(flags);
   await checkDataFolders(config);

@@ -120,7 +120,12 @@ class Headless {
     this.inputMs = options.machine.clock.monotonicMs();
     this.output = new Output(output, (error) => this.onOutputError(error));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
-    this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready: () => this.output.drained });
+    const ready = () => {
+      // The answer to the last query may cause no event, as when nobody whom a post mentions is absent.
+      this.maybeClose();
+      return this.output.drained;
+    };
+    this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready });
   }
 
   async run(): Promise<number> {
@@ -333,6 +338,8 @@ class Headless {
   }
 
   private onUnconfirmed(): void {
+    // No confirmation is read while the output is full.
+    if (this.output.drained) return void this.output.drained.then(() => this.timeoutTimer?.refresh());
     const open = this.formatOutstanding();
     if (this.closing || open === '') return this.finishWith(EXIT.ok);
     this.endWith(EXIT.unconfirmed, UNCONFIRMED, `${open} in ${this.options.timeoutMs / 1000} s`);

@@ -38,7 +38,7 @@ export interface ConnectOptions
   readonly hasPersonalLinks?: boolean;
   /** Saves the session for the next process. Without it, unconfirmed posts are lost when this process ends. */
   readonly outbox?: Outbox;
-  /** Backpressure: if this returns a promise, nothing more is read from the cluster until the promise resolves. */
+  /** Called after each frame. If it returns a promise, nothing more is read from the cluster until the promise resolves. */
   readonly ready?: (() => Promise<void> | undefined) | undefined;
 }
 

@@ -95,6 +95,11 @@ export class Rooms {
     return [...this.joined.values()];
   }
 
+  /** How many joins are acknowledged, but not yet shown. */
+  get pendingJoins(): number {
+    return this.joining.size + this.entering.length;
+  }
+
   /** Whether this is the name of a room that the user is not in. A former name counts as such. */
   isOutside(room: string): boolean {
     return room !== '' && !isConversation(room) && this.idOf(room) === undefined;
@@ -154,18 +159,27 @@ export class Rooms {
 
   /** Emits join events for opened rooms that the user was already in. Call it after catching up, as it needs current indexes. */
   enter(): void {
-    for (const roomId of this.entering.splice(0)) {
-      const [room, index] = [this.joined.get(roomId), this.messages.get(roomId) ?? 0];
-      if (room === undefined || (!this.requested.has(keyOf(room)) && this.options.onlyJoined)) continue;
-      this.entered.add(roomId);
-      const event = { kind: 'entry', room, roomId, position: this.position, index } as const;
-      this.showInOrder(event, this.historyToFetch(event));
-    }
+    for (const roomId of this.entering.splice(0)) this.enterAfter(roomId, this.messages.get(roomId) ?? 0);
+  }
+
+  /** @param index the room's last message that counts as history */
+  private enterAfter(roomId: number, index: number): void {
+    const room = this.joined.get(roomId);
+    if (room === undefined || (!this.requested.has(keyOf(room)) && this.options.onlyJoined)) return;
+    this.entered.add(roomId);
+    const event = { kind: 'entry', room, roomId, position: this.position, index } as const;
+    this.showInOrder(event, this.historyToFetch(event));
   }
 
   /** @param event the next event of the log @param isOwn whether the event is about this session's user */
   onEvent(event: WireEvent, isOwn: boolean): void {
     const { kind, room, roomId = 0, position, index } = event;
+    // The session's own post may be read before it has caught up. That post and the answers to it are no history.
+    const isAwaited = this.options.onlyJoined && this.entering.includes(roomId);
+    if (isAwaited && event.session === this.identity.session && isPostedMessage(event)) {
+      this.entering = this.entering.filter((id) => id !== roomId);
+      this.enterAfter(roomId, index - 1);
+    }
     this.position = position;
     if (isOwn) for (const [requested, through] of this.joining) if (through <= position) this.joining.delete(requested);
     if (isConversation(room)) return this.showInOrder(event, 0);

@@ -220,9 +220,9 @@ export class ClientSession {
     return this.posts.unconfirmed;
   }
 
-  /** How many queries are unanswered, including those that fetch the history of a joined room. */
+  /** How many queries are unanswered, including those for the history of joined rooms, which are sent after catching up. */
   get unanswered(): number {
-    return this.queries.size;
+    return this.queries.size + (this.reader.live ? 0 : this.rooms.pendingJoins);
   }
 
   /** Milliseconds from the last call until the next `tick` is due; may be Infinity. */

@@ -10,7 +10,7 @@ import { fail } from '../http-error';
 import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { isForSlack, jsonText, TEXT_FIELDS } from './formats';
-import { type Fields, fieldsOf, listOf, parseJson, truncateJson } from './json';
+import { type Fields, fieldsOf, listOf, parseJson, stringOf, truncateJson } from './json';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
 /** Replaces the end of a message that is too long. */
@@ -120,11 +120,11 @@ function messageOf(content: unknown, isJson: boolean, maxBytes: number): string 
   return text && trimMarks(truncateText(mark + markDisallowed(text, fieldsOf(content)), maxBytes, isCut));
 }
 
-/** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title. */
+/** Whether a leading `ann:` is a mention, as on IRC. It is none at Slack or Discord, nor in a title or a link's label. */
 function mayAddressByName(fields: Fields): boolean {
   const { text, content, attachments, embeds, allowed_mentions } = fields;
-  const startsWithAttachment = !text && !content && (attachments || embeds);
-  return !isForSlack(fields) && !allowed_mentions && !startsWithAttachment;
+  const isTitleOrLabel = text || content ? stringOf(text).trimStart().startsWith('<') : attachments || embeds;
+  return !isForSlack(fields) && !allowed_mentions && !isTitleOrLabel;
 }
 
 /** A sender for Discord may list the kinds of mentions that it allows. With none, its text is plain. */

@@ -62,7 +62,7 @@ describe('in JSON Lines exports and imports,', () => {
     const post = (room: string, text: string) => world.does(ALICE, say(room, text)).events.at(-1)?.position;
     world.does(ALICE, { type: 'join', room: 'old' });
     const [gone, first, direct] = [post('old', 'gone'), post('old', 'first'), post('@bob', 'direct')];
-    post('old', `synod://old/${gone}, synod://old/${first}. synod://alice+bob/${direct} synod://guess/${direct}`);
+    post('old', `synod://old/${gone}, _synod://old/${first}_. synod://alice+bob/${direct} synod://guess/${direct}`);
     const [fourth, fifth] = [post('old', 'fourth'), post('old', 'fifth')];
     const group = world.group(
       ALICE,
@@ -81,7 +81,7 @@ describe('in JSON Lines exports and imports,', () => {
     const [one, two, four, five] = messages.flatMap(({ position }) => position ?? []);
     expect(messages.filter(({ position }) => position).map(({ id }) => id)).toEqual([1, 1, 3, 4]);
     expect(messages.map(({ text }) => text)).toContain(
-      `synod://old/lost-${gone}, synod://new/${one}. synod://alice+bob/${two} synod://guess/${two}`,
+      `synod://old/lost-${gone}, _synod://new/${one}_. synod://alice+bob/${two} synod://guess/${two}`,
     );
     expect(await exported(folder)).toContainEqual(
       expect.objectContaining({ kind: 'edit', text: `synod://new/${four}` }),

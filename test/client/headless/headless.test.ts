@@ -366,3 +366,28 @@ describe('when writing to standard output fails', () => {
     expect(model.cluster.chat.sessions.size).toBe(0);
   });
 });
+
+test.each([0, 2])(
+  'with a history of %d, a post that is confirmed before the log is read is printed',
+  async (history) => {
+    const model = new ModelTransport(2);
+    await run('first\nsecond\n', {}, model);
+    model.losesReads = true;
+    const running = runOut('third\n', { history, timeoutMs: 60_000 }, model);
+    while (said(model).length < 3) await settle();
+    model.losesReads = false;
+    expect((await running).out.match(/first|second|third/g)).toEqual(['first', 'second', 'third'].slice(2 - history));
+  },
+);
+
+test('a post does not time out while a slow reader holds up its confirmation', async () => {
+  const [model, output] = [new ModelTransport(), new PassThrough({ highWaterMark: 1 })];
+  model.commits = false;
+  const running = run('one\n', { output }, model);
+  await settle();
+  jest.advanceTimersByTime(400);
+  model.commits = true;
+  output.resume();
+  model.pump(0);
+  expect(await running).toMatchObject({ status: 0, complaints: [] });
+});

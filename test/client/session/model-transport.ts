@@ -18,6 +18,8 @@ export class ModelTransport {
   wait: ToClientFrame | undefined;
   /** While false, clients get no response. */
   answers = true;
+  /** While true, requests to read the log are lost. */
+  losesReads = false;
 
   constructor(clients = 1) {
     this.cluster = new ModelCluster(clients, seededRandom(1));
@@ -38,6 +40,7 @@ export class ModelTransport {
         if (frame.type === 'hello' && this.wait) return this.emit(client, this.wait);
         const request = payload && payload.length > 0 ? this.codec.decodeRequest(payload) : undefined;
         if (request && 'bad' in request) throw new Error(request.bad);
+        if (request?.type === 'read' && this.losesReads) return;
         this.cluster.send(client, request ? { frame, request } : { frame });
         setImmediate(() => this.pump(client));
       },

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { KeywordIndex } from '../../../src/chat/notifications/keywords';
+import { KEYWORD_UNITS, KeywordIndex } from '../../../src/chat/notifications/keywords';
 import { findMentions } from '../../../src/chat/notifications/mentions';
 import { eventOf } from '../../../src/client/session/log-events';
 import { readWebhook, withNote } from '../../../src/gateway/webhooks/parse';
@@ -54,6 +54,7 @@ test.each<[object, string]>([
   [{ text: '<!here|@here>deploy <!everyone|@everyone><https://a.org|b>' }, '@here,@everyone'],
   [{ text: '<@U3|room-bot> <@U4|all.>' }, '@room-bot'],
   [{ embeds: [{ title: 'bob: hi' }] }, ''],
+  [{ text: '<https://a.org|bob: hi>' }, ''],
   [{ attachments: [{ title: 'bob: hi' }] }, ''],
   [{ blocks: [{ type: 'usergroup', usergroup_id: 'bob' }] }, ''],
 ])('the payload %j mentions "%s"', (payload, expected) => {
@@ -63,11 +64,16 @@ test.each<[object, string]>([
 test.each<[object, string]>([
   [{ text: 'fire', link_names: false }, 'fire'],
   [{ text: 'fire\r500\n- *fire*\n`a` fire ```\nb\n``` fire', mrkdwn: false }, ''],
+  [{ text: '>\u0338 fire', mrkdwn: false }, ''],
   [{ content: 'fire', allowed_mentions: { parse: [] } }, ''],
   [{ blocks: [section('plain_text', 'a fire'), section('mrkdwn', 'error 500')] }, '500'],
   [{ blocks: [{ type: 'image', alt_text: 'fire' }, { rows: [[{ type: 'raw_text', text: 'a\nfire' }]] }] }, ''],
 ])('the payload %j has the keywords "%s"', (payload, expected) => {
   expect(keywords.ownersIn(read(payload)).join()).toBe(expected);
+});
+
+test('code that ends after the searched part of a text has no keywords', () => {
+  expect(keywords.ownersIn(`\`fire ${'x'.repeat(KEYWORD_UNITS)}\``)).toEqual([]);
 });
 
 test('the last word of an open stream is no keyword, because it may go on', () => {
