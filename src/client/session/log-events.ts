@@ -19,7 +19,13 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
 
 /** The marks of plain text are for the servers. They would spoil a path or a code that somebody copies. */
 function withoutMarks({ text, mentions }: Pick<MessageEvent, 'text' | 'mentions'>) {
-  const upTo = (end?: number) => text.slice(0, end).replaceAll(NO_KEYWORDS, '');
+  let [read, kept] = [0, ''];
+  // Mentions are in the order of the text, so each call continues where the last one stopped.
+  const upTo = (end = text.length) => {
+    kept += text.slice(read, end).replaceAll(NO_KEYWORDS, '');
+    read = end;
+    return kept;
+  };
   const moved = mentions?.map(({ person, from, to }) => ({ person, from: upTo(from).length, to: upTo(to).length }));
   return { text: upTo(), ...(moved && { mentions: moved }) };
 }

@@ -162,7 +162,7 @@ export class Rooms {
     for (const roomId of this.entering.splice(0)) this.enterAfter(roomId, this.messages.get(roomId) ?? 0);
   }
 
-  /** @param index the room's last message that counts as history */
+  /** Emits a room's recent history, which ends with the message at `index`, and then a join event. */
   private enterAfter(roomId: number, index: number): void {
     const room = this.joined.get(roomId);
     if (room === undefined || (!this.requested.has(keyOf(room)) && this.options.onlyJoined)) return;
@@ -174,7 +174,7 @@ export class Rooms {
   /** @param event the next event of the log @param isOwn whether the event is about this session's user */
   onEvent(event: WireEvent, isOwn: boolean): void {
     const { kind, room, roomId = 0, position, index } = event;
-    // The session's own post may be read before it has caught up. That post and the answers to it are no history.
+    // If this session's own post arrives during catch-up, enter its room now. Otherwise the post would not be shown.
     const isAwaited = this.options.onlyJoined && this.entering.includes(roomId);
     if (isAwaited && event.session === this.identity.session && isPostedMessage(event)) {
       this.entering = this.entering.filter((id) => id !== roomId);

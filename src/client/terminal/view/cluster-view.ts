@@ -54,7 +54,7 @@ function hasFreshReport({ cluster, chat }: WindowState): boolean {
   return report !== undefined && chat.time - report.time <= FRESH_MS;
 }
 
-/** The reason why no reports arrive, and the demo's panel. */
+/** The last rows of the cluster pane: the connection's problem, if any, and the demo's panel. */
 function footerRows(state: WindowState, glyphs: Glyphs): readonly string[] {
   const { connection, troubleSince, time } = state.chat;
   const panel = state.demo ? demoRows(state.demo, state.size.columns, glyphs) : [];
