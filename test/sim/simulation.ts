@@ -24,7 +24,7 @@ const LASTING_WITHIN_MS = 60_000;
 const MTU_WITHIN_MS = 15_000;
 /** About this long after posts go on despite that host, its stalled connections are open again. */
 const RECONNECTED_MS = 3000;
-/** A run with this many events counts as endless. */
+/** A run counts as endless after this many events for every three servers. Most events are calls of their disks. */
 const MAX_EVENTS = 500_000;
 /** A run with few events is extended to at most this multiple of its fault phase. */
 const LONGEST = 60;
@@ -280,7 +280,8 @@ class Run {
       const tick = () => process.nextTick(step);
       const step = () => {
         try {
-          if (this.steps > MAX_EVENTS) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
+          const isEndless = this.steps > MAX_EVENTS * Math.ceil(cluster.slots.length / 3);
+          if (isEndless) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
           if (cluster.violation || cluster.scheduler.nextMs > atMs) return resolve();
           // Evaluating the condition costs more than most events do.
           const isPolling = this.steps % POLL_EVERY === 0;
