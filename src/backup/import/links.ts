@@ -1,19 +1,48 @@
 /** Keeps the `synod://` links of an export on their messages, which get new positions in an import. Pure. */
+import { fold } from '../../chat/names';
+import { parseLink } from '../../client/commands/history-location';
 import { type ChatRecord, MESSAGE_LINK, type RecordOf, shown } from '../export/records';
 import type { NewChat, RoomRef } from './new-chat';
 import type { ImportReport } from './report';
 
-/** Passes the records on, and at their end reports the linked messages that were not among them. */
+/** Where a record is. An import writes records by `time`, and those of the same time by `ordinal`. */
+interface Location {
+  readonly room: string;
+  readonly time: number;
+  readonly ordinal: number;
+}
+
+/** Passes the records on, and at their end reports the links that `ExportedLinks` cannot keep. A dry run does this too. */
 export function* reportingLostLinks(records: Iterable<ChatRecord>, report: ImportReport): Iterable<ChatRecord> {
-  const [found, linked] = [new Set<number>(), new Map<number, string>()];
+  const targets = new Map<number, Location>();
+  const links: (readonly [link: string, from: Location])[] = [];
+  const privateRooms = new Set<string>();
+  let ordinal = 0;
+  const noteLinks = (text: string | undefined, from: Location) => {
+    for (const link of text?.match(MESSAGE_LINK) ?? []) links.push([link, from]);
+  };
   for (const record of records) {
-    if (record.type === 'message' && record.position) found.add(record.position);
-    const text = record.type === 'room' ? record.topic : 'text' in record ? record.text : '';
-    for (const [link, , position] of text?.matchAll(MESSAGE_LINK) ?? []) linked.set(Number(position), link);
+    ordinal += 1;
+    if (record.type === 'room') {
+      if (record.options?.includes('invite-only')) privateRooms.add(fold(record.name));
+      noteLinks(record.topic, { room: fold(record.name), time: Number.POSITIVE_INFINITY, ordinal });
+    } else if (record.type === 'message' || record.type === 'event') {
+      const location = { room: fold(String(record.room)), time: record.time, ordinal };
+      if (record.type === 'message' && record.position) targets.set(record.position, location);
+      noteLinks(record.text, location);
+    }
     yield record;
   }
-  for (const [position, link] of linked)
-    if (!found.has(position)) report.skipped('other', 'the target of a synod:// link', shown(link));
+  for (const [link, from] of links) {
+    const { room = '', position = 0 } = parseLink(link) ?? {};
+    const target = targets.get(position);
+    report.lost(shown(link), {
+      'the target of a synod:// link': !target,
+      'a synod:// link to a later message': target && (target.time - from.time || target.ordinal - from.ordinal) >= 0,
+      'a synod:// link with a former name of a private room':
+        target && privateRooms.has(target.room) && ![from.room, fold(room)].includes(target.room),
+    });
+  }
 }
 
 export class ExportedLinks {

@@ -486,6 +486,16 @@ describe('in JSON Lines exports and imports,', () => {
     ['a message without text', [message({ text: ' ' })]],
     ['the control characters', [message({ text: 'a\x07' })]],
     ['the target of a synod:// link', [message({ text: 'synod://lobby/7' })]],
+    ['a synod:// link to a later message', [message({ text: 'synod://lobby/7' }), message({ position: 7 })]],
+    [
+      'a synod:// link with a former name',
+      [
+        { type: 'room', name: 'büro', options: ['invite-only'] },
+        message({ room: 'büro', position: 7 }),
+        message({ room: 'büro', text: 'synod://older/7' }),
+        message({ text: 'synod://old/7 synod://b%C3%BCro/7' }),
+      ],
+    ],
     ['the unknown target of a reply', [message({ target: 7 })]],
     ['the end of an edit', [message({ id: 0 }), event({ kind: 'edit', text: 'x'.repeat(5000) })]],
     [
