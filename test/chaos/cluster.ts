@@ -27,6 +27,8 @@ export class Cluster extends RealCluster {
   leader = '';
   private problems: readonly string[] = [];
   private gatewayStarts = 0;
+  /** Resolves when the gateway that was last killed has exited. */
+  gatewayExit: Promise<unknown> = Promise.resolve();
   private reports = 0;
   private lastId = 0;
   private readonly ports = new Set<number>();
@@ -148,7 +150,14 @@ export class Cluster extends RealCluster {
   }
 
   /** Resolves when it serves. */
-  startGateway(): Promise<void> {
+  /** Kills the gateway, and starts it again. */
+  async crashGateway(): Promise<void> {
+    this.gatewayExit = this.kill('gateway');
+    await this.gatewayExit;
+    await this.startGateway();
+  }
+
+  private startGateway(): Promise<void> {
     this.gatewayStarts += 1;
     this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);
     const timesReady = () => readFileSync(this.logOf('gateway'), 'utf8').split('gateway is ready').length - 1;

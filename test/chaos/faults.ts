@@ -45,11 +45,7 @@ export const FAULTS: readonly Fault[] = [
   { name: 'kill-balancer', scope: 'balancer', happen: killBalancer },
   { name: 'stop-balancer', scope: 'balancer', happen: stop },
   // It happens alone: during an outage, an IRC client could not find out whether its last message will still be committed.
-  {
-    name: 'kill-gateway',
-    scope: 'cluster',
-    happen: ({ cluster }) => cluster.kill('gateway').then(() => cluster.startGateway()),
-  },
+  { name: 'kill-gateway', scope: 'cluster', happen: ({ cluster }) => cluster.crashGateway() },
   { name: 'rolling-restart', scope: 'cluster', happen: restartAll },
   { name: 'replace-server', scope: 'cluster', happen: replaceServer },
   { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },

@@ -128,7 +128,8 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
  * The echo of a message is its acknowledgement. After a crash of the gateway the client reconnects, skips the replayed messages that
  * it has seen, and sends again those of its own that the replay lacks.
  */
-async function withIrc(person: Person, { config, gatewayPort }: Cluster): Promise<Say> {
+async function withIrc(person: Person, cluster: Cluster): Promise<Say> {
+  const { config, gatewayPort } = cluster;
   const setup = [`PASS ${await ircAccount(config, person.nick)}`, 'CAP REQ :echo-message server-time', 'CAP END'];
   const client = await new IrcClient(person.nick, setup).enter(gatewayPort);
   await client.does('JOIN #lobby');
@@ -137,6 +138,8 @@ async function withIrc(person: Person, { config, gatewayPort }: Cluster): Promis
   const say = (text: string) => isConnected && client.send(`PRIVMSG #lobby :${text}`);
   const reconnect = async () => {
     isConnected = false;
+    // The kernel closes a killed process's sockets one by one, so its listener may still accept a connection, and then reset it.
+    await cluster.gatewayExit;
     await client.enter(gatewayPort);
     await client.does();
     isConnected = true;
