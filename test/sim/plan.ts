@@ -226,7 +226,15 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     ...kinds.filter((kind) => TARGETED.includes(kind)).map((kind) => faultOf(random, [kind], durationMs)),
     ...(kinds.includes('ghost') ? [faultOf(random, ['ghost'], STALE_VOTE.soonestMs)] : []),
   ];
-  return { ...plan, faults: faults.sort((a, b) => a.atMs - b.atMs) };
+  return { ...plan, snapshotBytes: snapshotBytesOf(plan), faults: faults.sort((a, b) => a.atMs - b.atMs) };
+}
+
+/**
+ * A server holds back posts while its unwritten checkpoints, at `snapshotBytes` each, exceed `waitingBytes`. A permanently slow disk
+ * never catches up with a checkpoint every other round. So there ten may wait, close to the default of eight, and not only two.
+ */
+function snapshotBytesOf({ snapshotBytes, snapshotRounds, lasting }: Omit<Plan, 'faults'>): number {
+  return lasting.includes('slow-for-minutes') && snapshotRounds <= 3 ? Math.min(snapshotBytes, 30_000) : snapshotBytes;
 }
 
 /** A separate random stream for each purpose, so that drawing from one does not affect the others. */
