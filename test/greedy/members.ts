@@ -128,6 +128,17 @@ export class GreedyMember {
     }
   }
 
+  /** Tries to create one room more than its share, which random bursts do not reach in a short run. */
+  exceedRoomShare(): void {
+    const client = this.clients[0] as Client;
+    for (let count = 0; count <= this.seat.config.limits.chat.foundedPerPerson; count += 1) {
+      const room = `${HOME}-${count}`;
+      client.post({ type: 'join', room }, 'greedy');
+      client.post({ type: 'say', room, text: 'keeps the room', kind: 'message' }, 'greedy');
+      client.post({ type: 'leave', room, text: '' }, 'greedy');
+    }
+  }
+
   dispose(): void {
     for (const one of [...this.clients, ...this.accounts]) one.dispose();
   }

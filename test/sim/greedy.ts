@@ -12,6 +12,8 @@ import { Violation } from './trace';
 const [GREEDY, CALM] = [9001, 9002];
 export const GREEDY_KEY = personKey(GREEDY);
 const BURST_MS = 150;
+/** The share of runs in which the greedy member begins by using up its rooms. In the others its bursts can create some. */
+const ROOMS_FIRST = 0.25;
 
 export class Greedy {
   private readonly greedyProcess: VirtualProcess;
@@ -34,6 +36,7 @@ export class Greedy {
       others: ['calm'],
     };
     const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
+    if (streamOf(seed, 34).next() < ROOMS_FIRST) this.greedyProcess.guard(() => greedy.exceedRoomShare())();
     // The greedy member waits until the calm one has joined, as it could otherwise take that nick.
     this.greedyProcess.timers.every(BURST_MS, () => this.calm.waitsMs.length > 0 && greedy.act());
     this.calm = new CalmMember(this.seatOf(this.calmProcess, CALM), (what) => {
