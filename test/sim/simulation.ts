@@ -132,6 +132,8 @@ class Run {
       if (plan.allOldCopies && !cluster.violation) await this.checkRollback();
       if (plan.restores && !cluster.violation) await this.checkRestores();
     }
+    // Lets Node report the unhandled rejections of the last events while this run still listens for them.
+    await new Promise(setImmediate);
     for (const index of cluster.indexes.values()) index.close();
     return this.result(convergedAfterMs);
   }
