@@ -26,6 +26,8 @@ interface Job {
   readonly committed: number | undefined;
   /** Peers whose latest snapshot does not help: it is too old, or it needs a history file that no peer can supply. */
   readonly useless: Set<number>;
+  /** Whether no peer's snapshot has helped, so that all are being asked a second time. */
+  isSecondPass: boolean;
   /** The outstanding request for a peer's latest snapshot, if any. */
   requested: { readonly peer: number; readonly atMs: number } | undefined;
   /** The snapshot whose files are being fetched, and the peer that offered it. */
@@ -134,7 +136,7 @@ export class Restoring {
     const nothing = { requested: undefined, file: undefined, offeredBy: 0, snapshot: undefined };
     if (this.job) this.forgetFiles();
     this.checkpoints.keepsAll = true;
-    this.job = { committed, useless: new Set(), ...nothing, missing: new Set() };
+    this.job = { committed, useless: new Set(), isSecondPass: false, ...nothing, missing: new Set() };
     return this.job;
   }
 
@@ -249,11 +251,16 @@ export class Restoring {
     return !latest || (round >= latest.round && file.name !== latest.file.name);
   }
 
-  /** Records that a peer's snapshot does not help. Once that is true of all peers, marks the files that no peer has as lost. */
+  /** Records that a peer's snapshot does not help. Once that is true of all peers twice, marks the files that no peer has as lost. */
   private onUseless(job: Job, peer: number): void {
     this.backOff(job, peer);
     job.useless.add(peer);
     if (job.committed !== undefined || job.useless.size < this.sources.count) return;
+    // The answers are from different times: a peer that had nothing may have copied the replacement from one that has lost it since.
+    if (!job.isSecondPass) {
+      job.isSecondPass = true;
+      return job.useless.clear();
+    }
     this.stop();
     for (const [name, { refusedBy }] of this.damaged) if (refusedBy === 'all') this.giveUp(name);
   }

@@ -18,6 +18,8 @@ interface Peers {
   readonly files: Storage;
   /** The peers' latest snapshot. */
   readonly file: KeptFile;
+  /** Whether a peer answers that it has no snapshot. */
+  readonly isEmpty?: (peer: number) => boolean;
   readonly onComplete?: (name: string) => void;
   readonly isSilent?: (peer: number, name: string) => boolean;
 }
@@ -47,7 +49,8 @@ async function logOf(
     if (effect.type !== 'request') return;
     const { to, message } = effect;
     if (message.type === 'FindSnapshot') {
-      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 10, file: peers.file });
+      const file = peers.isEmpty?.(to) ? undefined : peers.file;
+      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 10, file });
     } else if (message.type === 'FetchChunk' && !peers.isSilent?.(to, message.name)) {
       const { name, offset } = message;
       const bytes = await peers.files.readRange(name, offset, 1000).catch(() => new Uint8Array(0));
@@ -90,6 +93,24 @@ test('a damaged history segment is not declared lost while an unresponsive peer 
   const history = new History([needed, replaced], 4);
   const logs = await logOf({ files, file, isSilent }, 100, repairBoth, { chat, history });
   expect(logs.filter((text) => !text.endsWith('fetching it from another server'))).toEqual([]);
+});
+
+test.each([
+  ['is replaced if one peer caught up before the other was wiped', true],
+  ['is declared lost if both peers stay empty', false],
+])('a damaged history segment %s', async (_, catchesUp) => {
+  const { chat } = played(roundsOf(9));
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  const files = memoryStorage();
+  const head = { round: 5, position: chat.position, size: 0, segments: [] };
+  const file = await files.keep('snapshots', 5, snapshotChunks(head, chat.beginSnapshot()));
+  const asked: number[] = [];
+  const isEmpty = (peer: number) => asked.push(peer) === 1 || peer !== asked[0] || !catchesUp;
+  const restored = jest.fn();
+  const context = { chat, history: new History([damaged], 2), restored };
+  const logs = await logOf({ files, file, isEmpty }, 20, (restoring) => restoring.repair(damaged), context);
+  expect(logs.some((text) => text.includes('no other server has it'))).toBe(!catchesUp);
+  expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
 });
 
 test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
