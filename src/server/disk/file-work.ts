@@ -128,6 +128,10 @@ export class FileWork {
     return isNew;
   }
 
+  isLost(file: string): boolean {
+    return this.lost.has(file);
+  }
+
   /** Restarts the background work that is blocked on a damaged file. It may make more progress before it blocks again. */
   restartBackground(): void {
     for (const [file, all] of [...this.held]) {

@@ -256,13 +256,14 @@ export class Restoring {
     this.backOff(job, peer);
     job.useless.add(peer);
     if (job.committed !== undefined || job.useless.size < this.sources.count) return;
+    const lacking = [...this.damaged].flatMap(([name, { refusedBy }]) => (refusedBy === 'all' ? name : []));
     // The answers are from different times: a peer that had nothing may have copied the replacement from one that has lost it since.
-    if (!job.isSecondPass) {
+    if (!job.isSecondPass && lacking.some((name) => !this.context.files.isLost(name))) {
       job.isSecondPass = true;
       return job.useless.clear();
     }
     this.stop();
-    for (const [name, { refusedBy }] of this.damaged) if (refusedBy === 'all') this.giveUp(name);
+    for (const name of lacking) this.giveUp(name);
   }
 
   /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */

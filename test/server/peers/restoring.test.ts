@@ -30,6 +30,7 @@ async function logOf(
   timeouts: number,
   begin: (restoring: Restoring) => void,
   more: Partial<ServerContext> = {},
+  checkpoints: Partial<Checkpoints> = {},
 ) {
   let nowMs = 0;
   const own = memoryStorage();
@@ -40,7 +41,7 @@ async function logOf(
   const view = () => ({ standing: 'voter', committed: 5 });
   const log: ServerContext['log'] = (level, text) => send({ type: 'log', level, text });
   const context = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerContext;
-  const restoring = new Restoring(context, {} as Checkpoints);
+  const restoring = new Restoring(context, checkpoints as Checkpoints);
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files' && effect.task.call === 'complete') peers.onComplete?.(effect.task.args[0].name);
@@ -111,6 +112,17 @@ test.each([
   const logs = await logOf({ files, file, isEmpty }, 20, (restoring) => restoring.repair(damaged), context);
   expect(logs.some((text) => text.includes('no other server has it'))).toBe(!catchesUp);
   expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
+});
+
+test('the retries for a lost segment do not hold up the removal of unused files', async () => {
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  const peers = { files: memoryStorage(), file: damaged, isEmpty: () => true };
+  for (const timeouts of [15, 21]) {
+    const checkpoints = { keepsAll: false };
+    const history = new History([damaged], 2);
+    await logOf(peers, timeouts, (restoring) => restoring.repair(damaged), { history }, checkpoints);
+    expect(checkpoints.keepsAll).toBe(false);
+  }
 });
 
 test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
