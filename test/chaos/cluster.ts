@@ -149,7 +149,6 @@ export class Cluster extends RealCluster {
     this.fail(`${name} ended with ${end}: see ${this.logOf(name)}`);
   }
 
-  /** Resolves when it serves. */
   /** Kills the gateway, and starts it again. */
   async crashGateway(): Promise<void> {
     this.gatewayExit = this.kill('gateway');
@@ -157,6 +156,7 @@ export class Cluster extends RealCluster {
     await this.startGateway();
   }
 
+  /** Resolves when it serves. */
   private startGateway(): Promise<void> {
     this.gatewayStarts += 1;
     this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);

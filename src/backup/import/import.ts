@@ -80,7 +80,7 @@ async function withSource<Result>(
       latest.set(roomOf(record), time);
       return time;
     };
-    const records = reportingLostLinks(readRecords(input, linesOf(input)), options.report);
+    const records = reportingLostLinks(readRecords(input, linesOf(input)), keyOf, options.report);
     return use({ catalogue: new Catalogue(limits, JSON_LINES), records, keyOf, links: new ExportedLinks() });
   }
   return withArchive(input, (archive) => {

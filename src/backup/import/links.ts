@@ -12,8 +12,15 @@ interface Location {
   readonly ordinal: number;
 }
 
-/** Passes the records on, and at their end reports the links that `ExportedLinks` cannot keep. A dry run does this too. */
-export function* reportingLostLinks(records: Iterable<ChatRecord>, report: ImportReport): Iterable<ChatRecord> {
+/**
+ * Passes the records on, and at their end reports the links that `ExportedLinks` cannot keep. A dry run does this too.
+ * @param timeOf the time by which the import sorts a record
+ */
+export function* reportingLostLinks(
+  records: Iterable<ChatRecord>,
+  timeOf: (record: RecordOf<'message' | 'event'>) => number,
+  report: ImportReport,
+): Iterable<ChatRecord> {
   const targets = new Map<number, Location>();
   const links: (readonly [link: string, from: Location])[] = [];
   const privateRooms = new Set<string>();
@@ -24,10 +31,10 @@ export function* reportingLostLinks(records: Iterable<ChatRecord>, report: Impor
   for (const record of records) {
     ordinal += 1;
     if (record.type === 'room') {
-      if (record.options?.includes('invite-only')) privateRooms.add(fold(record.name));
-      noteLinks(record.topic, { room: fold(record.name), time: Number.POSITIVE_INFINITY, ordinal });
+      if (record.options?.includes('invite-only')) privateRooms.add(record.name);
+      noteLinks(record.topic, { room: record.name, time: Number.POSITIVE_INFINITY, ordinal });
     } else if (record.type === 'message' || record.type === 'event') {
-      const location = { room: fold(String(record.room)), time: record.time, ordinal };
+      const location = { room: String(record.room), time: timeOf(record), ordinal };
       if (record.type === 'message' && record.position) targets.set(record.position, location);
       noteLinks(record.text, location);
     }
@@ -40,7 +47,7 @@ export function* reportingLostLinks(records: Iterable<ChatRecord>, report: Impor
       'the target of a synod:// link': !target,
       'a synod:// link to a later message': target && (target.time - from.time || target.ordinal - from.ordinal) >= 0,
       'a synod:// link with a former name of a private room':
-        target && privateRooms.has(target.room) && ![from.room, fold(room)].includes(target.room),
+        target && privateRooms.has(target.room) && from.room !== target.room && fold(room) !== fold(target.room),
     });
   }
 }

@@ -486,7 +486,10 @@ describe('in JSON Lines exports and imports,', () => {
     ['a message without text', [message({ text: ' ' })]],
     ['the control characters', [message({ text: 'a\x07' })]],
     ['the target of a synod:// link', [message({ text: 'synod://lobby/7' })]],
-    ['a synod:// link to a later message', [message({ text: 'synod://lobby/7' }), message({ position: 7 })]],
+    [
+      'a synod:// link to a later message',
+      [message({ text: 'synod://lobby/7' }), message({ position: 7, time: '2001-01-01T00:00:00Z' })],
+    ],
     [
       'a synod:// link with a former name',
       [
