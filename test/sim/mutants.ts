@@ -117,11 +117,16 @@ export const mutants: readonly Mutant[] = [
     from: 'this.adoptedEnd = Math.max(this.adoptedEnd, round + 1);',
     to: 'this.adoptedEnd = Math.min(round + 1, this.next + 1);',
   }),
-  mutant('lost-accepts-not-repeated', {
-    path: 'src/paxos/proposer.ts',
-    from: 'for (let round = memory.committed; round < this.next; round += 1) {\n      const flight',
-    to: 'for (let round = this.next; round < this.next; round += 1) {\n      const flight',
-  }),
+  mutant(
+    'lost-accepts-not-repeated',
+    {
+      path: 'src/paxos/proposer.ts',
+      from: 'for (let round = memory.committed; round < this.next; round += 1) {\n      const flight',
+      to: 'for (let round = this.next; round < this.next; round += 1) {\n      const flight',
+    },
+    // A leader that cannot commit steps down, and its successor would propose the rounds again.
+    { path: 'src/paxos/election.ts', from: 'if (this.stall.isTooLong)', to: 'if (false)' },
+  ),
   mutant('votes-at-once-after-losing-its-memory', {
     path: 'src/paxos/identity.ts',
     from: 'this.startAs(this.becoming, known + 1);',
