@@ -52,6 +52,8 @@ function limits({
   windowRounds,
   pipelineRounds,
   capacityBytes,
+  hasGreedy,
+  seed,
 }: Plan): Limits {
   const { paxos, chat, server, client, balancer, ...others } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   return {
@@ -64,7 +66,8 @@ function limits({
       roomsPerPerson: 12,
       foundedPerPerson: 24,
       rooms: 200,
-      roundWork: 4096,
+      // With the smaller budget, an account's recovery uses up the admin's share, so that no secret follows in its round.
+      roundWork: hasGreedy || seed % 2 === 1 ? 4096 : 65_536,
       fileChunkBytes: 300,
     },
     // Small pages, so that paged replies need several.
