@@ -103,6 +103,8 @@ export function disturbGateway(cluster: VirtualCluster, random: Random): string 
   }
   if (dice < 0.6) {
     for (const { host } of cluster.balancers) cluster.conditions.cut(host.name, name, cluster.nowMs + forMs);
+    // These reach the gateway in a replay, in which each side of a conversation must get its own view.
+    for (const member of cluster.members) member.process.guard(() => member.direct())();
     return `${name} hears no balancer`;
   }
   pick([...links], random.next())?.();

@@ -250,7 +250,7 @@ export class Member {
     return this.pick([this.person, ...this.options.nicks()]);
   }
 
-  private direct(): void {
+  direct(): void {
     const nick = this.pickNick();
     const text = this.newText(0);
     this.post(text, `@${nick}`, { type: 'say', room: `@${nick}`, text, kind: 'message' });
