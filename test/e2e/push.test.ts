@@ -75,6 +75,8 @@ testWith(
     const password = /(?:[2-9A-Z]{4}-){6}[2-9A-Z]{4}/;
     const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
     await page.keyboard.press('Escape');
+    // The composer is inert until the dialog has closed, and `fill` does not wait for that.
+    await page.getByRole('dialog').waitFor({ state: 'hidden' });
     await enter('/set notify desktop');
     await until('the web app has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
     const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
