@@ -89,6 +89,8 @@ export function encodeDetails(happening: Detailed): string | undefined {
 
 /** @returns undefined: this version does not know the kind, or one of the values */
 export function decodeDetails(kind: EventKind, json = '{}'): object | undefined {
+  // Nearly every event is a message without details, and parsing those slows delivery.
+  if (kind === 'message' && json === '{}') return {};
   try {
     const described = KINDS.get(kind);
     const details = Object(JSON.parse(json));

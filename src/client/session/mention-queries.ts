@@ -48,7 +48,7 @@ export class Mentions {
       () => undefined,
       (phrase, from) => void phrases.set(from, phrase),
     );
-    const { mentions = [] }: Pick<MessageEvent, 'mentions'> = (details && decodeDetails(kind, details)) || {};
+    const { mentions = [] }: Pick<MessageEvent, 'mentions'> = decodeDetails(kind, details) ?? {};
     if (phrases.size + mentions.length === 0 || this.queries.size >= BUSY_QUERIES) return;
     for (const [key, atMs] of this.requested) {
       if (nowMs - atMs <= WARNING_INTERVAL_MS) break;

@@ -120,12 +120,10 @@ export class FileWork {
     this.restart(file);
   }
 
-  /** Marks a file as unrecoverable and restarts the blocked work, which then gets the error. @returns false if already marked */
-  onLost(file: string): boolean {
-    const isNew = !this.lost.has(file);
+  /** Marks a file as unrecoverable and restarts the blocked work, which then gets the error. */
+  onLost(file: string): void {
     this.lost.add(file);
     this.restart(file);
-    return isNew;
   }
 
   isLost(file: string): boolean {

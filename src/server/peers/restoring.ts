@@ -251,13 +251,13 @@ export class Restoring {
     return !latest || (round >= latest.round && file.name !== latest.file.name);
   }
 
-  /** Records that a peer's snapshot does not help. Once that is true of all peers twice, marks the files that no peer has as lost. */
+  /** Records that a peer's snapshot does not help. After two such passes over all peers, gives up the files that none has. */
   private onUseless(job: Job, peer: number): void {
     this.backOff(job, peer);
     job.useless.add(peer);
     if (job.committed !== undefined || job.useless.size < this.sources.count) return;
     const lacking = [...this.damaged].flatMap(([name, { refusedBy }]) => (refusedBy === 'all' ? name : []));
-    // The answers are from different times: a peer that had nothing may have copied the replacement from one that has lost it since.
+    // One pass can miss a replacement: peer A answers that it has none, then copies B's, and B is wiped before it answers.
     if (!job.isSecondPass && lacking.some((name) => !this.context.files.isLost(name))) {
       job.isSecondPass = true;
       return job.useless.clear();
@@ -269,7 +269,8 @@ export class Restoring {
   /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
   private giveUp(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
-    if (this.context.files.onLost(name)) this.context.log('warn', text);
+    if (!this.context.files.isLost(name)) this.context.log('warn', text);
+    this.context.files.onLost(name);
   }
 
   private onRepaired(name: string): void {

@@ -48,7 +48,7 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
 }
 
 function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {
-  const decoded: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
+  const decoded: { readonly file?: { readonly name: string } } = decodeDetails(kind, details) ?? {};
   const file = decoded.file?.name ?? null;
   // Guests may not learn why a bot has stopped, so a search must not match that part of a notice.
   const words = storedWords(kind === 'notice' ? withoutCauses(text) : text, file);
