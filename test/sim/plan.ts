@@ -231,7 +231,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
 
 /**
  * A server holds back posts while its unwritten checkpoints, at `snapshotBytes` each, reach `waitingBytes`. A permanently slow disk
- * never catches up with a checkpoint every other round. So there the limit is ten, close to the default of eight, and not three.
+ * cannot write a checkpoint every other round, so such a plan allows ten unwritten ones (the product's default is eight).
  */
 function snapshotBytesOf({ snapshotBytes, snapshotRounds, lasting }: Omit<Plan, 'faults'>): number {
   return lasting.includes('slow-for-minutes') && snapshotRounds <= 3 ? Math.min(snapshotBytes, 30_000) : snapshotBytes;

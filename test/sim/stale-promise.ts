@@ -11,8 +11,8 @@ import type { PeerMessage } from './message-filter';
 const POLL_MS = 3;
 /** A candidate gives up after 400 ms at the earliest: the fault must finish before that. */
 const TIMEOUT_MS = 380;
-/** The time allowed for new posts to be chosen. */
-const CHOSEN_MS = 15;
+/** The time allowed for new posts to be chosen, or for a Prepare to be answered. */
+const ROUND_TRIP_MS = 15;
 /** How long the leader is unreachable. */
 const MISSED_MS = 90;
 /** How long other servers are kept from standing for election. */
@@ -22,6 +22,7 @@ type Type = PeerMessage['type'];
 
 export class StalePromise {
   private readonly ends: (() => void)[] = [];
+  private delayedPrepares: readonly (() => void)[] = [];
   private startedAtMs = 0;
 
   private constructor(
@@ -60,7 +61,7 @@ export class StalePromise {
     });
     context.later(ALONE_MS, onlyOne);
     for (const one of old) this.partition([candidate], [one]);
-    for (const one of late) this.intercept(candidate, one, ['Prepare'], 'late');
+    this.delayedPrepares = late.map((one) => this.intercept(candidate, one, ['Prepare'], 'late'));
     let isPromised = false;
     const promised = network.intercept({
       from: wiped.host.name,
@@ -109,7 +110,7 @@ export class StalePromise {
       return context.later(POLL_MS, () => this.watch());
     }
     for (const member of cluster.members) member.process.guard(() => member.say())();
-    context.later(CHOSEN_MS, () => this.deliverDelayed());
+    context.later(ROUND_TRIP_MS, () => this.deliverDelayed());
   }
 
   /** The old leader and those with it are cut off; the others are a majority, and hear each other. */
@@ -122,7 +123,9 @@ export class StalePromise {
         conditions.cut(other.host.name, one.host.name, nowMs + this.forMs);
       }
     }
-    this.end();
+    // The other promises come first, so that the candidate knows the new incarnation when a delayed old promise arrives.
+    for (const deliver of this.delayedPrepares) deliver();
+    context.later(ROUND_TRIP_MS, () => this.end());
   }
 
   private end(): void {
@@ -140,9 +143,16 @@ export class StalePromise {
     }
   }
 
-  /** Drops or delays messages of these types, by default all, from one server to another. */
-  private intercept(from: ServerSlot, to: ServerSlot, types?: readonly Type[], fate: 'lost' | 'late' = 'lost'): void {
+  /** Drops or delays messages of these types, by default all, from one server to another. @returns a function that ends this */
+  private intercept(
+    from: ServerSlot,
+    to: ServerSlot,
+    types?: readonly Type[],
+    fate: 'lost' | 'late' = 'lost',
+  ): () => void {
     const matches = ({ type }: PeerMessage) => !types || types.includes(type);
-    this.ends.push(this.context.cluster.network.intercept({ from: from.host.name, to: to.host.name, fate, matches }));
+    const end = this.context.cluster.network.intercept({ from: from.host.name, to: to.host.name, fate, matches });
+    this.ends.push(end);
+    return end;
   }
 }
