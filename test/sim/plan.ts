@@ -141,8 +141,11 @@ const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
 const MAX_FAULTS = 40;
 /** The probability that a seed enables a kind of fault. */
 const SHARE_ON = 0.45;
-/** Stale votes (stale-vote.ts) need five healthy servers, so they come early, and in most runs of that size. */
-const STALE_VOTE = { servers: 5, share: 0.8, soonestMs: 1500 };
+/**
+ * Stale votes and promises need five healthy servers, so they come early, and in most runs of that size. Other faults usually
+ * interrupt them, so some of these runs have no others.
+ */
+const STALE_VOTE = { servers: 5, share: 0.8, soonestMs: 1500, aloneShare: 0.15 };
 const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'stale-answers': 0.5,
   memory: 0.15,
@@ -183,7 +186,10 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     const source = purpose === undefined ? random : streamOf(seed, purpose);
     if (source.next() < CONDITION_SHARES[condition]) on.add(condition);
   }
-  if (servers >= STALE_VOTE.servers && random.next() < STALE_VOTE.share) on.add('ghost');
+  if (servers >= STALE_VOTE.servers && random.next() < STALE_VOTE.share) {
+    if (streamOf(seed, 97).next() < STALE_VOTE.aloneShare) on.clear();
+    on.add('ghost');
+  }
   const wanted = options.kinds ? new Set(options.kinds) : on;
   const longestMs = randomInt(random, LASTS_MS.min, LASTS_MS.max);
   const size = {

@@ -42,8 +42,9 @@ export class StalePromise {
     const { leader, servers, network, config } = cluster;
     if (!leader || servers.length < 5 || cluster.running.length < servers.length || network.isHolding) return undefined;
     const others = servers.filter((one) => one !== leader);
-    const draw = () => others.splice(randomInt(random, 0, others.length), 1)[0] as ServerSlot;
-    const [wiped, candidate] = [draw(), draw()];
+    // The wiped server begins its catch-up at the lowest ID, and would wait too long for the unreachable candidate.
+    const candidate = others.pop() as ServerSlot;
+    const wiped = others.splice(randomInt(random, 0, others.length), 1)[0] as ServerSlot;
     const old = [leader, ...others.splice(0, cluster.f - 1)];
     if (config.storage === 'memory' || !cluster.mayLose(wiped)) return undefined;
     const scenario = new StalePromise(context, wiped, candidate, old, others, forMs);
