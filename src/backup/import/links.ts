@@ -31,7 +31,7 @@ export function* reportingLostLinks(
   for (const record of records) {
     ordinal += 1;
     if (record.type === 'room') {
-      if (record.options?.includes('invite-only')) privateRooms.add(record.name);
+      if (record.options?.includes('invite-only')) privateRooms.add(fold(record.name));
       noteLinks(record.topic, { room: record.name, time: Number.POSITIVE_INFINITY, ordinal });
     } else if (record.type === 'message' || record.type === 'event') {
       const location = { room: String(record.room), time: timeOf(record), ordinal };
@@ -47,7 +47,7 @@ export function* reportingLostLinks(
       'the target of a synod:// link': !target,
       'a synod:// link to a later message': target && (target.time - from.time || target.ordinal - from.ordinal) >= 0,
       'a synod:// link with a former name of a private room':
-        target && privateRooms.has(target.room) && from.room !== target.room && fold(room) !== fold(target.room),
+        target && privateRooms.has(fold(target.room)) && from.room !== target.room && fold(room) !== fold(target.room),
     });
   }
 }

@@ -499,6 +499,14 @@ describe('in JSON Lines exports and imports,', () => {
         message({ text: 'synod://old/7 synod://b%C3%BCro/7' }),
       ],
     ],
+    [
+      'a synod:// link with a former name of a private room',
+      [
+        { type: 'room', name: 'ops', options: ['invite-only'] },
+        message({ room: 'OPS', position: 7 }),
+        message({ text: 'synod://old/7' }),
+      ],
+    ],
     ['the unknown target of a reply', [message({ target: 7 })]],
     ['the end of an edit', [message({ id: 0 }), event({ kind: 'edit', text: 'x'.repeat(5000) })]],
     [
