@@ -12,6 +12,7 @@ import {
   readdirSync,
   readFileSync,
   readSync,
+  renameSync,
   rmSync,
   statSync,
   truncateSync,
@@ -28,7 +29,7 @@ jest.setTimeout(240_000);
 /** Too small for a server's store and a few seconds of posts. */
 const SMALL = '6m';
 const LARGE = '200m';
-const DISK_FULL = 74;
+const DISK_FAILED = 74;
 const DAMAGED = 65;
 
 const mounted: string[] = [];
@@ -104,7 +105,7 @@ withMounts(
     await cluster.untilServing();
     const load = await Load.start(cluster);
     fill(path.join(folder, 'filler'));
-    expect(await cluster.ended(`server ${full}`)).toBe(DISK_FULL);
+    expect(await cluster.ended(`server ${full}`)).toBe(DISK_FAILED);
     expect(cluster.logs.get(`server ${full}`)).toMatch(/no space|ENOSPC|full/i);
     await load.acks(100);
     execFileSync('mount', ['-o', `remount,size=${LARGE}`, folder], { stdio: 'ignore' });
@@ -143,6 +144,16 @@ describe('disk faults in one cluster', () => {
     load = await Load.start(cluster);
   });
 
+  test('a server whose data folder disappears while it runs exits with status 74, and catches up after a restart', async () => {
+    await load.stop();
+    const folder = path.join(cluster.folder, 'server-2');
+    renameSync(folder, `${folder}-moved`);
+    expect(await cluster.ended('server 2')).toBe(DISK_FAILED);
+    cluster.startServer(2);
+    await cluster.until(({ servers }) => servers.every(isIn), 'its return');
+    await cluster.untilEqual();
+  });
+
   test.each(FAILURES)('a server exits with status 74 when %s, and catches up after a restart', async (_, code) => {
     load.resume();
     const { leader } = await cluster.untilServing();
@@ -150,7 +161,7 @@ describe('disk faults in one cluster', () => {
     for (const id of [leader, (leader % 3) + 1]) {
       const disk = disks[id - 1] as FaultyDisk;
       disk.does(`fail ${code}`);
-      expect(await cluster.ended(`server ${id}`)).toBe(DISK_FULL);
+      expect(await cluster.ended(`server ${id}`)).toBe(DISK_FAILED);
       const said = `a write failed (${code}); free space or replace the disk, then start again`;
       expect(cluster.logs.get(`server ${id}`)).toContain(said);
       await load.acks(100);

@@ -45,6 +45,7 @@ import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
 import { exitWithParent, preventRestart } from './supervise';
 import { ClusterWatch } from './watch-cluster';
+import { watchJournal } from './watch-journal';
 
 export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly id: number;
@@ -109,7 +110,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
       health: () => serverHealth(started.figures()),
       metrics: async () => [...serverMetrics(started.figures(), await disk?.space()), ...checkMetrics(cluster.checks)],
     });
-    return started;
+    return disk ? watchJournal(started, self.dataDir, () => config.servers.length > 1) : started;
   });
 }
 
