@@ -149,18 +149,24 @@ async function writeHistory(
   const nowMs = machine.clock.wallMs();
   let [done, bytes, orphans, latestMs] = [0, 0, 0, 0];
   const withSlackLinks: [RecordOf<'message'>, EventRun][] = [];
+  /** The first reply of each thread whose root was deleted, by the room and the root's ID. It becomes the thread's root. */
+  const newRoots = new Map<string, ImportedMessage | undefined>();
   const add = (record: SortedRecord, time: number, content?: Uint8Array): readonly EventRun[] => {
     if (record.type === 'chunk') return chat.addChunk(record, time);
     if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
     if (record.type === 'chat') return chat.addChat(record);
     const room = roomOf(record);
     const known = targets.get(room);
-    const target = targetsOf(record)
+    let target = targetsOf(record)
       .map((id) => (id === last?.id && room === last.room ? last.message : known?.get(id)))
       .find(Boolean);
     record.text &&= links.rewrite(record.text, record.room, chat);
     if (record.type === 'event') return chat.addEvent(record, time, target);
-    if (record.target !== undefined && !target) report.skipped('other', 'the unknown target of a reply', shown(room));
+    const thread = record.target === undefined ? undefined : `${room} ${record.root ?? record.target}`;
+    if (thread && !target) {
+      report.skipped('other', 'the unknown target of a reply', shown(room));
+      target = newRoots.get(thread);
+    }
     const runs = chat.addMessage(record, time, target, content);
     const parts = runs.filter(({ kind }) => kind !== 'chunk');
     const [first] = parts;
@@ -171,6 +177,7 @@ async function writeHistory(
       known?.get(record.id) ??
       (first && { index: first.index, author: first.author, root: target?.root ?? target?.index });
     last = { room, id: record.id, message };
+    if (thread && !target) newRoots.set(thread, message);
     if (known?.has(record.id)) known.set(record.id, message);
     return runs;
   };

@@ -387,6 +387,23 @@ describe('in JSON Lines exports and imports,', () => {
     expect(records[2]).not.toHaveProperty('target');
   });
 
+  test('the replies of a deleted root stay one thread, under the first of them', async () => {
+    const { folder } = await imported({
+      all: jsonl(
+        message({ id: 8, target: 7, threadOnly: true }),
+        message({ id: 9, target: 7, threadOnly: true }),
+        message({ id: 11, target: 10, root: 7 }),
+        message({ id: 12, target: 9, root: 7 }),
+      ),
+    });
+    expect((await exported(folder)).slice(-5, -1)).toMatchObject([
+      { id: 1 },
+      { target: 1, threadOnly: true },
+      { target: 1 },
+      { target: 2, root: 1 },
+    ]);
+  });
+
   test('only the importer can invite a user into an imported account, which keeps its rooms for months', async () => {
     const room = { type: 'room', name: 'staff', options: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, message({ room: ['ann', 'bob'] })) }, 'ann');
