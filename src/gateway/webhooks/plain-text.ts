@@ -1,8 +1,9 @@
 /**
- * Keeps text that is plain at Slack from notifying anybody here (ADR 59). Pure. `markPlain` marks each `@` and line of such text before
- * a message is converted. `trimMarks` removes the needless marks afterwards, as only the finished text shows what is code or a URL.
+ * Keeps text that is plain at Slack from notifying anybody here (ADR 59), and from losing characters to emphasis. Pure.
+ * `markPlain` marks each `@` and line of such text before a message is converted. `trimMarks` removes the needless marks
+ * afterwards, as only the finished text shows what is code or a URL.
  */
-import { NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
+import { NO_KEYWORDS, NO_MENTION, proseOf, splitAtCode } from '../../chat/notifications/mentions';
 import { type Fields, stringOf } from './json';
 import { BROADCAST } from './slack-message';
 
@@ -24,6 +25,8 @@ const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
 /** Matches the code, list marks and emphasis at the start of a line of prose, which no mark may precede. */
 const LEADING_MARKUP = /^(?:[\s\0*_~+-]|\d+[.)] )*/;
+/** Matches a word that can open emphasis, and captures its mark. A star before U+FE0F is an emoji. */
+const OPENING_WORD = /(?<!\S)[("'[]?([*_~])(?!\ufe0f)[^\s`]+(?!\S)/g;
 
 /** The level of a message's `text`. */
 export function levelOf({ link_names, parse, mrkdwn }: Fields): Level {
@@ -42,7 +45,7 @@ export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fi
     return isPlain ? 'nothing' : 'keywords';
   };
   const mark = (value: unknown, level: Level): unknown => {
-    if (typeof value === 'string') return marked(value, level);
+    if (typeof value === 'string') return marked(level === 'nothing' ? emphasisAsCode(value) : value, level);
     if (Array.isArray(value)) return value.map((one) => mark(one, level));
     if (typeof value !== 'object' || value === null) return value;
     const { type, usergroup_id } = value as Fields;
@@ -52,6 +55,15 @@ export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fi
     );
   };
   return { text: mark(text, levelOf(parsing)), blocks: mark(blocks, usual), attachments: mark(attachments, usual) };
+}
+
+/** Turns words that open emphasis into code, so that `rm *tmp*` keeps its stars. Our Markdown has no general escape (ADR 38). */
+function emphasisAsCode(text: string): string {
+  const inProse = (prose: string) =>
+    prose.replace(OPENING_WORD, (word, mark, at) => (prose.includes(mark, at + 2) ? `\`${word}\`` : word));
+  return splitAtCode(text)
+    .map((part, at) => (at % 2 === 0 ? inProse(part) : part))
+    .join('');
 }
 
 export function marked(text: string, level: Level): string {

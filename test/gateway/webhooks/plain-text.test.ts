@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { KEYWORD_UNITS, KeywordIndex } from '../../../src/chat/notifications/keywords';
-import { findMentions } from '../../../src/chat/notifications/mentions';
+import { findMentions, NO_KEYWORDS } from '../../../src/chat/notifications/mentions';
 import { eventOf } from '../../../src/client/session/log-events';
 import { readWebhook, withNote } from '../../../src/gateway/webhooks/parse';
 import type { WireEvent } from '../../../src/protocol/wire/events';
@@ -72,6 +72,16 @@ test.each<[object, string]>([
   expect(keywords.ownersIn(read(payload)).join()).toBe(expected);
 });
 
+test.each([
+  ['rm *tmp* now', 'rm `*tmp*` now'],
+  ['see __init__.py, (_a_b c_) ~x~', 'see `__init__.py,` `(_a_b` c_) `~x~`'],
+  ['a *_b_* *c https://a.org/?f[_id_]=1 d*', 'a `*_b_*` `*c` https://a.org/?f[_id_]=1 d*'],
+  ['2 * 3 * 4, a_b_c, ~5 s, ` *a* `', '2 * 3 * 4, a_b_c, ~5 s, ` *a* `'],
+])('the plain text "%s" keeps its marks visible', (plain, expected) => {
+  expect(read({ text: plain, mrkdwn: false })).toBe(NO_KEYWORDS + expected);
+  expect(read({ blocks: [section('plain_text', plain)] })).toBe(NO_KEYWORDS + expected);
+});
+
 test('code that ends after the searched part of a text has no keywords', () => {
   expect(keywords.ownersIn(`\`fire ${'x'.repeat(KEYWORD_UNITS)}\``)).toEqual([]);
 });
@@ -80,8 +90,8 @@ test('the last word of an open stream is no keyword, because it may go on', () =
   expect(keywords.ownersIn('500 fire\u2060…')).toEqual(['500']);
 });
 
-test('lists, quotations and emphasis in plain text still begin their lines', () => {
-  expect(read({ text: '- a\n1. b\n> c\n*d*', mrkdwn: false })).toBe('- \u2063a\n1. \u2063b\n> c\n**\u2063d**');
+test('lists and quotations in plain text still begin their lines', () => {
+  expect(read({ text: '- a\n1. b\n> c\n*d*', mrkdwn: false })).toBe('- \u2063a\n1. \u2063b\n> c\n`*d*`');
 });
 
 test.each(['message', 'edit'] as const)(
