@@ -104,7 +104,10 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--code', 'show it as code, with its tabs and spaces')
     .action(async (words, flags) => (await import('./chat/post')).post(words, flags));
   userCommand(program, 'history', 'print the messages of a room, or search them')
-    .option('-r, --room <room>', 'the room (default: lobby; for a search, all that you may read)')
+    .option(
+      '-r, --room <room>',
+      'the room, or people: @bob,carol (default: lobby; for a search, all that you may read)',
+    )
     .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))
     .option('--to <index>', 'the number of the last message', wholeNumber(1, MAX_INDEX))
     .option(

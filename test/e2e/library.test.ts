@@ -394,6 +394,9 @@ test('with SYNOD_TOKEN, commands act as the bot and need no file', async () => {
   const chatted = await run('{"type":"post","room":"ops","text":"by chat"}\n', 'chat', '--json');
   expect(chatted).toMatchObject({ status: 0, stdout: expect.stringContaining('"text":"by chat"') });
   expect((await run('', 'history', '--room', 'ops')).stdout).toMatch(/helper.* by post\n.*helper.* by chat\n$/);
+  await person('alice');
+  expect(await run('', 'post', '--room', '@alice', 'in private')).toMatchObject({ status: 0 });
+  expect((await run('', 'history', '--room', '@alice')).stdout).toContain('in private');
   expect(existsSync(asBot().HOME)).toBe(false);
 });
 

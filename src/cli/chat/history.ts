@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ANYTHING, parseQuery } from '../../chat/messages/search-query';
-import { AUDIT_ROOM, DEFAULT_ROOM } from '../../chat/names';
+import { AUDIT_ROOM, DEFAULT_ROOM, isConversation } from '../../chat/names';
 import { MAX_HISTORY } from '../../client/commands/queries';
 import type { FoundMessage, MessageEvent } from '../../client/session/events';
 import { datedLine, foundLine } from '../../client/text/events';
@@ -31,7 +31,7 @@ export async function history(flags: HistoryFlags): Promise<void> {
   exitWhenReaderLeaves();
   const target = chatTargetOf(flags);
   const { room: named = DEFAULT_ROOM, from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
-  const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomOf(named, target.limits);
+  const room = named === AUDIT_ROOM || isConversation(named) ? named : roomOf(named, target.limits);
   if (from > to) throw usageError(`--from ${from}: must not be above --to ${to}`);
   if (search !== undefined && (flags.from ?? flags.to) !== undefined)
     throw usageError('--search with --from or --to: write after:DAY or before:DAY in the search instead');

@@ -71,7 +71,7 @@ export async function withUserSession<Result>(
   const inTime: UserSession['inTime'] = (answer, seconds = ANSWER_S) =>
     new Promise((resolve, reject) => {
       const giveUp = () => {
-        const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; is the cluster running?`;
+        const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; see synod status for whether a majority runs`;
         if (session.state.unconfirmed === 0) reject(new ExitError(EXIT.unreachable, session.state.refusal || silence));
         else
           reject(new ExitError(EXIT.unconfirmed, `not confirmed within ${seconds} s; see synod status, and try again`));
