@@ -18,6 +18,7 @@ import { NEVER_ERASED } from '../chat/messages/erasure';
 import { parseJson } from '../config/json';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
+import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import { checkSegments } from '../store/data-folder/examine';
 import { openStored } from '../store/data-folder/load';
 import { type Snapshot, snapshotChunks } from '../store/data-folder/snapshot-file';
@@ -27,7 +28,7 @@ import { type SegmentInfo, writeSegment } from '../store/history/segment';
 import { systemFailure } from '../store/journal/failures';
 import { finish } from '../store/journal/file-tasks';
 import { KINDS } from '../store/journal/files';
-import { FORMAT, LOCK, OWNER, refuseOldFormat } from '../store/journal/folder';
+import { FORMAT, LOCK, OLDEST_FORMAT, OWNER, refuseOldFormat } from '../store/journal/folder';
 import { FolderDisk } from '../store/journal/folder-disk';
 import { openFiles } from '../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../store/journal/storage';
@@ -144,7 +145,9 @@ export class Backup {
     await this.flush(history);
     await eraseAll(files, chat, history);
     const snapshot = await this.check(await keepSnapshot(files, chat, history.segments, round));
-    const label: Label = { format: FORMAT, logId: chat.logId, round, snapshot: snapshot.file };
+    // Until the log has enabled this version, the previous one must be able to restore the backup: it is the way back.
+    const format = chat.isEnabled(PROTOCOL_VERSION) ? FORMAT : OLDEST_FORMAT;
+    const label: Label = { format, logId: chat.logId, round, snapshot: snapshot.file };
     try {
       writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
       renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));

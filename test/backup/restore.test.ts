@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { withBackup } from '../../src/backup/folder';
+import { LABEL, withBackup } from '../../src/backup/folder';
 import { restoreBackup } from '../../src/backup/restore';
 import { confirmedAt, judge } from '../../src/chat/access/identity-policy';
 import { IdentityProvider } from '../../src/chat/access/identity-state';
@@ -8,9 +8,11 @@ import { Locks } from '../../src/chat/features/locks';
 import { type Marks, unpackMarks } from '../../src/chat/rooms/retention';
 import { restore as restoreCommand } from '../../src/cli/data/backup';
 import { init } from '../../src/cli/run/init';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { examine } from '../../src/store/data-folder/examine';
 import { loadStored } from '../../src/store/data-folder/load';
 import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
+import { FORMAT, OLDEST_FORMAT } from '../../src/store/journal/folder';
 import { createStorage, openStorage } from '../../src/store/journal/server-storage';
 import { RULES } from '../chat/vouching';
 import { ALICE, BOB, code, id, verdicts, World } from '../chat/world';
@@ -70,6 +72,14 @@ test('a restored chat starts at the protocol version of its backup', async () =>
   const version = world.state.cluster.version + 1;
   world.apply({ type: 'version', version });
   expect((await restore(await backupOf(world))).chat.cluster.version).toBe(version);
+});
+
+test('a backup has the previous format until the log has enabled this version, so that the previous release can restore it', async () => {
+  const world = new World({}, OLDEST_VERSION);
+  const formatOfBackup = async () => JSON.parse(readFileSync(path.join(await backupOf(world), LABEL), 'utf8')).format;
+  expect(await formatOfBackup()).toBe(OLDEST_FORMAT);
+  world.apply({ type: 'version', version: PROTOCOL_VERSION });
+  expect(await formatOfBackup()).toBe(FORMAT);
 });
 
 test('after a restore, a person whose refresh token is refused gets a grace period, not a suspension', async () => {

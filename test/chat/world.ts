@@ -123,12 +123,10 @@ export class World {
   /** A client whose session has ended opens another one. Tests go on calling it by the id of the first. */
   private readonly successors = new Map<SessionId, SessionId>();
 
-  constructor(limits: Partial<ChatLimits> = {}) {
+  /** @param version the protocol version with which the log begins */
+  constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
     this.state = new ChatMachine();
-    this.apply(
-      { type: 'log-id', id: id(0xfff), version: PROTOCOL_VERSION },
-      { type: 'limits', limits: { ...LIMITS, ...limits } },
-    );
+    this.apply({ type: 'log-id', id: id(0xfff), version }, { type: 'limits', limits: { ...LIMITS, ...limits } });
   }
 
   /** Alice and Bob, both in the lobby. */

@@ -21,14 +21,15 @@ export const STATE = {
 } as const;
 
 /** Rounds in which somebody joins and posts messages, one message in each round. */
-export function roundsOf(messages: number, text = (seq: number) => `line ${seq}`): readonly Uint8Array[] {
+export function roundsOf(
+  messages: number,
+  text = (seq: number) => `line ${seq}`,
+  version = PROTOCOL_VERSION,
+): readonly Uint8Array[] {
   const session = sessionId(1);
   const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, anonymous: false };
   const open = { type: 'open', ...who, server: 2, assignment: 'x', resume: false, ...NOTHING_SEEN } as const;
-  const entries = [
-    encodeEntry({ type: 'log-id', id: '0123456789abcdef', version: PROTOCOL_VERSION }),
-    encodeEntry(open),
-  ];
+  const entries = [encodeEntry({ type: 'log-id', id: '0123456789abcdef', version }), encodeEntry(open)];
   for (let seq = 1; seq <= messages + 1; seq += 1) {
     const commands = toGroupCommands([seq === 1 ? { type: 'join', room: 'lobby' } : say(text(seq))]);
     entries.push(encodeEntry({ type: 'group', session, firstSeq: seq, settled: 0, commands }));

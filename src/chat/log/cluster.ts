@@ -1,6 +1,9 @@
 /** The replicated state about the servers themselves: the protocol version in use, and which servers vote. */
 import { checked, count, countFrom, listOf, type Of, optional, record, textLike } from '../../lib/schema';
 
+/** The protocol version of Synod 0.5. A rule that is new in it applies only once the log has enabled it (ADR 26). */
+export const VERSION_0_5 = 20;
+
 /** The maximum number of voting servers. */
 export const MAX_MEMBERS = 7;
 

@@ -44,6 +44,11 @@ export abstract class LogState {
     return table as Table<Row, Index, Custom>;
   }
 
+  /** Whether the rules of a protocol version apply. Until they do, an older server may be applying the same log. */
+  isEnabled(version: number): boolean {
+    return this.cluster.version >= version;
+  }
+
   /** Tells all features of a change, after deleting the rows whose tables declare that. */
   abstract trigger<Name extends keyof TriggerArguments>(name: Name, ...given: TriggerArguments[Name]): void;
 

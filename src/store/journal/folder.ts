@@ -18,7 +18,7 @@ import { failure, systemFailure } from './failures';
 import { StorageError, type StorageIdentity } from './storage';
 
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
-export const FORMAT = 20;
+export const FORMAT = 21;
 /** The oldest format that can be opened. A folder keeps its old format until the cluster commits the upgrade to its log. */
 export const OLDEST_FORMAT = 20;
 

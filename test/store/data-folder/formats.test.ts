@@ -7,6 +7,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { encodeBatch, encodeEntry } from '../../../src/protocol/wire/batch';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { examine } from '../../../src/store/data-folder/examine';
 import { loadStored } from '../../../src/store/data-folder/load';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
@@ -27,13 +28,19 @@ const ofCluster = [
   encodeEntry({ type: 'version', version: 14 }),
   encodeEntry({ type: 'members', change: { generation: 1, tickets } }),
 ];
-const rounds = roundsOf(60).toSpliced(1, 0, encodeBatch({ time: 0, monotonicTime: 0 }, ofCluster));
+
+/** The log of a format's folder, which begins with that format's protocol version. */
+function logOf(format: number): readonly Uint8Array[] {
+  const rounds = roundsOf(60, undefined, PROTOCOL_VERSION - (FORMAT - format));
+  return rounds.toSpliced(1, 0, encodeBatch({ time: 0, monotonicTime: 0 }, ofCluster));
+}
 
 const folder = mkdtempSync(path.join(os.tmpdir(), 'synod-formats-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Writes a folder of the present format. */
 async function write(to: string): Promise<void> {
+  const rounds = logOf(FORMAT);
   rmSync(to, { recursive: true, force: true });
   const storage = await openStorage(to, IDENTITY);
   await storage.load();
@@ -59,7 +66,7 @@ test('the fixtures include a data folder in the current format', async () => {
 });
 
 test.each(formats)('a data folder in format %s loads with its log and snapshot intact', async (format) => {
-  const copy = path.join(folder, format);
+  const [copy, rounds] = [path.join(folder, format), logOf(Number(format))];
   cpSync(path.join(KEPT, format), copy, { recursive: true });
   const storage = await openStorage(copy, IDENTITY);
   const { log, snapshot, missing } = await loadStored(storage);
