@@ -70,3 +70,8 @@ export function openRequest(
     ...fields,
   };
 }
+
+/** The part of a query's context that says who asks. Without a device, the person has all their rights. */
+export function sender(person: string, device = '') {
+  return { person, actor: { person, device } };
+}

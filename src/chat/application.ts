@@ -1,6 +1,7 @@
 /** `Application` is the context for applying one batch of log entries. It holds the state and collects events and outcomes. */
 
 import type { Credential } from './access/credential-table';
+import type { Actor } from './access/scopes';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { keyOfFile } from './messages/attachments';
 import type { Erasure } from './messages/erasure';
@@ -45,6 +46,8 @@ export interface Request {
   readonly application: Application;
   readonly state: ChatState;
   readonly person: EditablePerson;
+  /** The sender, for checks of their rights. */
+  readonly actor: Actor;
   /** The credential that opened the session. */
   readonly credential: Credential;
   readonly author: Author;

@@ -37,7 +37,7 @@ import { hasLogId } from './log/log-id';
 import type { Outcome } from './messages/events';
 import { Texts } from './messages/text';
 import { notify, withParent } from './notifications/notify';
-import { isBot, type Person } from './people/people';
+import { isBot } from './people/people';
 import { cancelRescueLinks, forgetOverdue } from './people/temporary-accounts';
 import { isExempt, sessionsInPool } from './quotas/budgets';
 import { type Refusal, refuse, withoutNote } from './refusals';
@@ -269,8 +269,7 @@ function applyNewCommand(
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
-    if (facts.resolved[0] && position > before)
-      notify(application, state.people.get(session.person) as Person, facts.resolved[0]);
+    if (facts.resolved[0] && position > before) notify(application, session, facts.resolved[0]);
   } else {
     const first = runs.length;
     const result = applyCommand(application, session, command, facts);
@@ -301,7 +300,7 @@ function applyCommand(
   const emit: Request['emit'] = (room, happening) =>
     application.addEvent(room, author, { ...happening, ...(isBot(person) && { bot: true }) });
   const credential = state.credentialWithKey(session.device) as Credential;
-  const request = { application, state, person, credential, author, ...facts, emit };
+  const request = { application, state, person, actor: session, credential, author, ...facts, emit };
   const dispatch = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
@@ -315,7 +314,7 @@ function applyCommand(
     const { position } = state;
     const refusal = dispatch(one);
     const resolution = facts.resolved.find(({ part }) => carriedBy(command)[part] === one);
-    if (resolution && state.position > position) notify(application, person, resolution);
+    if (resolution && state.position > position) notify(application, session, resolution);
     return refusal;
   };
   if (command.type === 'once') return applyOnce(request, command, run);

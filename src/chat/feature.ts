@@ -2,9 +2,11 @@
  * Helpers to declare a chat feature: its commands, events, queries and tables. Types, wire encoding, JSON form and random test
  * values are derived from the declaration. CONTRIBUTING.md shows how to add a feature.
  */
+
 import { invariant } from '../lib/assert';
 import { type Fields, nameOrId, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
 import { notInRoom, roomOrConversation } from './access/preconditions';
+import type { Actor } from './access/scopes';
 import type { Application, Request } from './application';
 import type { PersonKey, SessionId } from './ids';
 import { isConversation } from './names';
@@ -202,8 +204,8 @@ export function messageKind<const Kind extends string, const Details extends Fie
 export interface QueryContext {
   readonly state: ChatState;
   readonly person: PersonKey;
-  /** The key of the device that sent the query. */
-  readonly device: PersonKey;
+  /** The sender with their credential, for checks of their rights. */
+  readonly actor: Actor;
 }
 
 /** Formats milliseconds since the epoch as a date in the reader's time zone, optionally with the time of day. */

@@ -159,7 +159,7 @@ export class Applier {
       logId: chat.logId,
       time: chat.time,
       lastSeq: session.lastSeq,
-      rooms: listOwnRooms(chat, session.person, MAX_WELCOME_CONVERSATIONS),
+      rooms: listOwnRooms(chat, session, MAX_WELCOME_CONVERSATIONS),
       person: chat.people.get(session.person)?.number ?? 0,
       payer: chat.people.get(payerOf(chat, session.person))?.number ?? 0,
     });

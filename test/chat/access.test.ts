@@ -27,7 +27,7 @@ import type { Fields } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
 import { addPasskey } from '../passkey';
-import { keyFor, person, personKey } from '../people';
+import { keyFor, person, personKey, sender } from '../people';
 import { ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { queriesWith } from './queries';
@@ -608,7 +608,7 @@ describe("with a person's number in place of a nick,", () => {
         ...Array.from(QUERY_KINDS, ([what, { args }]) => {
           const field = fieldIn(args);
           return (
-            field && answerQuery(queryOf(what, { [field]: number }), { state: world.state, person, device: person })
+            field && answerQuery(queryOf(what, { [field]: number }), { state: world.state, ...sender(person, person) })
           );
         }),
       ].map((answer) => JSON.stringify(answer ?? '').replace(`"args":[${number}`, '"args":[N'));

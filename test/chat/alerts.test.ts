@@ -1,3 +1,4 @@
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead } from '../../src/chat/access/visibility';
 import { Alerts, type Announce, FORGET_MS, LastBackup } from '../../src/chat/features/alerts';
 import { listOwnRooms } from '../../src/chat/features/read-markers';
@@ -26,7 +27,7 @@ function chat(): World {
   return world;
 }
 
-const unreadOf = (world: World, session: string) => listOwnRooms(world.state, keyFor(session), 10);
+const unreadOf = (world: World, session: string) => listOwnRooms(world.state, asPerson(keyFor(session)), 10);
 
 test('each admin gets an alert as an unread direct message, once, and a member gets none', () => {
   const world = chat();
@@ -43,7 +44,7 @@ test('a former admin can no longer read the alerts', () => {
   const world = chat();
   world.apply(ALARM);
   const room = world.state.resolveRoom(keyFor(BOB), '@_synod') as string;
-  const readers = () => [ALICE, BOB, CAROL].filter((one) => mayRead(world.state, keyFor(one), room));
+  const readers = () => [ALICE, BOB, CAROL].filter((one) => mayRead(world.state, asPerson(keyFor(one)), room));
   expect(readers()).toEqual([BOB]);
   world.does(ALICE, { type: 'role', who: 'bob', role: 'member' });
   expect([readers(), unreadOf(world, BOB)]).toEqual([[], []]);

@@ -1,5 +1,6 @@
 /** Bots and webhooks: who may make them, what they may do and read, and what ends them. */
 
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { AUDIT_ROOM } from '../../src/chat/names';
@@ -111,10 +112,10 @@ describe('a bot', () => {
     const { key } = named(world, 'robot');
     const readable = () =>
       [...world.state.roomsByKey.keys()]
-        .filter((room) => mayRead(world.state, key, room))
+        .filter((room) => mayRead(world.state, asPerson(key), room))
         .map((room) => world.state.nameFor(key, room));
     expect(readable()).toEqual(['lobby', '@bob']);
-    expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
+    expect(mayRead(world.state, asPerson(key), AUDIT_ROOM)).toBe(false);
     for (const what of ['names', 'settings', 'invited', 'absent'] as const)
       expect(runQuery(world.state, key, what, { room: 'garden' })).toBeUndefined();
     expect([
@@ -210,7 +211,7 @@ describe('a bot', () => {
     });
     world.open(NEXT, '', { code: code('back') });
     expect(verdicts(world.does(NEXT, renew('robot', 'again')))).toEqual(['ok']);
-    expect(mayRead(world.state, named(world, 'robot').key, 'lobby')).toBe(false);
+    expect(mayRead(world.state, asPerson(named(world, 'robot').key), 'lobby')).toBe(false);
   });
 });
 
@@ -274,7 +275,7 @@ describe('a webhook', () => {
   test('reads nothing, and nobody can write to it', () => {
     const world = scene();
     const { key } = named(world, 'alerts');
-    expect([mayRead(world.state, key, 'lobby'), missedRanges(world.state, key, 0)]).toEqual([false, []]);
+    expect([mayRead(world.state, asPerson(key), 'lobby'), missedRanges(world.state, key, 0)]).toEqual([false, []]);
     expect(verdicts(world.does(BOB, direct('alerts'), direct('carol,alerts')))).toEqual([
       'no-such-nick',
       'no-such-nick',

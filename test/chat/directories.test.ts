@@ -6,7 +6,7 @@ import { DIRECTORY_ROWS, MAX_RESULT_BYTES } from '../../src/chat/limits';
 import { answerQuery, queryOf } from '../../src/chat/queries';
 import type { Room } from '../../src/chat/rooms/rooms';
 import { createClientCodec } from '../../src/protocol/wire/client';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, World } from './world';
 
@@ -50,7 +50,7 @@ test('an oversized room list drops its topics, and if still too large is refused
       const name = String(at).padStart(128, 'r');
       state.addRoom({ ...lobby, key: name, name, topic: 't'.repeat(400) });
     }
-    const { answer } = answerQuery(queryOf('rooms'), { state, person: keyFor(BOB), device: '' });
+    const { answer } = answerQuery(queryOf('rooms'), { state, ...sender(keyFor(BOB)) });
     if ('code' in answer) return answer;
     expect(createClientCodec('').encodeMessage({ type: 'answer', id: 1, ...answer }).length).toBeLessThan(
       MAX_RESULT_BYTES,
@@ -69,7 +69,7 @@ test('a list near the size limit has all its rows and fits in one message, whate
       const [lobby, topic] = [state.roomsByKey.get('lobby') as Room, letter.repeat(1000)];
       const length = Math.floor((MAX_RESULT_BYTES * percent) / 100 / Buffer.byteLength(topic));
       for (let at = 1; at < length; at += 1) state.addRoom({ ...lobby, key: `r${at}`, name: `r${at}`, topic });
-      const { answer } = answerQuery(queryOf('rooms'), { state, person: keyFor(BOB), device: '' });
+      const { answer } = answerQuery(queryOf('rooms'), { state, ...sender(keyFor(BOB)) });
       if ('code' in answer) throw new Error(answer.message);
       expect(answer.rows.length).toBe(length);
       const encoded = createClientCodec('').encodeMessage({ type: 'answer', id: 1, ...answer });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/access/guest-rights';
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead, maySee } from '../../src/chat/access/visibility';
 import { type Command, GroupCommand } from '../../src/chat/commands';
 import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
@@ -7,7 +8,7 @@ import { answerQuery, QUERIES, type QueryKind } from '../../src/chat/queries';
 import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { resolveText } from '../../src/server/clients/resolve';
 import { valuesOf } from '../lib/values';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { queriesWith, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
@@ -50,7 +51,7 @@ describe('an unused invitation link that a member created', () => {
       if (isKicked) world.does(ALICE, { type: 'kick', room: 'project', who: 'bob', text: '' });
       world.open(DAN, '', { code: code('dan0') });
       world.does(DAN, { type: 'join', room: 'project' });
-      return mayRead(state, state.personOf(keyFor(DAN)), 'project');
+      return mayRead(state, asPerson(state.personOf(keyFor(DAN))), 'project');
     });
     expect(reads).toEqual([true, false]);
   });
@@ -139,9 +140,9 @@ describe('a guest', () => {
       ...[...QUERIES.keys()].flatMap((what) =>
         [...names, ...'1234']
           .flatMap((name) => queriesWith(what, name))
-          .map((query) => answerQuery(query, { state, person: gus, device: keyFor(GUS) }).answer),
+          .map((query) => answerQuery(query, { state, ...sender(gus, keyFor(GUS)) }).answer),
       ),
-      resolveText(state, gus, 'project', '@carol @bob'),
+      resolveText(state, asPerson(gus), 'project', '@carol @bob'),
       roomsOf(world, 'gus'),
     ];
     const observed = observe(withGuest());
@@ -175,7 +176,7 @@ describe('a guest', () => {
     expect([500, 501].map((time) => restored(state).sweepDue(time))).toEqual([false, true]);
     expect(world.sweep(500).closed).toEqual([]);
     expect(world.sweep(1).closed).toMatchObject([{ session: GUS, refusal: { code: 'removed' } }]);
-    expect([world.knock(GUS, 'gus'), mayRead(state, gus, 'project'), state.sweepDue(501)]).toEqual([
+    expect([world.knock(GUS, 'gus'), mayRead(state, asPerson(gus), 'project'), state.sweepDue(501)]).toEqual([
       'removed',
       false,
       false,
@@ -189,7 +190,7 @@ describe('a guest', () => {
     const { world, state, gus } = withGuest({ until: 500 });
     world.does(ALICE, { type: 'role', who: 'gus', role: 'member' });
     world.sweep(501);
-    expect(mayRead(state, gus, 'board')).toBe(true);
+    expect(mayRead(state, asPerson(gus), 'board')).toBe(true);
   });
 
   test('who has not joined keeps role and end date on a new link, and leaves the room if uninvited', () => {
@@ -228,7 +229,10 @@ describe('a guest', () => {
     );
     expect(verdicts(done)).toEqual(['is-admin', 'not-allowed', 'ok', 'ok']);
     expect(world.knock(DAN, '', { code: code('twin') })).toBe('bad-code');
-    expect([state.roomNamed('board')?.moderators, mayRead(state, keyFor(CAROL), 'project')]).toEqual([[], false]);
+    expect([state.roomNamed('board')?.moderators, mayRead(state, asPerson(keyFor(CAROL)), 'project')]).toEqual([
+      [],
+      false,
+    ]);
   });
 });
 

@@ -7,7 +7,7 @@ import { HOST_ADMIN } from '../../src/chat/ids';
 import { HOST_ADMIN_NICK } from '../../src/chat/names';
 import { HOST_TOKEN_MS } from '../../src/chat/people/host-admin';
 import { answerQuery, QUERIES } from '../../src/chat/queries';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { queriesWith } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, verdicts, World } from './world';
 
@@ -44,7 +44,7 @@ test('the host admin appears in no query result, even after a snapshot', () => {
   for (const state of [first, restored(first)])
     for (const what of QUERIES.keys())
       for (const query of ['', 'server-key', HOST_ADMIN_NICK, HOST_ADMIN].flatMap((name) => queriesWith(what, name))) {
-        const { answer } = answerQuery(query, { state, person: keyFor(ALICE), device: keyFor(ALICE) });
+        const { answer } = answerQuery(query, { state, ...sender(keyFor(ALICE), keyFor(ALICE)) });
         if ('rows' in answer) expect(JSON.stringify(answer)).not.toContain('server-key');
       }
 });

@@ -1,6 +1,7 @@
 /** Single sign-on in the state machine. test/gateway/sign-in/checker.test.ts covers the periodic check. */
 
 import type { SignInRules } from '../../src/chat/access/access';
+import { asPerson } from '../../src/chat/access/scopes';
 import { hasAccess, mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
@@ -157,7 +158,7 @@ test('a suspension covers devices, tokens, codes and bots, but not webhooks, and
   ]);
   expect(verdicts(chat.say(WEBHOOK, 'lobby', 'alert'))).toEqual(['ok']);
   chat.check('maria', 'confirmed');
-  expect(mayRead(restored(chat.state), keyFor(MARIA), 'lobby')).toBe(false);
+  expect(mayRead(restored(chat.state), asPerson(keyFor(MARIA)), 'lobby')).toBe(false);
   chat.signIn('maria', PHONE);
   const tryAll = () => [
     ...[PHONE, MARIA, BOT].map((one) => chat.knock(one, '')),

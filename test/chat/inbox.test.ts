@@ -1,5 +1,6 @@
 /** The bounds of inboxes and followed threads. */
 
+import { asPerson } from '../../src/chat/access/scopes';
 import type { Command } from '../../src/chat/commands';
 import { attentionIn, Inbox, MAX_INBOX, Settled, setRecipients } from '../../src/chat/features/inbox';
 import { MAX_THREADS_OF_ONE, QUIET_MS, ThreadReaders, Threads, threadsOf } from '../../src/chat/features/threads';
@@ -20,7 +21,7 @@ const EVE = id(0xe);
 
 function post(world: World, session: string, text: string, target?: number) {
   const group = world.group(session, { ...say('lobby', text), target, inRoom: false } as Command);
-  const resolved = resolveTexts(world.state, keyFor(session), group);
+  const resolved = resolveTexts(world.state, asPerson(keyFor(session)), group);
   return world.apply({ type: 'resolved', group, messages: [], erasedAt: 0, resolved });
 }
 
@@ -120,7 +121,7 @@ test('splitting a command group into log entries does not repeat a long room nam
     group,
     messages: [],
     erasedAt: 0,
-    resolved: resolveTexts(world.state, keyFor(ALICE), group),
+    resolved: resolveTexts(world.state, asPerson(keyFor(ALICE)), group),
   });
   expect(entries.map((entry) => encodeEntry(entry).length < 80_000)).toEqual([true, true, true, true]);
 });
@@ -151,7 +152,7 @@ test("the way a batch of messages is split does not reveal another person's noti
   world.does(BOB, { type: 'keyword', text: 'merger', on: true });
   const resolvedOf = (word: string) => {
     const group = world.group(ALICE, say('lobby', word), say('lobby', 'text'));
-    const resolved = resolveTexts(world.state, keyFor(ALICE), group);
+    const resolved = resolveTexts(world.state, asPerson(keyFor(ALICE)), group);
     return resolved.map(({ seq }) => seq - group.firstSeq);
   };
   expect(resolvedOf('lunch')).toEqual(resolvedOf('merger'));

@@ -4,7 +4,7 @@ import type { Person } from '../../src/chat/people/people';
 import { answerQuery, queryOf } from '../../src/chat/queries';
 import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { PEOPLE } from '../../src/client/commands/people';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
 type Terms = Partial<CommandOf<'add-join-link'>>;
@@ -19,7 +19,7 @@ const add = (terms: Terms = {}): Command => ({
 const LINK = { code: code('team') };
 const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 'closed' });
 const listed = ({ state }: World) =>
-  answerQuery(queryOf('join-links'), { state: restored(state), person: keyFor(ALICE), device: '' }).answer;
+  answerQuery(queryOf('join-links'), { state: restored(state), ...sender(keyFor(ALICE)) }).answer;
 
 test('a join link admits only its maximum of people, even concurrently; retries and refusals do not count', () => {
   const world = closed();

@@ -2,7 +2,7 @@
 
 import { MAX_LOADED_MEMBERS } from '../../src/chat/limits';
 import { answerQuery, type RowsOf } from '../../src/chat/queries';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { ALICE, id, World } from './world';
 
 test('a capped list of members prefers moderators and people who are online, and keeps the order of joining', () => {
@@ -17,7 +17,7 @@ test('a capped list of members prefers moderators and people who are online, and
   }
   world.does(ALICE, { type: 'set-moderator', room: 'hall', who: 'moderator', on: true });
   const listed = (capped: boolean) => {
-    const context = { state: world.state, person: keyFor(ALICE), device: keyFor(ALICE) };
+    const context = { state: world.state, ...sender(keyFor(ALICE), keyFor(ALICE)) };
     const { answer } = answerQuery({ what: 'names', args: { room: 'hall', capped } }, context);
     return (answer as { rows: RowsOf<'names'> }).rows.map(({ name }) => name);
   };

@@ -1,9 +1,10 @@
 /** Group conversations, notification levels, and the query for absent people. */
 
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { answerQuery, formatQueryResult, queryOf } from '../../src/chat/queries';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, restored, verdicts, World } from './world';
 
@@ -28,7 +29,7 @@ describe('a group conversation', () => {
     ]);
     const people = [ALICE, BOB, CAROL, id(2)].map(keyFor);
     expect(people.map((one) => said[0]?.audiences[0]?.includes(one))).toEqual([true, true, true, false]);
-    expect(people.map((one) => mayRead(restored(world.state), one, key))).toEqual([true, true, true, false]);
+    expect(people.map((one) => mayRead(restored(world.state), asPerson(one), key))).toEqual([true, true, true, false]);
     expect(people.slice(0, 3).map((one) => world.state.nameFor(one, key))).toEqual([
       '@bob,carol',
       '@alice,carol',
@@ -67,8 +68,7 @@ test("a room's notification level is per person, is sent to their devices, and s
   expect(
     [ALICE, BOB].map(
       (one) =>
-        Object(answerQuery(queryOf('levels'), { state: restored(world.state), person: keyFor(one), device: '' }).answer)
-          .rows,
+        Object(answerQuery(queryOf('levels'), { state: restored(world.state), ...sender(keyFor(one)) }).answer).rows,
     ),
   ).toEqual([[{ room: 'lobby', level: 'muted' }], []]);
   world.does(ALICE, { type: 'level', room: 'lobby', level: 'mentions' });

@@ -1,6 +1,7 @@
 /** Who has a nick, who may connect, and what admins can do. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
@@ -288,7 +289,7 @@ describe('admins', () => {
     const { state } = world;
     const [alice, bob] = [keyFor(ALICE), keyFor(BOB)];
     expect(state.resolveRoom(alice, AUDIT)).toBe(AUDIT);
-    expect([mayRead(state, alice, AUDIT), mayRead(state, bob, AUDIT)]).toEqual([true, false]);
+    expect([mayRead(state, asPerson(alice), AUDIT), mayRead(state, asPerson(bob), AUDIT)]).toEqual([true, false]);
     expect(listRooms(state, bob).map(({ name }) => name)).toEqual(['lobby']);
     expect(verdicts(world.join(BOB, AUDIT))).toEqual(['bad-room']);
   });

@@ -1,6 +1,7 @@
 /** Profiles: in the state, and on their way to clients. */
 
 import fc from 'fast-check';
+import { asPerson } from '../../src/chat/access/scopes';
 import type { Command } from '../../src/chat/commands';
 import { Profiles, profileRow, updateProfile } from '../../src/chat/features/profiles';
 import { eventsOf } from '../../src/chat/messages/events';
@@ -146,7 +147,7 @@ describe('when bob is shown as bobby, and his full name is Bob Okafor', () => {
     world.does(BOB, set({ name: 'bobby', realName: 'Bob Okafor' }));
     world.does(ALICE, set({ name: ownName }));
     const [state, args] = [restored(world.state), { room: 'lobby', nicks: text.split('@').slice(1) }];
-    const { mentions } = resolveMentions(state, keyFor(ALICE), text);
+    const { mentions } = resolveMentions(state, asPerson(keyFor(ALICE)), text);
     const rows = runQuery(state, keyFor(ALICE), 'absent', args) ?? [];
     return {
       state,
@@ -221,6 +222,6 @@ test.each(['Room Service', 'channel please', ' He\u200bre', 'All, Bob'])(
     updateProfile(world.state, keyFor(BOB), { name });
     world.does(BOB, set({ name, title: 'Cook' }));
     expect(rowOf(world.state, 'bob')).toMatchObject({ displayName: expect.stringContaining('(@bob)'), title: 'Cook' });
-    expect(resolveMentions(world.state, keyFor(ALICE), '@channel please').everyone).toBe('channel');
+    expect(resolveMentions(world.state, asPerson(keyFor(ALICE)), '@channel please').everyone).toBe('channel');
   },
 );

@@ -18,10 +18,11 @@ import {
 import { conversationOf, type Room } from '../../src/chat/rooms/rooms';
 import type { ChatState } from '../../src/chat/state/state';
 import { isRequired, type JsonSchema, jsonSchemaOf } from '../../src/gateway/http/api/json-schema';
+import { sender } from '../people';
 
 /** @returns undefined: the query was refused */
 export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, args?: ArgsOf<What>) {
-  const { answer } = answerQuery(queryOf(what, args), { state, person, device: person });
+  const { answer } = answerQuery(queryOf(what, args), { state, ...sender(person, person) });
   return 'code' in answer ? undefined : (answer.rows as readonly RowOf<What>[]);
 }
 
@@ -32,7 +33,7 @@ export function formattedQuery<What extends QueryKind>(
   what: What,
   args?: ArgsOf<What>,
 ): readonly string[] {
-  const { answer } = answerQuery(queryOf(what, args), { state, person, device: person });
+  const { answer } = answerQuery(queryOf(what, args), { state, ...sender(person, person) });
   const lines =
     'code' in answer ? [] : formatQueryResult({ ...queryOf(what, args), ...answer } as QueryCall & QueryResult, String);
   return lines.slice(1).map((line) => line.trim());

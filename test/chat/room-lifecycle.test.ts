@@ -1,11 +1,12 @@
 /** Creating, renaming, archiving and deleting rooms, and the rooms that new people join automatically. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { answerQuery, queryOf } from '../../src/chat/queries';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms/rooms';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { listRooms, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
 
@@ -69,8 +70,7 @@ describe('a renamed room', () => {
     const linked = (at: number) =>
       answerQuery(queryOf('rooms', { room: 'lobby', position: at }), {
         state: world.state,
-        person: keyFor(BOB),
-        device: '',
+        ...sender(keyFor(BOB)),
       }).answer;
     world.does(ALICE, rename('lobby', 'hall'));
     expect(world.join(BOB, 'lobby')).toMatchObject({ events: [], outcomes: [{ refusal: undefined }] });
@@ -128,7 +128,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   ];
   expect(verdicts(world.does(ALICE, ...posts))).toEqual(posts.map(() => 'archived'));
   const lists = () => (['rooms', 'archived'] as const).map((what) => namesOf(runQuery(world.state, keyFor(BOB), what)));
-  expect([lists(), mayRead(world.state, keyFor(CAROL), 'lobby')]).toEqual([[[], ['lobby']], true]);
+  expect([lists(), mayRead(world.state, asPerson(keyFor(CAROL)), 'lobby')]).toEqual([[[], ['lobby']], true]);
   world.open(CAROL, 'carol');
   expect(verdicts(world.join(CAROL, 'lobby'))).toEqual(['ok']);
   world.does(ALICE, option('lobby', 'archived', false));
@@ -174,7 +174,7 @@ describe('a deleted room', () => {
     expect(missedRanges(state, keyFor(BOB), 0)).toEqual([
       { room: 'lobby', from: left[0]?.position, to: left[0]?.position },
     ]);
-    expect([mayRead(state, keyFor(ALICE), 'lobby'), listRooms(state, keyFor(ALICE))]).toEqual([false, []]);
+    expect([mayRead(state, asPerson(keyFor(ALICE)), 'lobby'), listRooms(state, keyFor(ALICE))]).toEqual([false, []]);
     expect(state.roomsByKey.get('lobby')?.topic).toBe('');
     expect(verdicts(world.does(BOB, say('lobby', 'x'), join('lobby', false)))).toEqual(['not-in-room', 'no-such-room']);
   });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { matches } from '../../src/chat/names';
@@ -112,7 +113,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
   const seenBy = (session: string) => {
     const key = keyFor(session);
     const rooms = runQuery(world.state, key, 'whois', { nick: 'alice' })?.[0]?.rooms.join();
-    return [listRooms(world.state, key).length, rooms, mayRead(world.state, key, 'lobby')];
+    return [listRooms(world.state, key).length, rooms, mayRead(world.state, asPerson(key), 'lobby')];
   };
   expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['missing-role']);
   expect(told(world.does(ALICE, isPrivate(true), isPrivate(true)))).toEqual(['option lobby alice: invite-only']);
@@ -188,7 +189,11 @@ describe('a private room', () => {
           for (const key of isClosed() ? people.map(keyFor) : []) {
             const isListed = listed.includes(state.nickOf(key));
             const isFollowed = missedRanges(state, key, 0).some(({ room, to }) => room === 'lobby' && to === ONGOING);
-            const ways = [mayRead(state, key, 'lobby'), listRooms(state, key, 'lobby').length > 0, isFollowed];
+            const ways = [
+              mayRead(state, asPerson(key), 'lobby'),
+              listRooms(state, key, 'lobby').length > 0,
+              isFollowed,
+            ];
             assert.deepEqual(ways, [isListed, isListed, isListed]);
           }
         }

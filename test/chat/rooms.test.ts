@@ -1,3 +1,4 @@
+import { asPerson } from '../../src/chat/access/scopes';
 import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { keyFor } from '../people';
@@ -173,7 +174,7 @@ describe('a conversation', () => {
     const people = [ALICE, BOB, id(1)].map(keyFor);
     const [alice = '', bob = '', carol = ''] = people;
     expect(first.audiences).toEqual([[alice, bob]]);
-    expect(people.map((key) => mayRead(world.state, key, room as string))).toEqual([true, true, false]);
+    expect(people.map((key) => mayRead(world.state, asPerson(key), room as string))).toEqual([true, true, false]);
     expect(people.map((key) => wasIn(world.state, key, room as string, 3))).toEqual([true, true, false]);
     expect(world.state.resolveRoom(alice, '@bob')).toBe(room);
     expect(world.state.resolveRoom(bob, '@Alice')).toBe(room);

@@ -8,7 +8,7 @@ import { answerQuery, queryOf } from '../../src/chat/queries';
 import { isMadePassword, newCode } from '../../src/client/session/invitations';
 import { parseToken } from '../../src/config/keys/token';
 import { addPasskey } from '../passkey';
-import { keyFor } from '../people';
+import { keyFor, sender } from '../people';
 import { fullDigest } from './full-digest';
 import { listDevices } from './queries';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
@@ -25,8 +25,7 @@ function prepared(): World {
 
 const names = ({ state }: World) => listDevices(state, keyFor(BOB)).map(({ name }) => name);
 const tryBoth = (world: World) => [world.knock(id(1), '', BY_PASSKEY), world.knock(id(2), '', BY_CODE)];
-const methods = ({ state }: World) =>
-  answerQuery(queryOf('sign-in-methods'), { state, person: keyFor(BOB), device: '' }).answer;
+const methods = ({ state }: World) => answerQuery(queryOf('sign-in-methods'), { state, ...sender(keyFor(BOB)) }).answer;
 
 test('a recovery code signs in only one device, which may repeat its request', () => {
   const world = prepared();

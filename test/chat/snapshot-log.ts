@@ -4,6 +4,7 @@
 
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { asPerson } from '../../src/chat/access/scopes';
 import {
   type Batch,
   type Command,
@@ -322,7 +323,7 @@ function nextOf(
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });
   const edited = { position: 1, root: 0, threadOnly: false, everyone: undefined, named: [], reply: [] } as const;
-  const resolved = resolveTexts(state, person?.key ?? '', group).map((one) =>
+  const resolved = resolveTexts(state, asPerson(person?.key ?? ''), group).map((one) =>
     one.post.isEdit ? { ...one, edited } : one,
   );
   if (resolved.length > 0) return { type: 'resolved', group, messages, erasedAt: state.lastErasure.round, resolved };

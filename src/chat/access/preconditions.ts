@@ -8,11 +8,12 @@ import { fold, isConversation } from '../names';
 import { isBot, type Person } from '../people/people';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf, usedByBudget } from '../quotas/budgets';
 import type { Action, Budget } from '../refusal-texts';
-import { type Refusal, refuse } from '../refusals';
+import { explain, type Refusal, refuse } from '../refusals';
 import { nameIn, type WhichRoom } from '../rooms/address';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { Permissions } from './permissions';
+import { type Actor, asPerson } from './scopes';
 import { mayRead } from './visibility';
 
 /** The room with this name or ID, if the person is in it. For a webhook, any name resolves to its only room. */
@@ -56,10 +57,9 @@ export function checkedMessage(request: Request, room: Room, index: number): Che
 }
 
 /** The room that a query names, if the sender may read it. */
-export function readableRoom(context: { state: ChatState; person: PersonKey }, name: WhichRoom): Room | undefined {
-  const { state, person } = context;
-  const key = state.resolveRoom(person, name);
-  return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
+export function readableRoom({ state, actor }: Pick<Request, 'state' | 'actor'>, name: WhichRoom): Room | undefined {
+  const key = state.resolveRoom(actor.person, name);
+  return key !== undefined && mayRead(state, actor, key) ? state.roomsByKey.get(key) : undefined;
 }
 
 export function noSuchRoom(name: WhichRoom): string {
@@ -75,8 +75,8 @@ export function notInRoom(name: WhichRoom): Refusal {
  * Only somebody who may rename the room `holder` may give its former name to another room, as scripts may still use that
  * name.
  */
-export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
-  return requireLifecycleRight(state, holder, key, 'rename-room') && refuse('room-exists', name);
+export function refuseTakeover(state: ChatState, holder: Room, actor: Actor, name: string): Refusal | undefined {
+  return requireLifecycleRight(state, holder, actor, 'rename-room') && refuse('room-exists', name);
 }
 
 /** The key for a new room: its case-folded name, plus the log position if a renamed or deleted room already has that key. */
@@ -85,8 +85,9 @@ export function newRoomKey({ roomsByKey, position }: ChatState, name: string): s
 }
 
 /** Refuses a new room or conversation if its creator has used up their quota, or the cluster is full. */
-export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
+export function refuseRoom(state: ChatState, key: string, actor: Actor): Refusal | undefined {
   const { roomsByKey, limits } = state;
+  const founder = state.people.get(actor.person) as Person;
   if (roomsByKey.has(key)) return undefined;
   const share = shareOf(founder, key);
   if (usedByBudget(state, Rooms, share) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
@@ -95,7 +96,7 @@ export function refuseRoom(state: ChatState, key: string, founder: Person): Refu
   }
   // Anonymous users may fill only half the room limit, as anybody can become one. Admins can always start a direct conversation.
   const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size >= max && !state.isAdmin(founder.key)) return refuse('cluster-full-of-rooms', max);
+  if (roomsByKey.size >= max && !state.actsAsAdmin(actor)) return refuse('cluster-full-of-rooms', max);
 }
 
 export const ANONYMOUS_BUDGET: Budget = ['anonymous'];
@@ -125,9 +126,9 @@ export function invitedTo({ people }: ChatState, { key, options, moderators, inv
 }
 
 /** Whether a person who is not in a room may join it. Admins always may. */
-export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
-  if (!room.options.includes('invite-only') || state.isAdmin(key)) return true;
-  return invitedTo(state, room).includes(key);
+export function mayEnter(state: ChatState, room: Room, actor: Actor): boolean {
+  if (!room.options.includes('invite-only') || state.actsAsAdmin(actor)) return true;
+  return invitedTo(state, room).includes(actor.person);
 }
 
 /** The moderators of a room who still have an account in the chat, and have not become guests. */
@@ -136,30 +137,33 @@ function moderatorsOf(state: ChatState, { moderators }: Room): readonly PersonKe
 }
 
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
-export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
-  return room.options.includes('auto-join') ? requireAdmin(state, key, what) : requireModerator(state, room, key, what);
+export function requireLifecycleRight(state: ChatState, room: Room, actor: Actor, what: Action): Refusal | undefined {
+  return room.options.includes('auto-join')
+    ? requireAdmin(state, actor, what)
+    : requireModerator(state, room, actor, what);
 }
 
 /** Refuses a moderator if only admins may delete history. In a chat without admins, nobody could allow it. */
-export function refuseDeletingHistory(state: ChatState, key: PersonKey): Refusal | undefined {
+export function refuseDeletingHistory(state: ChatState, actor: Actor): Refusal | undefined {
   const isForAdmins = state.hasAdmin && state.table(Permissions).of().deleteHistory === 'admins';
-  return isForAdmins ? requireAdmin(state, key, 'delete-history') : undefined;
+  return isForAdmins ? requireAdmin(state, actor, 'delete-history') : undefined;
 }
 
 /** Requires a moderator or an admin. In a room without moderators, only an admin passes. */
-export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
-  if (state.isGuest(key)) return refuse('guests-may-not', what);
+export function requireModerator(state: ChatState, room: Room, actor: Actor, what: Action): Refusal | undefined {
+  if (state.isGuest(actor.person)) return refuse('guests-may-not', what);
   const present = moderatorsOf(state, room);
-  if (present.includes(key) || state.isAdmin(key)) return undefined;
+  if (present.includes(actor.person) || state.actsAsAdmin(actor)) return undefined;
+  if (state.isAdmin(actor.person)) return refuse('chat-scope');
   if (present.length === 0) return refuse('no-moderator', what, room.name);
   const nicks = present.map((one) => state.nickOf(one));
   return refuse('only-moderators', what, room.name, nicks);
 }
 
 /** Returns why a person cannot add a message or another event to this room's timeline, or undefined if they can. */
-export function refuseInRoom(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
-  const refusal = refuseResponse(state, room, key);
-  if (refusal || mayStartMessages(state, room, key)) return refusal;
+export function refuseInRoom(state: ChatState, room: Room, actor: Actor): Refusal | undefined {
+  const refusal = refuseResponse(state, room, actor);
+  if (refusal || mayStartMessages(state, room, actor)) return refusal;
   return refuse('announcements', room.name);
 }
 
@@ -167,18 +171,19 @@ export function refuseInRoom(state: ChatState, room: Room, key: PersonKey): Refu
  * In an announcements room, only moderators, admins and their webhooks start messages. A bot does not get that right from its
  * owner, because any member can make it answer.
  */
-export function mayStartMessages(state: ChatState, { options, moderators }: Room, key: PersonKey): boolean {
-  const moderates = (one: PersonKey) => (moderators.includes(one) && !state.isGuest(one)) || state.isAdmin(one);
-  if (!options.includes('announcements') || moderates(key)) return true;
-  const owner = ownerOf(state, key);
-  return owner !== undefined && state.isWebhook(key) && moderates(owner.key);
+export function mayStartMessages(state: ChatState, { options, moderators }: Room, actor: Actor): boolean {
+  const moderates = (one: Actor) =>
+    (moderators.includes(one.person) && !state.isGuest(one.person)) || state.actsAsAdmin(one);
+  if (!options.includes('announcements') || moderates(actor)) return true;
+  const owner = ownerOf(state, actor.person);
+  return owner !== undefined && state.isWebhook(actor.person) && moderates(asPerson(owner.key));
 }
 
 /** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
-export function refuseResponse(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
-  const { name, quiet, options } = room;
+export function refuseResponse(state: ChatState, room: Room, actor: Actor): Refusal | undefined {
+  const [{ name, quiet, options }, key] = [room, actor.person];
   if (options.includes('archived')) return refuse('archived', name);
-  if (state.isAdmin(key)) return refuseMuted(state, key);
+  if (state.actsAsAdmin(actor)) return refuseMuted(state, key);
   if (quiet.includes(key)) return refuse('muted-in-room', name);
   const owner = ownerOf(state, key);
   if (owner && quiet.includes(owner.key) && !state.isAdmin(owner.key))
@@ -187,14 +192,19 @@ export function refuseResponse(state: ChatState, room: Room, key: PersonKey): Re
 }
 
 /** Refuses everybody who is not an admin. */
-export function requireAdmin(state: ChatState, key: PersonKey, what: Action): Refusal | undefined {
-  if (state.isAdmin(key)) return undefined;
-  return refuse('only-admins', what);
+export function requireAdmin(state: ChatState, actor: Actor, what: Action): Refusal | undefined {
+  if (state.actsAsAdmin(actor)) return undefined;
+  return state.isAdmin(actor.person) ? refuse('chat-scope') : refuse('only-admins', what);
+}
+
+/** The answer to a query that needs an admin's rights. @param what such as "see join links" */
+export function onlyAdminsMay(state: ChatState, actor: Actor, what: string): string {
+  return state.isAdmin(actor.person) ? explain(refuse('chat-scope')).message : `only admins may ${what}`;
 }
 
 /** Whether the person may manage this bot or webhook: its owner and admins may. */
-export function mayManageBot(state: ChatState, { key }: Person, bot: Person): boolean {
-  return isBot(bot) && (bot.inviter === key || state.isAdmin(key));
+export function mayManageBot(state: ChatState, actor: Actor, bot: Person): boolean {
+  return isBot(bot) && (bot.inviter === actor.person || state.actsAsAdmin(actor));
 }
 
 /** Refuses a new account if the cluster is full. Anonymous accounts are free to create, so they are refused at half capacity. */

@@ -1,4 +1,17 @@
-/** The commands that a credential with the scope `chat` may not send, because they give or take access to an account. */
+/** Rights belong to the credential. One with the scope `chat` has at most a member's, and gives or takes no access to an account. */
+
+import type { PersonKey } from '../ids';
+
+/** Whose rights a check asks about: a person, with the key of the credential that they use. A session is an actor. */
+export interface Actor {
+  readonly person: PersonKey;
+  readonly device: PersonKey;
+}
+
+/** A person with all their rights, for a check about somebody who is not the sender, such as a recipient or a bot's owner. */
+export function asPerson(person: PersonKey): Actor {
+  return { person, device: '' };
+}
 
 /** An operator with a server's key may send only these. Others, such as `join`, could make their hidden account visible. */
 export const ACCOUNT_COMMANDS: ReadonlySet<string> = new Set([

@@ -12,6 +12,7 @@ import { type Refusal, refuse } from '../refusals';
 import { conversationOf, type Room } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { isSuspended } from './identity-state';
+import type { Actor } from './scopes';
 
 /**
  * Whether a person may read a room now, with its whole history.
@@ -26,15 +27,16 @@ import { isSuspended } from './identity-state';
  *
  * A webhook reads nothing, and neither does somebody who was removed or is suspended.
  *
- * @param key may also stand for a session without a person, which reads public rooms
+ * @param actor may also be a session without a person, which reads public rooms
  * @param room the key of a room or conversation
  */
-export function mayRead(state: ChatState, key: PersonKey, room: string): boolean {
+export function mayRead(state: ChatState, actor: Actor, room: string): boolean {
+  const key = actor.person;
   const reader = state.people.get(key);
   if (reader?.role === 'webhook' || (reader && refuseAccess(state, reader))) return false;
-  if (room === AUDIT_ROOM) return state.isAdmin(key);
+  if (room === AUDIT_ROOM) return state.actsAsAdmin(actor);
   if (isConversation(room))
-    return conversationOf(room).includes(key) && (state.isAdmin(key) || !room.includes(ALERT_SENDER));
+    return conversationOf(room).includes(key) && (state.actsAsAdmin(actor) || !room.includes(ALERT_SENDER));
   const found = state.roomsByKey.get(room);
   if (!found || found.isDeleted) return false;
   if (reader && isBot(reader)) return reader.rooms.has(room) && mayOwnerRead(state, reader, found);
@@ -50,10 +52,10 @@ export function maySee(state: ChatState, viewer: PersonKey, person: PersonKey): 
  * Whether `viewer` may find a person without knowing their nick. Admins find everybody, members and guests those who have joined
  * and were not removed, and all others only those who are online.
  */
-export function mayList(state: ChatState, viewer: PersonKey, person: PersonKey): boolean {
-  const role = state.people.get(viewer)?.role;
+export function mayList(state: ChatState, viewer: Actor, person: PersonKey): boolean {
+  const role = state.roleOf(viewer);
   if (role !== 'member' && role !== 'guest') return role === 'admin' || state.isOnline(person);
-  return state.people.get(person)?.state === 'active' && maySee(state, viewer, person);
+  return state.people.get(person)?.state === 'active' && maySee(state, viewer.person, person);
 }
 
 /** Whether two people are the same, or share a room or a conversation. */
@@ -66,10 +68,10 @@ export function areTogether(state: ChatState, viewer: PersonKey, person: PersonK
 }
 
 /** The person with this nick or number, if `viewer` may see them. */
-export function visiblePerson(state: ChatState, viewer: PersonKey, who: PersonRef): Person | undefined {
+export function visiblePerson(state: ChatState, viewer: Actor, who: PersonRef): Person | undefined {
   if (typeof who === 'number') return visibleNumbered(state, viewer, who);
   const person = state.personNamed(who);
-  return person && maySee(state, viewer, person.key) ? person : undefined;
+  return person && maySee(state, viewer.person, person.key) ? person : undefined;
 }
 
 /** The person with this number, if `viewer` may see them. A guest reads messages of people who have left, but not their present names. */
@@ -79,11 +81,11 @@ export function visibleAuthor(state: ChatState, viewer: PersonKey, number: numbe
 }
 
 /** The person whose number a client has sent, and may have guessed. Members also find removed and imported authors, but no invitees. */
-export function visibleNumbered(state: ChatState, viewer: PersonKey, number: number): Person | undefined {
+export function visibleNumbered(state: ChatState, viewer: Actor, number: number): Person | undefined {
   const person = state.personNumbered(number);
   if (!person) return undefined;
-  if (state.people.get(viewer)?.role === 'member' && (person.state !== 'invited' || person.until === 0)) return person;
-  return mayList(state, viewer, person.key) || areTogether(state, viewer, person.key) ? person : undefined;
+  if (state.roleOf(viewer) === 'member' && (person.state !== 'invited' || person.until === 0)) return person;
+  return mayList(state, viewer, person.key) || areTogether(state, viewer.person, person.key) ? person : undefined;
 }
 
 /** Why an account may not use the chat now, whatever credential it shows. A suspension covers the person's bots, but not their webhooks. */
@@ -121,10 +123,10 @@ export function missedRanges(state: ChatState, person: PersonKey, after: number)
  * Whether a person gets an event of their `missedRanges`. Of a room that they may no longer read, they get only what their client
  * needs to learn that: their own arrival and departure, and the changes of the room's name and of their own nick in between.
  */
-export function mayReplay(state: ChatState, key: PersonKey, event: ChatEvent | EventRun): boolean {
+export function mayReplay(state: ChatState, actor: Actor, event: ChatEvent | EventRun): boolean {
   const { kind, room, position, author } = event;
-  if (mayRead(state, key, room) || kind === 'renamed' || kind === 'room-deleted') return true;
-  const reader = state.people.get(key);
+  if (mayRead(state, actor, room) || kind === 'renamed' || kind === 'room-deleted') return true;
+  const reader = state.people.get(actor.person);
   // The author of a kick is the moderator, so the reader's own kick is recognized by its position.
   if (kind === 'kick') return reader?.past.some(({ to }) => to === position) === true;
   return author === reader?.number && ['join', 'nick', 'leave', 'quit'].includes(kind);

@@ -5,6 +5,7 @@
 
 import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../lib/schema';
 import { tellAdmins } from '../access/notices';
+import { onlyAdminsMay } from '../access/preconditions';
 import type { Application } from '../application';
 import { feature, query } from '../feature';
 import { shorten } from '../messages/text';
@@ -71,8 +72,8 @@ export function applyAnnounce(application: Application, entry: Announce): void {
 const health = query('health', {
   summary: 'the time of the last backup, or 0, and the alerts that are not resolved; for admins',
   row: { lastBackup: count, alerts: listOf(text) },
-  answer: ({ state, person }) => {
-    if (!state.isAdmin(person)) return 'only admins may see backups and alerts';
+  answer: ({ state, actor }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and alerts');
     const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(Alerts).rows()];
     return [{ lastBackup: round && time, alerts: all.flatMap((one) => (one.announced.length > 0 ? one.text : [])) }];
   },

@@ -66,12 +66,12 @@ const whois = query('whois', {
     moderatorOf: listOf(text),
     profile: record(PROFILE_ROW),
   },
-  answer: ({ state, person: viewer }, { nick }) => {
-    const person = visiblePerson(state, viewer, nick);
+  answer: ({ state, actor }, { nick }) => {
+    const person = visiblePerson(state, actor, nick);
     if (!person) return explain(refuse('no-such-nick', nick)).message;
     if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
     const { key } = person;
-    const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, viewer, room));
+    const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, actor, room));
     const runs = rooms.filter((room) => state.roomsByKey.get(room)?.moderators.includes(key));
     return [
       {
@@ -122,12 +122,12 @@ const findProfiles = query('find-profiles', {
 
 type PeopleFilter = { readonly [Field in 'state' | 'role']?: Person[Field] | undefined };
 
-function findPeople({ state, person: viewer }: QueryContext, name = '', only: PeopleFilter = {}): readonly Person[] {
+function findPeople({ state, actor }: QueryContext, name = '', only: PeopleFilter = {}): readonly Person[] {
   const fits = (one: Person) => one.state === (only.state ?? one.state) && one.role === (only.role ?? one.role);
   const part = fold(name.slice(0, MAX_NAME_UNITS));
   const found = state.nicks
     .holdersWith(part, namedLike(state, name))
-    .filter(({ key }) => mayList(state, viewer, key) && fits(state.people.get(key) as Person));
+    .filter(({ key }) => mayList(state, actor, key) && fits(state.people.get(key) as Person));
   return firstOf(
     found,
     DIRECTORY_ROWS,

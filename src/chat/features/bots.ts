@@ -7,6 +7,7 @@ import { count, flag, listOf, nameOrId, oneOf, optional, text, type ValuesOf, wi
 import {
   mayManageBot,
   notInRoom,
+  onlyAdminsMay,
   refuseBotMembership,
   refuseCode,
   refuseMuted,
@@ -14,6 +15,7 @@ import {
   requireModerator,
   roomOf,
 } from '../access/preconditions';
+import type { Actor } from '../access/scopes';
 import { issue } from '../access/sign-in';
 import { hasAccess, mayRead } from '../access/visibility';
 import type { Request } from '../application';
@@ -44,11 +46,11 @@ const BOT_NAMES_FACTOR = 4;
 function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
   const fields = { nick: nameOrId, room: withDefault(text, ''), renew: withDefault(flag, false), code: text };
   return command(type, fields, (request, { nick: who, room: name, renew, code }): Result => {
-    const { application, state, person: owner, author } = request;
+    const { application, state, person: owner, actor, author } = request;
     const [known, nick] = [findPerson(state, who), typeof who === 'string' ? who : ''];
     // An import cannot tell a webhook from a bot, so what it left without an owner may continue as either.
     const fits = known?.role === role || (known?.state === 'removed' && known.inviter === '');
-    const existing = fits && mayManageBot(state, owner, known) ? known : undefined;
+    const existing = fits && mayManageBot(state, actor, known) ? known : undefined;
     const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
@@ -57,7 +59,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       refuseMuted(state, owner.key) ??
       (renew && existing?.state !== 'active' ? refuse('not-your-bot', who, role) : undefined) ??
       (renew ? undefined : refuseNew(request, existing, nick)) ??
-      (isRoomWanted ? refuseLettingIn(state, owner, room, name) : undefined) ??
+      (isRoomWanted ? refuseLettingIn(state, actor, room, name) : undefined) ??
       // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
@@ -115,8 +117,9 @@ const setBudget = adminCommand(
 ).publish("give a bot or webhook a person's limits; with own: false it shares its owner's; for admins");
 
 /** Enforces a member's limits of bots and of their names. A bot with its own budget uses only a name. */
-function refuseOneMore(state: ChatState, { key }: Person, isNewName: boolean): Refusal | undefined {
-  if (state.isAdmin(key)) return undefined;
+function refuseOneMore(state: ChatState, actor: Actor, isNewName: boolean): Refusal | undefined {
+  if (state.actsAsAdmin(actor)) return undefined;
+  const key = actor.person;
   const max = state.isUnlimited(key) ? Number.POSITIVE_INFINITY : state.limits.botsPerMember;
   if (ownedBy(state, key).filter((bot) => !state.table(OwnBudgets).has(bot.key)).length >= max)
     return refuse('too-many-bots', max);
@@ -132,21 +135,22 @@ function findBot(state: ChatState, nick: PersonRef): Person | Refusal {
 }
 
 const removeBot = command('remove-bot', { nick: nameOrId }, (request, { nick }): Result => {
-  const { application, state, person, author } = request;
+  const { application, state, actor, author } = request;
   const found = findPerson(state, nick);
-  if (!found || found.state === 'removed' || !mayManageBot(state, person, found)) return refuse('not-your-bot', nick);
+  if (!found || found.state === 'removed' || !mayManageBot(state, actor, found)) return refuse('not-your-bot', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 }).publish('remove a bot or webhook from its rooms, and revoke its token; its messages stay');
 
-function refuseLettingIn(state: ChatState, { key }: Person, room: Room | undefined, name: string): Result {
+function refuseLettingIn(state: ChatState, actor: Actor, room: Room | undefined, name: string): Result {
+  const key = actor.person;
   if (!room) return key === HOST_ADMIN ? refuse('no-room-for-bot', name) : notInRoom(name);
   const isPrivate = room.options.includes('invite-only');
-  return (isPrivate ? requireModerator(state, room, key, 'add-bots') : undefined) ?? refuseBotMembership(state, key);
+  return (isPrivate ? requireModerator(state, room, actor, 'add-bots') : undefined) ?? refuseBotMembership(state, key);
 }
 
-function refuseNew({ state, person }: Request, existing: Person | undefined, nick: string): Result {
-  if (existing?.state === 'removed') return refuseOneMore(state, person, false);
-  return refuseNick(state, nick, '') ?? refuseOneMore(state, person, true);
+function refuseNew({ state, actor }: Request, existing: Person | undefined, nick: string): Result {
+  if (existing?.state === 'removed') return refuseOneMore(state, actor, false);
+  return refuseNick(state, nick, '') ?? refuseOneMore(state, actor, true);
 }
 
 /**
@@ -167,9 +171,9 @@ const BOT_ROW = {
 
 type BotRow = ValuesOf<typeof BOT_ROW>;
 
-function botRow({ state, person }: QueryContext, { key, nick: name, number, inviter, rooms }: Person): BotRow {
+function botRow({ state, person, actor }: QueryContext, { key, nick: name, number, inviter, rooms }: Person): BotRow {
   const [token] = state.credentialsOf(key);
-  const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
+  const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, actor, room));
   return {
     name,
     person: number,
@@ -196,13 +200,13 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
     row: BOT_ROW,
     advice: 'list those of one owner with synod people show',
     answer: (context) => {
-      const { state, person } = context;
-      return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
+      const { state, person, actor } = context;
+      return (state.actsAsAdmin(actor) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort(byAge)
         .map((bot) => botRow(context, bot));
     },
-    scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
+    scans: ({ state, actor }) => (state.actsAsAdmin(actor) ? state.people.size : 0),
     format: (rows, _, dateOf) =>
       listed(
         what,
@@ -218,9 +222,10 @@ const owned = query('owned-bots', {
   args: { owner: optional(nameOrId) },
   row: { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
   answer: (context, { owner: name = '' }) => {
-    const { state, person } = context;
+    const { state, person, actor } = context;
     const owner = name === '' ? state.people.get(person) : findPerson(state, name);
-    if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
+    if (owner?.key !== person && !state.actsAsAdmin(actor))
+      return onlyAdminsMay(state, actor, 'list the bots of somebody else');
     if (!owner) return explain(refuse('no-such-person', name)).message;
     return ownedBy(state, owner.key)
       .toSorted(byAge)

@@ -2,11 +2,13 @@
  * The accounts that wait for an admin: those that came by a stolen device's links (access/revocation.ts), and imported ones that
  * somebody with a join link has asked for. A name proves nothing, so the admin asks that person for the request's number.
  */
+
 import { pushTo } from '../../lib/multimap';
 import { count, flag, listOf, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
 import { byId, type Credential, Credentials, MAX_DEVICE_UNITS, madeWith } from '../access/credential-table';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { tellAdmins } from '../access/notices';
+import { onlyAdminsMay } from '../access/preconditions';
 import { holderOf, revoke } from '../access/revocation';
 import { addDevice } from '../access/sign-in';
 import type { Application, Request } from '../application';
@@ -130,8 +132,8 @@ const waiting = query('waiting-accounts', {
   summary: 'the accounts that were `requested` with a join link, or `suspended` after a theft; for admins',
   row: { id: count, name: text, role: Role, status: oneOf(['requested', 'suspended']), device: text },
   maxRows: MAX_CREDENTIAL_IDS,
-  answer: ({ state, person }) => {
-    if (!state.isAdmin(person)) return 'only admins may see account details';
+  answer: ({ state, actor }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see account details');
     const rowOf = (key: PersonKey, status: 'requested' | 'suspended', device: Pick<Credential, 'id' | 'name'>) => {
       const { nick: name, role } = state.people.get(key) as Person;
       return { id: device.id, name, role, status, device: device.name };

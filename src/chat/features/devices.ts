@@ -1,4 +1,5 @@
 /** How people list, add and remove their credentials. A new one registers with a code when it opens its first session (open-session.ts). */
+
 import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
 import { type Credential, CredentialKind, Credentials, SCOPES } from '../access/credential-table';
@@ -6,7 +7,8 @@ import { tell } from '../access/notices';
 import { refuseCode } from '../access/preconditions';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
-import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
+import type { Request } from '../application';
+import { command, feature, listed, query, type Result } from '../feature';
 import { Name, type PersonKey } from '../ids';
 import { MAX_CREDENTIAL_IDS } from '../limits';
 import { announceStopped, ownedBy } from '../people/bot-owners';
@@ -58,8 +60,9 @@ function findOne(rows: readonly Credential[], wanted: string): Credential | unde
 }
 
 /** The selected credentials, and in `tree` also what was made with them. Revoked ones count, because a thief may have signed out. */
-function select({ state, person, device }: QueryContext, selection: ValuesOf<typeof SELECTION>) {
+function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: ValuesOf<typeof SELECTION>) {
   const { device: wanted, since = 0, keep = [] } = selection;
+  const { person, device } = actor;
   const all = state.everHeldBy(person);
   const kept = new Set([...keep, state.credentialWithKey(device)?.id]);
   const tokens = listedOf(state, person).filter(({ creator }) => creator === person);
@@ -73,7 +76,7 @@ function select({ state, person, device }: QueryContext, selection: ValuesOf<typ
 
 const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }, (request, given): Result => {
   const { application, state, person, credential, author } = request;
-  const { roots, affected, scanned } = select({ state, person: person.key, device: credential.key }, given);
+  const { roots, affected, scanned } = select(request, given);
   application.work.chargeScan(person.key, scanned);
   const ended = given.stolen ? affected : roots.filter(({ isRevoked }) => !isRevoked);
   if ((given.stolen ? roots : ended).length === 0) return given.device === '*' ? undefined : refuse('no-such-device');
@@ -161,10 +164,10 @@ const ownDevices = query('devices', {
   args: { removed: optional(flag) },
   row: { ...DEVICE_ROW, current: flag },
   advice: 'ask an admin to recover your account',
-  answer: ({ state, person, device }, { removed }) => {
+  answer: ({ state, person, actor }, { removed }) => {
     const isParent = ({ id }: Credential) => state.table(Credentials).count('parent', id) > 0;
     const rows = removed ? state.revokedOf(person).filter(isParent) : listedOf(state, person);
-    return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === device }));
+    return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === actor.device }));
   },
   scans: ({ state, person }, { removed }) => (removed ? state.table(Credentials).count('revoked', person) : 0),
   format: (rows, { removed }, dateOf) =>

@@ -6,7 +6,7 @@
 import { toDate } from '../../lib/format';
 import { count, listOf, nameOrId, optional, text, withDefault } from '../../lib/schema';
 import { signInRules } from '../access/identity-state';
-import { notInRoom, requireAdmin, roomOf } from '../access/preconditions';
+import { notInRoom, onlyAdminsMay, requireAdmin, roomOf } from '../access/preconditions';
 import { cancelLinksOf } from '../access/revocation';
 import type { Application } from '../application';
 import { command, feature, listed, query, type Result } from '../feature';
@@ -33,7 +33,7 @@ const inviteGuest = command(
   'invite-guest',
   { nick: text, room: text, until, code: text },
   (request, { nick, room: name, until, code }): Result => {
-    const { application, state, person, author } = request;
+    const { application, state, person, actor, author } = request;
     const room = person.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, person, name);
     if (!room) return notInRoom(name);
     const known = state.personNamed(nick);
@@ -41,12 +41,12 @@ const inviteGuest = command(
     const endDate = known && state.table(GuestEndDates).get(known.key)?.until;
     const refusal =
       refuseEndDate(application, until) ??
-      (endDate && until > endDate ? requireAdmin(state, person.key, 'extend-guests') : undefined) ??
+      (endDate && until > endDate ? requireAdmin(state, actor, 'extend-guests') : undefined) ??
       // A public room needs no moderator, because the sender could as well invite a member, who reads all of them.
-      (room.options.includes('invite-only') ? refuseGuestIn(state, person, room) : undefined) ??
+      (room.options.includes('invite-only') ? refuseGuestIn(state, actor, room) : undefined) ??
       // A member could otherwise invite themselves, and so keep access after the identity provider has disabled them.
-      (signInRules(state).isRequired ? requireAdmin(state, person.key, 'invite-guests') : undefined) ??
-      (known?.state === 'invited' && !isIn ? refuseAdding(state, person, known, room) : undefined) ??
+      (signInRules(state).isRequired ? requireAdmin(state, actor, 'invite-guests') : undefined) ??
+      (known?.state === 'invited' && !isIn ? refuseAdding(state, actor, known, room) : undefined) ??
       inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);
     if (refusal) return refusal;
     const guest = state.editPerson(state.nicks.holderOf(nickName(nick, state.limits) as string) as string);
@@ -107,8 +107,8 @@ const list = query('guests', {
   args: { nick: optional(nameOrId) },
   row: { name: text, until: count, rooms: listOf(text) },
   advice: 'give a username',
-  answer: ({ state, person }, { nick }) => {
-    if (!state.isAdmin(person)) return 'only admins may list the guests';
+  answer: ({ state, actor }, { nick }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'list the guests');
     return (nick ? [findPerson(state, nick)] : [...state.people.values()])
       .filter((one): one is Person => one?.role === 'guest' && one.state !== 'removed')
       .map(({ key, nick, rooms }) => ({

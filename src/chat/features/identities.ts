@@ -26,7 +26,7 @@ import {
   undecidedIssuers,
 } from '../access/identity-state';
 import { tell, tellAdmins } from '../access/notices';
-import { refuseNewPerson } from '../access/preconditions';
+import { onlyAdminsMay, refuseNewPerson } from '../access/preconditions';
 import { cancelLinksOf } from '../access/revocation';
 import { addDevice, hasProvider, issue, refuseNewKey } from '../access/sign-in';
 import { refuseAccess } from '../access/visibility';
@@ -355,8 +355,8 @@ const signOn = query('sign-on', {
   summary: 'your single sign-on status; admins may name somebody else, or `*` for all who need attention',
   args: { nick: optional(nameOrId) },
   row: { name: text, issuer: text, status: SignOnStatus, until: count, email: text },
-  answer: ({ state, person: sender }, { nick = '' }) => {
-    if (nick !== '' && !state.isAdmin(sender)) return 'only admins may see account details';
+  answer: ({ state, person: sender, actor }, { nick = '' }) => {
+    if (nick !== '' && !state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see account details');
     if (nick === '*') {
       const members = [...state.people.values()].filter(
         (one) => one.state === 'active' && (one.role === 'member' || state.admins.has(one.key)),
@@ -366,7 +366,7 @@ const signOn = query('sign-on', {
     const person = nick === '' ? state.people.get(sender) : findPerson(state, nick);
     return person ? [signOnRow(state, person)] : explain(refuse('no-such-person', nick)).message;
   },
-  scans: ({ state, person }, { nick }) => (nick === '*' && state.isAdmin(person) ? state.people.size : 0),
+  scans: ({ state, actor }, { nick }) => (nick === '*' && state.actsAsAdmin(actor) ? state.people.size : 0),
   format: (rows, _, dateOf) =>
     listed(
       'single sign-on',

@@ -293,11 +293,11 @@ const markUnread = roomCommand('mark-unread', { index: countFrom(1) }, (request,
 const notifications = query('notifications', {
   summary: 'the unread and the latest read messages that notified you, oldest first, except in muted rooms',
   row: { room: text, index: count, unread: flag },
-  answer: ({ state, person: key }) => {
+  answer: ({ state, person: key, actor }) => {
     const person = state.people.get(key);
     if (!person) return [];
     const items = inboxOf(state, person)
-      .filter(({ room }) => levelOf(person, room) !== 'muted' && mayRead(state, key, room))
+      .filter(({ room }) => levelOf(person, room) !== 'muted' && mayRead(state, actor, room))
       .sort((a, b) => a.position - b.position);
     const read = new Set(items.filter((item) => isRead(state, person, item)));
     const unread = items.filter((item) => !read.has(item));

@@ -8,6 +8,7 @@ import { counted } from '../../lib/format';
 import { count, countTo, flag, listOf, nameOrId, optional, text } from '../../lib/schema';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../access/preconditions';
+import type { Actor } from '../access/scopes';
 import { issue } from '../access/sign-in';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
@@ -45,13 +46,13 @@ const invitePerson = command(
  * and keeps their role. @param detail appended to the record in the audit room
  */
 export function inviteAs(request: Request, role: 'member' | 'guest', nick: string, code: string, detail = ''): Result {
-  const { application, state, person: inviter, author } = request;
+  const { application, state, person: inviter, actor, author } = request;
   const known = state.personNamed(nick);
   const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
   const refusal =
-    refuseInviter(state, inviter) ??
+    refuseInviter(request) ??
     refuseOtherSignIn(state, known?.role === 'guest' ? 'guest' : role) ??
-    (known ? refuseNewLink(state, inviter, known) : (refuseOneMore(state, inviter) ?? refuseNick(state, nick, ''))) ??
+    (known ? refuseNewLink(state, actor, known) : (refuseOneMore(request) ?? refuseNick(state, nick, ''))) ??
     // If an imported account already has the key generated for the invitee, force a refusal by passing an invalid code ('').
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
@@ -61,7 +62,7 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role, until });
   // Otherwise a member could invite themselves again and again.
-  if (!known && !state.isAdmin(inviter.key)) person.allowance = 0;
+  if (!known && !state.actsAsAdmin(actor)) person.allowance = 0;
   // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
   state.updatePerson(person, { inviter: inviter.key });
@@ -74,20 +75,24 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   application.audit(author, `invited ${person.nick}${detail}`);
 }
 
-const uninvite = command('uninvite', { nick: nameOrId }, ({ application, state, person, author }, { nick }): Result => {
-  const invited = findPerson(state, nick);
-  const isAdmin = state.isAdmin(person.key);
-  const link = invited && state.codeOf(invited.key);
-  const isOwn = invited?.inviter === person.key || link?.creator === person.key;
-  if (!invited || isBot(invited) || !(isOwn || isAdmin)) return refuse('not-your-invitee', nick);
-  if (!link || (link.creator !== person.key && !isAdmin))
-    return refuse(
-      state.credentialsOf(invited.key).length === 0 ? 'no-open-invitation' : 'already-joined',
-      invited.nick,
-    );
-  application.audit(author, `took back the link for ${invited.nick}`);
-  cancelLink(application, state.editPerson(invited.key));
-}).publish('revoke an invitation link; an account that it created is deleted, which frees the username');
+const uninvite = command(
+  'uninvite',
+  { nick: nameOrId },
+  ({ application, state, person, actor, author }, { nick }): Result => {
+    const invited = findPerson(state, nick);
+    const isAdmin = state.actsAsAdmin(actor);
+    const link = invited && state.codeOf(invited.key);
+    const isOwn = invited?.inviter === person.key || link?.creator === person.key;
+    if (!invited || isBot(invited) || !(isOwn || isAdmin)) return refuse('not-your-invitee', nick);
+    if (!link || (link.creator !== person.key && !isAdmin))
+      return refuse(
+        state.credentialsOf(invited.key).length === 0 ? 'no-open-invitation' : 'already-joined',
+        invited.nick,
+      );
+    application.audit(author, `took back the link for ${invited.nick}`);
+    cancelLink(application, state.editPerson(invited.key));
+  },
+).publish('revoke an invitation link; an account that it created is deleted, which frees the username');
 
 const setInvitations = adminCommand(
   'set-invitations',
@@ -106,8 +111,8 @@ const openLinks = query('invitations', {
   summary: "your open invitation links for other people, newest first; admins get everybody's",
   row: { name: text, person: count, by: text, until: count },
   advice: '/people list shows who is invited',
-  answer: ({ state, person }) => {
-    const all = state.isAdmin(person)
+  answer: ({ state, person, actor }) => {
+    const all = state.actsAsAdmin(actor)
       ? [...state.people.keys()].flatMap((key) => state.codeOf(key) ?? [])
       : state.linksOf(person);
     return all
@@ -120,7 +125,7 @@ const openLinks = query('invitations', {
         until: state.expiryOf(link),
       }));
   },
-  scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
+  scans: ({ state, actor }) => (state.actsAsAdmin(actor) ? state.people.size : 0),
   format: (rows, _, dateOf) =>
     listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
 });
@@ -130,9 +135,9 @@ const effect = query('invitation-effect', {
   summary: 'the role and the private rooms that a link would give, if it were made for this username and these rooms',
   args: { nick: optional(text), rooms: optional(listOf(text, JOIN_LINKS.maxRooms)), guest: optional(flag) },
   row: { role: Role, privateRooms: listOf(text) },
-  answer: ({ state, person }, { nick = '', rooms = [], guest }) => {
+  answer: ({ state, person, actor }, { nick = '', rooms = [], guest }) => {
     const [inviter, named] = [state.people.get(person), state.personNamed(nick)];
-    const known = inviter && named && !refuseNewLink(state, inviter, named) ? named : undefined;
+    const known = inviter && named && !refuseNewLink(state, actor, named) ? named : undefined;
     const chosen = rooms.map((name) => state.roomNamed(name));
     const opens = (room: Room) =>
       chosen.includes(room) ||
@@ -140,7 +145,7 @@ const effect = query('invitation-effect', {
     const privateRooms = state
       .table(Rooms)
       .find('option', 'invite-only')
-      .filter((room) => (state.isAdmin(person) || mayRead(state, person, room.key)) && opens(room));
+      .filter((room) => (state.actsAsAdmin(actor) || mayRead(state, actor, room.key)) && opens(room));
     return [
       { role: known?.role ?? (guest ? 'guest' : 'member'), privateRooms: privateRooms.map(({ name }) => name).sort() },
     ];
@@ -160,9 +165,9 @@ export const invitations = feature({
   queries: [openLinks, effect],
 });
 
-function refuseInviter(state: ChatState, person: Person): Refusal | undefined {
+function refuseInviter({ state, person, actor }: Request): Refusal | undefined {
   if (person.role === 'anonymous' || isBot(person)) return refuse('role-cannot-invite', person.role);
-  if (onlyAdminsInvite(state) && !state.isAdmin(person.key)) return refuse('only-admins', 'invite');
+  if (onlyAdminsInvite(state) && !state.actsAsAdmin(actor)) return refuse('only-admins', 'invite');
   return (
     refuseMuted(state, person.key) ?? (mayInvite(state, person) ? undefined : refuse('no-invitations', person.nick))
   );
@@ -171,17 +176,17 @@ function refuseInviter(state: ChatState, person: Person): Refusal | undefined {
 /** A member may reissue an invitation link only for their own non-admin invitee: whoever has the link can take the account. */
 function refuseNewLink(
   state: ChatState,
-  inviter: Person,
+  actor: Actor,
   { nick, role, state: now, ...known }: Person,
 ): Refusal | undefined {
-  const isAdmin = state.isAdmin(inviter.key);
-  if (now === 'invited' && (isAdmin || (known.inviter === inviter.key && known.until > 0 && role !== 'admin')))
+  const isAdmin = state.actsAsAdmin(actor);
+  if (now === 'invited' && (isAdmin || (known.inviter === actor.person && known.until > 0 && role !== 'admin')))
     return undefined;
   return refuse(isAdmin && role !== 'anonymous' && !isBot({ role }) ? 'nick-recoverable' : 'nick-in-use', nick);
 }
 
-function refuseOneMore(state: ChatState, inviter: Person): Refusal | undefined {
+function refuseOneMore({ state, person: inviter, actor }: Request): Refusal | undefined {
   if (!needsNoAllowance(state, inviter) && openInvitations(state, inviter) >= invitationsLeft(state, inviter))
     return refuse('invitations-open');
-  return state.isAdmin(inviter.key) ? undefined : refuseNewPerson(state, false);
+  return state.actsAsAdmin(actor) ? undefined : refuseNewPerson(state, false);
 }

@@ -5,7 +5,7 @@ import { count, listOf, oneOf, text } from '../../lib/schema';
 import { type Credential, Credentials } from '../access/credential-table';
 import { refuseOtherSignIn } from '../access/identity-state';
 import { type JoinLink, JoinLinks, roomsOfLink, statusOfLink } from '../access/join-link-table';
-import { refuseCode } from '../access/preconditions';
+import { onlyAdminsMay, refuseCode } from '../access/preconditions';
 import { issue } from '../access/sign-in';
 import { feature, listed, query } from '../feature';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
@@ -61,8 +61,8 @@ const list = query('join-links', {
     rooms: listOf(text),
     joined: listOf(text),
   },
-  answer: ({ state, person }) => {
-    if (!state.isAdmin(person)) return 'only admins may see join links';
+  answer: ({ state, actor }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see join links');
     const table = state.table(JoinLinks);
     return table
       .rows()

@@ -3,6 +3,7 @@
  * claim lasts until it is released. A program's claim is a lease, which the leader expires unless it is renewed in time
  * (server/leases.ts).
  */
+
 import {
   count,
   countTo,
@@ -20,6 +21,7 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { mayStartMessages, notInRoom, refuseInRoom, requireModerator, roomOf } from '../access/preconditions';
+import { asPerson } from '../access/scopes';
 import { mayRead } from '../access/visibility';
 import type { Application, Request } from '../application';
 import { command, event, feature, listed, query, type Result } from '../feature';
@@ -120,7 +122,7 @@ const lock = command(
     wait: withDefault(flag, true),
   },
   (request, { name: requested, claim: id, room: where, text: why, leaseMs, wait }): Result => {
-    const { application, state, person } = request;
+    const { application, state, person, actor } = request;
     const { name, claims } = lockNamed(state, requested);
     const [holder] = claims;
     const existing = claimOf(claims, person, id);
@@ -129,13 +131,13 @@ const lock = command(
     // With a different duration, the sender would be wrong about when the lease expires.
     if (existing && existing.leaseMs !== leaseMs) return refuse('other-lease', name, existing.leaseMs);
     if (existing) return renewClaim(application, { name, claims }, existing);
-    const room = where === '' ? defaultRoom(state, person, holder) : roomOf(state, person, where);
+    const room = where === '' ? defaultRoom(request, holder) : roomOf(state, person, where);
     if (!room) return notInRoom(where);
     const refusal =
       refuseLease(id, leaseMs) ??
       refuseClaim(request, { name, claims }) ??
       refuseNote(why, state.limits) ??
-      refuseInRoom(state, room, person.key);
+      refuseInRoom(state, room, actor);
     if (refusal) return refusal;
     const { time: since, round } = application;
     const whose = { person: person.key, owner: payerOf(state, person.key), id };
@@ -166,10 +168,10 @@ const unlock = command(
   'unlock',
   { ...CLAIM_FIELDS, nick: withDefault(nameOrId, '') },
   (request, { name: requested, claim: id, nick }): Result => {
-    const { application, state, person } = request;
+    const { application, state, person, actor } = request;
     const found = lockNamed(state, requested);
     if (nick !== '') {
-      const matching = findPerson(state, nick, person.key);
+      const matching = findPerson(state, nick, actor);
       if (!matching) return refuse('no-such-person', nick);
       if (requested === ALL) return endAll(request, matching);
       const first = found.claims.find((one) => one.person === matching.key && (id === '' || one.id === id));
@@ -250,9 +252,9 @@ function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: str
   return claims.find((one) => one.person === key && one.id === id);
 }
 
-function defaultRoom(state: ChatState, person: Person, holder: Claim | undefined) {
+function defaultRoom({ state, person, actor }: Request, holder: Claim | undefined) {
   const rooms = [holder?.room ?? '', ...person.rooms.keys()].filter((one) => person.rooms.has(one));
-  const key = rooms.find((one) => mayStartMessages(state, state.roomsByKey.get(one) as Room, person.key)) ?? rooms[0];
+  const key = rooms.find((one) => mayStartMessages(state, state.roomsByKey.get(one) as Room, actor)) ?? rooms[0];
   return key === undefined ? undefined : state.editRoom(key);
 }
 
@@ -297,11 +299,15 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
   const person = state.people.get(about.person);
   const author = withoutCommand(state.nickOf(about.person), person?.number);
   const origin = state.roomsByKey.get(about.room);
-  const showsReason = origin && happening.kind !== 'unlocked' && mayStartMessages(state, origin, about.person);
+  const showsReason =
+    origin && happening.kind !== 'unlocked' && mayStartMessages(state, origin, asPerson(about.person));
   if (origin) application.addEvent(origin, author, { ...happening, text: showsReason ? about.why : '' });
   const others = [...new Set(claims.map(({ room }) => room))]
     .flatMap((key) => state.roomsByKey.get(key) ?? [])
-    .filter((room) => room.key !== about.room && person?.rooms.has(room.key) && !refuseInRoom(state, room, person.key));
+    .filter(
+      (room) =>
+        room.key !== about.room && person?.rooms.has(room.key) && !refuseInRoom(state, room, asPerson(person.key)),
+    );
   for (const room of others.slice(0, MAX_OTHER_ROOMS)) application.addEvent(room, author, happening);
 }
 
@@ -315,7 +321,7 @@ function refuseLease(id: string, leaseMs: number): Result {
   return leaseMs < MIN_LEASE_MS ? refuse('lease-too-short', MIN_LEASE_MS) : undefined;
 }
 
-function refuseClaim({ state, person }: Request, { name, claims }: Lock): Result {
+function refuseClaim({ state, person, actor }: Request, { name, claims }: Lock): Result {
   const { key, role } = person;
   if (role === 'anonymous') return refuse('anonymous-lock');
   if (!LOCK_NAME.test(name)) return refuse('bad-lock-name', name);
@@ -327,17 +333,17 @@ function refuseClaim({ state, person }: Request, { name, claims }: Lock): Result
   const locks = state.table(Locks);
   if (locks.find('person', owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
     return refuse('too-many-claims', MAX_CLAIMS, ...budget);
-  if (claims.length === 0 && locks.size >= MAX_LOCKS && !state.isAdmin(key))
+  if (claims.length === 0 && locks.size >= MAX_LOCKS && !state.actsAsAdmin(actor))
     return refuse('cluster-full-of-locks', MAX_LOCKS);
 }
 
 /** A claim can be revoked by its person, by that bot's owner, by moderators of the claim's room, and by admins. */
-function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
+function mayEnd({ state, person: { key }, actor }: Request, claim: Claim): boolean {
   const claimant = state.people.get(claim.person);
-  if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isAdmin(key))
+  if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.actsAsAdmin(actor))
     return true;
   const room = state.roomsByKey.get(claim.room);
-  return room !== undefined && !requireModerator(state, room, key, 'other');
+  return room !== undefined && !requireModerator(state, room, actor, 'other');
 }
 
 /**
@@ -363,10 +369,10 @@ const list = query('locks', {
   row: CLAIM_ROW,
   abridged: 'text',
   advice: 'name a lock',
-  answer: ({ state, person }, { name = '' }) => {
-    const isSeen = (claim: Claim) => mayRead(state, person, claim.room);
+  answer: ({ state, person, actor }, { name = '' }) => {
+    const isSeen = (claim: Claim) => mayRead(state, actor, claim.room);
     const isListed = ({ claims }: Lock) =>
-      state.isAdmin(person) || claims.some((claim) => claim.person === person || isSeen(claim));
+      state.actsAsAdmin(actor) || claims.some((claim) => claim.person === person || isSeen(claim));
     const all = name === '' ? state.table(Locks).rows().filter(isListed) : [lockNamed(state, name)];
     return all
       .flatMap((one) => one.claims.map((claim) => ({ name: one.name, claim })))

@@ -37,12 +37,12 @@ const ownRooms = query('own-rooms', {
   },
   abridged: 'topic',
   answer: (context, which) => {
-    const { state, person } = context;
+    const { state, person, actor } = context;
     const sender = state.people.get(person);
     const keys = sender && roomKeysOf(context, sender, which);
     if (!keys) return noSuchRoom(which.room ?? 'of yours that matches');
     return keys
-      .filter((key) => mayRead(state, person, key))
+      .filter((key) => mayRead(state, actor, key))
       .map((key) => {
         const room = state.roomsByKey.get(key) ?? newRoom(key, key, { position: 0, newNumber: () => 0 });
         return {
@@ -92,8 +92,8 @@ function everJoined({ rooms, past }: Person, isMeant: (key: string) => boolean) 
   return key === undefined ? undefined : [key];
 }
 
-function isOwnRoom({ state, person }: QueryContext, room: string): boolean {
-  return state.people.get(person)?.rooms.has(room) === true && mayRead(state, person, room);
+function isOwnRoom({ state, person, actor }: QueryContext, room: string): boolean {
+  return state.people.get(person)?.rooms.has(room) === true && mayRead(state, actor, room);
 }
 
 /** Whether the queries `people` or `names` show this person to the sender. */
@@ -105,11 +105,11 @@ function isNearby(context: QueryContext, { key, rooms }: Person): boolean {
 
 /** Numbers can be guessed, so they reveal only the people whom the sender's directory, rooms and conversations show anyway. */
 function mayLookUp(context: QueryContext, other: Person): boolean {
-  const { state, person } = context;
+  const { state, person, actor } = context;
   if (isNearby(context, other)) return true;
   if (other.state !== 'active' || other.key === HOST_ADMIN) return false;
   return (
-    mayList(state, person, other.key) ||
+    mayList(state, actor, other.key) ||
     other.past.some(({ room }) => isOwnRoom(context, room)) ||
     areTogether(state, person, other.key)
   );

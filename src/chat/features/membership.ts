@@ -39,7 +39,7 @@ import type { ChatState } from '../state/state';
 
 /** If `create` is omitted, no room is created under a former name of another room, or the name of a deleted private room. */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
-  const { application, state, person, author } = request;
+  const { application, state, person, actor, author } = request;
   const name = roomName(requested, state.limits);
   if (name === undefined) return badRoom(requested, state.limits);
   const holder = state.roomNamed(name);
@@ -50,14 +50,14 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   if (known && person.rooms.has(known.key)) return undefined;
   if (!create && ownRoomFormerlyNamed(state, person.key, name)) return undefined;
   if (isBot(person)) return refuse('bot-cannot-join', state.nickOf(person.inviter), person.nick, name);
-  if (holder && !create && !mayEnter(state, holder, person.key) && !person.rooms.has(holder.key))
+  if (holder && !create && !mayEnter(state, holder, actor) && !person.rooms.has(holder.key))
     return refuse('invite-only', known?.name ?? name);
   if (holder && !known && !create) return refuse('room-renamed', name, holder.name);
   if (!known && !create && (create === false || state.holderOfName(name))) return refuse('room-not-created', name);
   if (person.rooms.size >= state.limits.roomsPerPerson) return refuse('in-too-many-rooms', person.rooms.size);
   const key = known?.key ?? newRoomKey(state, name);
   const refusal =
-    (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ?? refuseRoom(state, key, person);
+    (holder && !known ? refuseTakeover(state, holder, actor, name) : undefined) ?? refuseRoom(state, key, actor);
   if (refusal) return refusal;
   state.releaseName(name);
   return application.enter(person, roomOfKey(state, key, name, person), author);
@@ -71,10 +71,10 @@ export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: 
 }
 
 const leave = roomChange('leave', { text: withDefault(text, '') }, (request, { text }, room): Result => {
-  const { application, state, person } = request;
+  const { application, state, person, actor } = request;
   const refusal = refuseNote(text, state.limits);
   if (refusal) return refusal;
-  const blocked = text === '' ? undefined : refuseInRoom(state, room, person.key);
+  const blocked = text === '' ? undefined : refuseInRoom(state, room, actor);
   request.emit(room, { kind: 'leave', text: blocked ? '' : text });
   application.remove(person, room);
   removeStrayBots(application, [room.key]);
@@ -88,11 +88,11 @@ const close = command('close', {}, ({ application, state, author }): Result => {
 
 /** An anonymous user leaves for good, which frees their nick. For everybody else this is the same as `close`. */
 const depart = command('depart', { text }, (request, { text }): Result => {
-  const { application, state, person } = request;
+  const { application, state, person, actor } = request;
   const refusal = refuseNote(text, state.limits);
   if (refusal) return refusal;
   if (person.role !== 'anonymous') return close.apply(request, {});
-  const isBlocked = [...person.rooms.keys()].some((key) => refuseInRoom(state, state.editRoom(key), person.key));
+  const isBlocked = [...person.rooms.keys()].some((key) => refuseInRoom(state, state.editRoom(key), actor));
   forget(application, person, isBlocked ? '' : text);
 });
 
@@ -179,10 +179,8 @@ const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 const ROOM_LIST = { row: ROOM_ROW, abridged: 'topic', advice: 'search for a room by its name' } as const;
 
 /** Query rows for those of the given rooms that the sender may read. */
-function roomRows({ state, person }: QueryContext, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
-  return all
-    .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, person, key))
-    .map(roomRow);
+function roomRows({ state, actor }: QueryContext, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
+  return all.filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, actor, key)).map(roomRow);
 }
 
 function roomRow({ name, topic, members, options }: Room): ValuesOf<typeof ROOM_ROW> {
@@ -237,12 +235,12 @@ const roomDirectory = query('room-directory', {
   args: { text: optional(text) },
   row: { ...ROOM_ROW, archived: flag },
   maxRows: DIRECTORY_ROWS,
-  answer: ({ state, person }, { text = '' }) => {
+  answer: ({ state, actor }, { text = '' }) => {
     const part = fold(text.slice(0, MAX_NAME_UNITS));
     const named = state.roomNamed(part);
     const rank = (room: Room) => (room === named ? 0 : isArchived(room) ? 2 : 1);
     const found = firstOf(
-      state.roomsNamedWith(part).filter(({ key }) => mayRead(state, person, key)),
+      state.roomsNamedWith(part).filter(({ key }) => mayRead(state, actor, key)),
       DIRECTORY_ROWS,
       (a, b) => rank(a) - rank(b) || b.members.length - a.members.length || (a.name < b.name ? -1 : 1),
     );

@@ -38,7 +38,7 @@ import { Rooms } from '../rooms/rooms';
 const MAX_REPLIES = 256;
 
 const edit = roomCommand('edit', { index: count, text }, (request, { index, text }, room): Result => {
-  const { application, state, person } = request;
+  const { application, state, person, actor } = request;
   const found = checkedMessage(request, room, index);
   if ('code' in found) {
     // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
@@ -47,7 +47,7 @@ const edit = roomCommand('edit', { index: count, text }, (request, { index, text
   }
   if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
   const refusal =
-    refuseText(text, state.limits) ?? refuseResponse(state, room, person.key) ?? refuseCostlyEdit(request, found, text);
+    refuseText(text, state.limits) ?? refuseResponse(state, room, actor) ?? refuseCostlyEdit(request, found, text);
   if (refusal) return refusal;
   request.emit(room, { kind: 'edit', target: found.index, text });
   const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
@@ -78,14 +78,14 @@ function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, t
 
 /** Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
 const deleteMessage = command('delete', { room: nameOrId, index: count }, (request, { room: name, index }): Result => {
-  const { state, person } = request;
+  const { state, person, actor } = request;
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
-  if (!room || !mayRead(state, person.key, room.key)) return notInRoom(name);
+  if (!room || !mayRead(state, actor, room.key)) return notInRoom(name);
   const found = checkedMessage(request, room, index);
   if ('code' in found) return found;
   if (found.author !== person.number) {
     if (isConversation(room.key) || room.key === AUDIT_ROOM) return refuse('not-author', 'delete', found.index);
-    const refusal = requireModerator(state, room, person.key, 'delete-messages');
+    const refusal = requireModerator(state, room, actor, 'delete-messages');
     if (refusal) return refusal;
   }
   if (!hasCapacityToDelete(request)) return refuse('too-many-deletions');
@@ -109,10 +109,10 @@ const revisions = query('revisions', {
   args: { ids: listOf(count, MAX_QUERIED_ROOMS) },
   row: { id: count, name: text, topic: text, position: count, latest: count, floor: count },
   abridged: 'topic',
-  answer: ({ state, person }, { ids }) =>
+  answer: ({ state, actor }, { ids }) =>
     ids
       .flatMap((id) => state.table(Rooms).first('id', id) ?? [])
-      .filter(({ key }) => !isConversation(key) && mayRead(state, person, key))
+      .filter(({ key }) => !isConversation(key) && mayRead(state, actor, key))
       .map(({ id, name, topic, lastRevision: position, lastPosition: latest, floor }) => {
         return { id, name, topic, position, latest, floor: floor.index };
       }),

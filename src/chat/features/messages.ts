@@ -2,6 +2,7 @@
 
 import { checked, count, flag, nameOrId, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
+import type { Actor } from '../access/scopes';
 import { type Application, roomOfKey } from '../application';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
 import { ALERT_SENDER, Name, type PersonKey } from '../ids';
@@ -55,11 +56,11 @@ export type Messages = Of<typeof Messages>;
 
 /** Sends IRC tags without a message (TAGMSG) to a room or to `@nick`. Only IRC clients receive them. */
 const sendTags = command('tags', { room: nameOrId, text }, (request, { room: which, text }): Result => {
-  const { state, person } = request;
-  const key = refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? destinationOf(state, person, which);
+  const { state, person, actor } = request;
+  const key = refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? destinationOf(state, actor, which);
   if (typeof key !== 'string') return key;
   const room = roomOfKey(state, key, key, person);
-  return refuseInRoom(state, room, person.key) ?? request.emit(room, { kind: 'tags', text });
+  return refuseInRoom(state, room, actor) ?? request.emit(room, { kind: 'tags', text });
 });
 
 const conversations = query('conversations', {
@@ -110,10 +111,11 @@ function replyIn(room: Room | undefined, sent: ReplyFields) {
 /** The key of the room or conversation that a post is for, or a refusal. A conversation need not exist yet. */
 export function destinationOf(
   state: ChatState,
-  person: Person,
+  actor: Actor,
   which: WhichRoom,
   recipients?: Recipients,
 ): string | Refusal {
+  const person = state.people.get(actor.person) as Person;
   if (!isConversation(nameIn(which))) {
     const room = roomOf(state, person, which);
     if (room) return room.key;
@@ -122,7 +124,7 @@ export function destinationOf(
   if (person.role === 'webhook') return refuse('webhook-only-posts');
   const key = refuseMuted(state, person.key) ?? conversationFor(state, person, which);
   if (typeof key !== 'string') return key;
-  return refuseStrangers(state, partnersIn(key, person.key), recipients) ?? refuseRoom(state, key, person) ?? key;
+  return refuseStrangers(state, partnersIn(key, person.key), recipients) ?? refuseRoom(state, key, actor) ?? key;
 }
 
 function refuseStrangers(state: ChatState, partners: readonly PersonKey[], recipients: Recipients): Result {
@@ -185,7 +187,7 @@ export function applyMessages(
   const { state } = application;
   const { texts, kind } = messages;
   const person = state.people.get(session.person) as Person;
-  const key = destinationOf(state, person, messages.room, messages.recipients);
+  const key = destinationOf(state, session, messages.room, messages.recipients);
   const room = typeof key === 'string' ? state.roomsByKey.get(key) : undefined;
   const bot = isBot(person) || undefined;
   const { target, threadOnly } = replyIn(room, messages);
@@ -202,7 +204,7 @@ export function applyMessages(
   const refuseAll = () =>
     refuseTags(messages.tags, state.limits) ??
     (typeof key === 'string'
-      ? (refuseTarget(state, person, key, messages) ?? (room && refuseSender(state, room, person.key)))
+      ? (refuseTarget(state, person, key, messages) ?? (room && refuseSender(state, room, session)))
       : key);
   // Fast path: most batches are valid as a whole.
   if (texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];

@@ -2,7 +2,7 @@
 
 import { type Fields, flag, nameOrId, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
 import { PERMISSIONS, Permissions } from '../access/permissions';
-import { invitedTo, notInRoom, requireAdmin, requireModerator, roomOf } from '../access/preconditions';
+import { invitedTo, notInRoom, onlyAdminsMay, requireAdmin, requireModerator, roomOf } from '../access/preconditions';
 import type { Request } from '../application';
 import { command, feature, messageKind, query, type Result, roomChange } from '../feature';
 import type { PersonRef } from '../ids';
@@ -27,9 +27,9 @@ export function adminCommand<const Type extends string, const Described extends 
   perform: (request: Request, command: ValuesOf<Described>) => AdminResult,
 ) {
   return command(type, fields, (request, given): Result => {
-    const { application, state, person, author } = request;
+    const { application, state, actor, author } = request;
     const { text = '' } = given as { readonly text?: string };
-    const done = requireAdmin(state, person.key, 'other') ?? refuseNote(text, state.limits) ?? perform(request, given);
+    const done = requireAdmin(state, actor, 'other') ?? refuseNote(text, state.limits) ?? perform(request, given);
     if (typeof done !== 'string') return done;
     application.audit(author, withReason(done, text));
   });
@@ -46,14 +46,14 @@ const kickAnywhere = adminCommand(
 );
 
 const kickAsModerator = roomChange('kick', kickAnywhere.fields, (request, { who, text }, room): Result => {
-  const { state, person } = request;
-  const found = requireModerator(state, room, person.key, 'kick') ?? findIn(request, room, who);
+  const { state, actor } = request;
+  const found = requireModerator(state, room, actor, 'kick') ?? findIn(request, room, who);
   const done = 'key' in found ? (refuseNote(text, state.limits) ?? removeFrom(request, room, who, text)) : found;
   return typeof done === 'string' ? undefined : done;
 });
 
 const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
-  return (request.state.isAdmin(request.person.key) ? kickAnywhere : kickAsModerator).apply(request, given);
+  return (request.state.actsAsAdmin(request.actor) ? kickAnywhere : kickAsModerator).apply(request, given);
 }).publish('remove somebody from a room; for its moderators, and for admins');
 
 /** Removes somebody from a room, or withdraws their invitation. They cannot return to an invite-only room by themselves. */
@@ -109,8 +109,8 @@ const setPermissions = adminCommand(
 const permissions = query('permissions', {
   summary: 'who may invite, and who may delete history; for admins',
   row: PERMISSIONS,
-  answer: ({ state, person }) =>
-    state.isAdmin(person) ? [state.table(Permissions).of()] : 'only admins may see the permissions',
+  answer: ({ state, actor }) =>
+    state.actsAsAdmin(actor) ? [state.table(Permissions).of()] : onlyAdminsMay(state, actor, 'see the permissions'),
   format: (rows) => rows.map(formatPermissions),
 });
 

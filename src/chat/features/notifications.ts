@@ -69,7 +69,7 @@ const absent = query('absent', {
     const common = { room: name, away: '', private: isConversation(room.key) || room.options.includes('invite-only') };
     const rowOf = (one: Person) => ({ ...common, name: one.nick, person: one.number, ...fullNameOf(state, one) });
     const missed = new Map<string, readonly Person[]>();
-    const { mentions } = resolveMentions(state, context.person, `@${nicks.join('\n@')}`, missed);
+    const { mentions } = resolveMentions(state, context.actor, `@${nicks.join('\n@')}`, missed);
     const named = new Set(mentions.flatMap(({ person }) => state.personNumbered(person) ?? []));
     const rows = [];
     for (const [typed, people] of missed) {

@@ -18,7 +18,7 @@ import {
 } from '../../lib/schema';
 import { type Credential, isOriginalSignOn } from '../access/credential-table';
 import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
-import { refuseCode } from '../access/preconditions';
+import { onlyAdminsMay, refuseCode } from '../access/preconditions';
 import { cancelLinksOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, renewDeviceAllowance } from '../access/sign-in';
 import { hasAccess } from '../access/visibility';
@@ -366,10 +366,10 @@ function formatAccount(row: AccountRow, dateOf: (time: number) => string): strin
 }
 
 /** Admins may query accounts. So may the device of the future first admin, before it has an account. */
-function maySee({ state, person, device }: QueryContext): boolean {
-  return state.isAdmin(person) || state.isFirstAdmin(device);
+function maySee({ state, actor }: QueryContext): boolean {
+  return state.actsAsAdmin(actor) || state.isFirstAdmin(actor.device);
 }
-const NOT_ADMIN = 'only admins may see account details';
+const notAdmin = ({ state, actor }: QueryContext) => onlyAdminsMay(state, actor, 'see account details');
 
 const accounts = query('accounts', {
   summary: 'a page of all accounts by username, starting after the given one; for admins',
@@ -377,7 +377,7 @@ const accounts = query('accounts', {
   row: ACCOUNT_ROW,
   maxRows: PEOPLE_ROWS,
   answer: (context, args) => {
-    if (!maySee(context)) return NOT_ADMIN;
+    if (!maySee(context)) return notAdmin(context);
     const [{ state }, after] = [context, fold(args.after ?? '')];
     const later = state.nicks.holdersWith('').filter(({ folded }) => folded > after);
     return firstOf(later, PEOPLE_ROWS, (a, b) => (a.folded < b.folded ? -1 : 1)).map(({ key }) =>
@@ -402,7 +402,7 @@ const account = query('account', {
     devices: listOf(record(DEVICE_ROW)),
   },
   answer: (context, { nick }) => {
-    if (!maySee(context)) return NOT_ADMIN;
+    if (!maySee(context)) return notAdmin(context);
     const [{ state }, person] = [context, findPerson(context.state, nick)];
     if (!person) return explain(refuse('no-such-person', nick)).message;
     const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();

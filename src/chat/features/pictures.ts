@@ -54,9 +54,9 @@ export function replacePicture(state: ChatState, file: StoredFile | undefined, o
 const setPicture = command(
   'set-picture',
   { use: PictureUse, file: FileId },
-  ({ application, state, person, author }, { use, file: id }): Result => {
+  ({ application, state, person, actor, author }, { use, file: id }): Result => {
     const owner = use === 'photo' ? person.key : undefined;
-    const denied = owner ? refuseMuted(state, owner) : requireAdmin(state, person.key, 'set-icon');
+    const denied = owner ? refuseMuted(state, owner) : requireAdmin(state, actor, 'set-icon');
     if (denied) return denied;
     if (person.role === 'anonymous') return refuse('anonymous-profile');
     // Accept a duplicate. No event confirms this command, so a client that lost its session sends it again.
@@ -72,10 +72,10 @@ const setPicture = command(
 const removePhoto = command(
   'remove-photo',
   { who: withDefault(nameOrId, '') },
-  ({ application, state, person, author }, { who }): Result => {
+  ({ application, state, person, actor, author }, { who }): Result => {
     const found = who === '' ? person : findPerson(state, who);
     if (found?.key === person.key) return replacePicture(state, undefined, person.key);
-    const denied = requireAdmin(state, person.key, 'remove-photos');
+    const denied = requireAdmin(state, actor, 'remove-photos');
     if (denied || !found) return denied ?? refuse('no-such-nick', who);
     replacePicture(state, undefined, found.key);
     application.audit(author, `removed the photo of ${found.nick}`);

@@ -56,8 +56,8 @@ const unpin = roomCommand('unpin', { index: count }, (request, { index }, room):
 }).publish('unpin a message, whoever pinned it');
 
 /** Anonymous users may not change pins: they could evade the quota by reconnecting. */
-function refusePinner({ state, person }: Request, room: Room): Refusal | undefined {
-  return person.role === 'anonymous' ? refuse('anonymous-pin') : refuseInRoom(state, room, person.key);
+function refusePinner({ state, person, actor }: Request, room: Room): Refusal | undefined {
+  return person.role === 'anonymous' ? refuse('anonymous-pin') : refuseInRoom(state, room, actor);
 }
 
 /** Refuses another pin if the room, the sender's budget or the cluster has too many. */

@@ -152,14 +152,14 @@ const setProfile = command(
     timeZone: optional(TimeZone),
     who: withDefault(nameOrId, ''),
   },
-  ({ application, state, person, author }, { name, realName, title, timeZone, who }): Result => {
+  ({ application, state, person, actor, author }, { name, realName, title, timeZone, who }): Result => {
     const found = who === '' ? person : findPresent(state, who);
     const isOwn =
       'key' in found &&
       (found.key === person.key ||
-        mayManageBot(state, person, found) ||
+        mayManageBot(state, actor, found) ||
         (found.state === 'invited' && state.codeOf(found.key)?.creator === person.key));
-    const denied = isOwn ? refuseMuted(state, person.key) : requireAdmin(state, person.key, 'change-profiles');
+    const denied = isOwn ? refuseMuted(state, person.key) : requireAdmin(state, actor, 'change-profiles');
     if (denied) return denied;
     if (!('key' in found)) return found;
     if (found.role === 'anonymous') return refuse('anonymous-profile');
@@ -235,8 +235,8 @@ const list = query('profiles', {
   abridged: 'title',
   advice: 'ask for people by their usernames',
   answer: (context, { nicks, room = '' }) => {
-    const { state, person } = context;
-    const named = nicks?.map((nick) => visiblePerson(state, person, nick)?.key) ?? [person];
+    const { state, person, actor } = context;
+    const named = nicks?.map((nick) => visiblePerson(state, actor, nick)?.key) ?? [person];
     const keys = room ? readableRoom(context, room)?.members : [...new Set(named)];
     return (
       keys?.flatMap((key = '') => state.people.get(key) ?? []).map((one) => profileRow(state, one)) ?? noSuchRoom(room)
@@ -249,13 +249,13 @@ const single = query('profile', {
   summary: "somebody's profile and status, or no row if there is no such person",
   args: { nick: nameOrId },
   row: WHOLE_ROW,
-  scope: ({ state, person }, { nick }) => {
-    const found = visiblePerson(state, person, nick);
+  scope: ({ state, actor }, { nick }) => {
+    const found = visiblePerson(state, actor, nick);
     // Nobody pays for a shared answer, so only two calls have one: by number, and by case-folded nick.
     return found && [found.number, fold(found.nick)].includes(nick) ? found.number : undefined;
   },
-  answer: ({ state, person }, { nick }) =>
-    [visiblePerson(state, person, nick) ?? []].flat().map((one) => ({
+  answer: ({ state, actor }, { nick }) =>
+    [visiblePerson(state, actor, nick) ?? []].flat().map((one) => ({
       ...profileRow(state, one),
       ...(one.away && { status: one.away, statusUntil: one.awayUntil }),
       ...(one.state === 'removed' && { removed: true }),

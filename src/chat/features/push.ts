@@ -135,7 +135,7 @@ export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
  * public key for which the push service created the endpoint.
  */
 const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (request, wanted): Result => {
-  const { state, person, credential } = request;
+  const { state, person, actor, credential } = request;
   const [pushes, sender] = [state.table(Pushes), state.table(PushSender)];
   const { endpoint, p256dh, auth, form, vapid } = wanted;
   if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
@@ -146,7 +146,7 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
   const same = before.find((one) => one.endpoint === endpoint);
   const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
   const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
-  if (others.length === before.length && pushes.used >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
+  if (others.length === before.length && pushes.used >= MAX_SUBSCRIPTIONS && !state.actsAsAdmin(actor))
     return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
   if (pushes.used === 0) sender.merge({ position: state.position });
   const kept = same ?? {
@@ -225,7 +225,7 @@ export function applyActive({ state, work, time: at }: Application, { session, o
 const ownPush = query('push', {
   summary: 'the VAPID key, and whether this device gets pushes; no row if no gateway has ever sent any',
   row: { vapid: text, subscribed: flag },
-  answer: ({ state, person, device }) => {
+  answer: ({ state, person, actor: { device } }) => {
     const pushes = state.table(Pushes);
     const { vapid } = state.table(PushSender).of();
     const subscribed = pushes.get(person)?.subscriptions.some((one) => one.device === device) ?? false;

@@ -28,11 +28,11 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
 const react = roomCommand('react', { index: count, ...REACTION }, (request, { index, emoji, on }, room): Result => {
-  const { state, person } = request;
+  const { state, person, actor } = request;
   const target = messageIn(request, room, index);
   if (typeof target !== 'number') return target;
   if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
-  const refusal = refuseText(emoji, state.limits, 'reaction') ?? refuseResponse(state, room, person.key);
+  const refusal = refuseText(emoji, state.limits, 'reaction') ?? refuseResponse(state, room, actor);
   if (refusal) return refusal;
   if (on) settle(request.application, person, { room: room.key, index: target });
   return request.emit(room, { kind: 'reaction', target, emoji, on });

@@ -3,6 +3,7 @@
 import { mapOfPairs, valueInPairs, withPair } from '../../lib/compact';
 import { count, flag, flatListOf, optional, record, SchemaError, text } from '../../lib/schema';
 import { noSuchMessage } from '../access/preconditions';
+import type { Actor } from '../access/scopes';
 import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
@@ -130,10 +131,10 @@ const markers = query('markers', {
     'the last message that you have read in each room and conversation; with orDelivered, or that IRC has delivered',
   args: { orDelivered: optional(flag) },
   row: { room: text, index: count },
-  answer: ({ state, person }, { orDelivered }) =>
+  answer: ({ state, person, actor }, { orDelivered }) =>
     [...(state.people.get(person)?.rooms.keys() ?? []), ...state.conversations(person)].flatMap((room) => {
       const index = orDelivered ? receivedThrough(state, person, room) : markerOf(state, person, room);
-      return index !== undefined && mayRead(state, person, room) ? { room: state.nameFor(person, room), index } : [];
+      return index !== undefined && mayRead(state, actor, room) ? { room: state.nameFor(person, room), index } : [];
     }),
   scans: ({ state, person }) => state.conversations(person).length,
   format: (rows) => listed('how far you have read', rows, ({ room, index }) => `${room}: message ${index}`),
@@ -152,7 +153,8 @@ export const readMarkers = feature({
 });
 
 /** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages, preferring undelivered ones. */
-export function listOwnRooms(state: ChatState, key: PersonKey, max: number) {
+export function listOwnRooms(state: ChatState, actor: Actor, max: number) {
+  const key = actor.person;
   const stateOf = (room: string) => {
     const { id = 0, messages = 0 } = state.roomsByKey.get(room) ?? {};
     return { id, name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };
@@ -162,7 +164,7 @@ export function listOwnRooms(state: ChatState, key: PersonKey, max: number) {
   const isNew = (room: string) => receivedThrough(state, key, room) < messagesIn(room);
   const unread = state
     .conversations(key)
-    .filter((room) => mayRead(state, key, room) && (markerOf(state, key, room) ?? 0) < messagesIn(room))
+    .filter((room) => mayRead(state, actor, room) && (markerOf(state, key, room) ?? 0) < messagesIn(room))
     .sort((a, b) => Number(isNew(a)) - Number(isNew(b)))
     .map(stateOf);
   return [...rooms, ...unread.slice(-max)];

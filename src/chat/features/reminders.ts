@@ -52,9 +52,9 @@ const later = command(
   'later',
   { room: nameOrId, index: count, at: withDefault(count, 0), on: withDefault(flag, true) },
   (request, { room: name, index, at, on }): Result => {
-    const { application, state, person } = request;
+    const { application, state, person, actor } = request;
     if (isBot(person)) return refuse('bot-settings');
-    const room = readableRoom({ state, person: person.key }, name);
+    const room = readableRoom(request, name);
     if (!room) return notInRoom(name);
     const reminders = state.table(Reminders);
     const key = personalKey(person.key, { room: room.key, index });
@@ -64,7 +64,7 @@ const later = command(
     const own = reminders.find('person', person.key);
     application.work.chargeScan(person.key, own.length);
     // The person cannot see or remove a reminder in a room that they have lost, so it must not fill their list.
-    reminders.deleteAll(own.filter((one) => !mayRead(state, person.key, one.room)));
+    reminders.deleteAll(own.filter((one) => !mayRead(state, actor, one.room)));
     if (!reminders.has(key) && reminders.count('person', person.key) >= MAX_REMINDERS)
       return refuse('own-list-full', MAX_REMINDERS, 'reminders');
     const { position, author } = message;
@@ -97,11 +97,11 @@ const list = query('reminders', {
   summary: 'the messages that you keep for later, the earliest first; those that are due are in your inbox',
   row: { room: text, index: count, at: count, due: flag },
   scope: ({ person }) => person,
-  answer: ({ state, person }) =>
+  answer: ({ state, person, actor }) =>
     state
       .table(Reminders)
       .find('person', person)
-      .filter(({ room }) => mayRead(state, person, room))
+      .filter(({ room }) => mayRead(state, actor, room))
       .sort((a, b) => a.at - b.at || a.position - b.position)
       .map(({ room, index, at, isDue }) => ({ room: state.nameFor(person, room), index, at, due: isDue })),
   format: (rows, _, dateOf) =>

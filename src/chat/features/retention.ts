@@ -14,14 +14,14 @@ const retain = roomChange(
   'retain',
   { ageMs: count, confirmed: flag },
   (request, { ageMs, confirmed }, room): Result => {
-    const { application, state, person, author } = request;
+    const { application, state, person, actor, author } = request;
     const isLess = ageMs > 0 && (room.retentionMs === 0 || ageMs < room.retentionMs);
     const refusal =
       refuseMuted(state, person.key) ??
-      requireModerator(state, room, person.key, 'set-retention') ??
-      refuseDeletingHistory(state, person.key) ??
+      requireModerator(state, room, actor, 'set-retention') ??
+      refuseDeletingHistory(state, actor) ??
       (isLess && !confirmed ? refuseDeletion(room, ageMs, application) : undefined) ??
-      refuseInRoom(state, room, person.key);
+      refuseInRoom(state, room, actor);
     if (refusal) return refusal;
     const [before, now] = [retentionText(room.retentionMs), retentionText(ageMs)];
     room.retentionMs = ageMs;

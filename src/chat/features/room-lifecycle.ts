@@ -27,9 +27,7 @@ const rename = roomChange('rename-room', { name: text }, (request, { name: reque
   const other = state.roomNamed(name);
   if (other && other.key !== room.key) {
     const refusal =
-      fold(other.name) === fold(name)
-        ? refuse('room-exists', name)
-        : refuseTakeover(state, other, request.person.key, name);
+      fold(other.name) === fold(name) ? refuse('room-exists', name) : refuseTakeover(state, other, request.actor, name);
     if (refusal) return refusal;
   }
   const before = room.name;
@@ -45,7 +43,7 @@ const deleteRoom = roomChange(
     const { application, state, author } = request;
     const kept = room.messages - room.floor.index;
     const forbidden =
-      refuseSender(request, room, 'delete-room') ?? (kept > 0 && refuseDeletingHistory(state, request.person.key));
+      refuseSender(request, room, 'delete-room') ?? (kept > 0 && refuseDeletingHistory(state, request.actor));
     if (forbidden) return forbidden;
     const what = `#${room.name} with ${counted(kept, 'message')}`;
     if (kept > 0 && !requested.confirmed) return refuse('confirm-room-deletion', room.name, kept);
@@ -64,22 +62,22 @@ const deleteRoom = roomChange(
 ).publish('delete a room; one that has messages needs confirmed, and the refusal says how many');
 
 /** Refuses a sender who may not rename or delete the room. */
-function refuseSender({ state, person }: Request, room: Room, what: Action): Result {
-  return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what);
+function refuseSender({ state, person, actor }: Request, room: Room, what: Action): Result {
+  return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, actor, what);
 }
 
 const similar = query('similar', {
   summary: 'the rooms and people (`@carol`) whose names resemble that of a missing room',
   args: { room: text },
   row: { name: text },
-  answer: ({ state, person }, { room: name }) => {
+  answer: ({ state, person, actor }, { room: name }) => {
     const requested = fold(name.slice(0, MAX_NAME_UNITS));
     const people = [...state.people.values()]
       .filter((one) => one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN)
-      .filter(({ key, nick }) => isLike(requested, fold(nick)) && mayList(state, person, key))
+      .filter(({ key, nick }) => isLike(requested, fold(nick)) && mayList(state, actor, key))
       .map(({ nick }) => `@${nick}`);
     const rooms = [...state.roomsByKey.values()]
-      .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, person, room.key))
+      .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, actor, room.key))
       .map((room) => room.name);
     const isSame = (one: string) => Number(fold(one) === `@${requested}`);
     const best = [...rooms, ...people].sort((a, b) => isSame(b) - isSame(a));

@@ -20,6 +20,7 @@ import {
   requireLifecycleRight,
   requireModerator,
 } from '../access/preconditions';
+import type { Actor } from '../access/scopes';
 import { maySee } from '../access/visibility';
 import { type Request, roomOfKey } from '../application';
 import { event, feature, listed, messageKind, query, type Result, roomChange } from '../feature';
@@ -71,7 +72,7 @@ function changeList<Type extends keyof typeof TABLES>(type: Type) {
   const { list, what, kinds } = TABLES[type];
   return roomChange(type, { who: nameOrId, on }, (request, change, room): Result => {
     const { application, state, author } = request;
-    const found = requireModerator(state, room, request.person.key, what) ?? findIn(request, room, change.who);
+    const found = requireModerator(state, room, request.actor, what) ?? findIn(request, room, change.who);
     if (!('key' in found)) return found;
     const { key } = found;
     if (type === 'set-moderator' && change.on && state.isGuest(key)) return refuse('guest-as-moderator', found.nick);
@@ -94,9 +95,9 @@ const setRoomOption = roomChange(
   'set-room-option',
   { option: RoomOption, on },
   (request, { option, on }, room): Result => {
-    const { application, state, person } = request;
+    const { application, state, actor } = request;
     const options = ROOM_OPTIONS.filter((one) => (one === option ? on : room.options.includes(one)));
-    const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
+    const refusal = refuseOption(state, room, actor, option) ?? refuseAutoJoin(state, room, options);
     if (refusal) return refusal;
     if (room.options.includes(option) === on) return undefined;
     const affected = option === 'announcements' || option === 'archived' ? room.members : [];
@@ -125,9 +126,9 @@ function watchRoom(
   return () => announce(author, `${author.nick} has changed who may post here`);
 }
 
-function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
-  if (option === 'auto-join') return requireAdmin(state, key, 'set-auto-join');
-  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'set-options');
+function refuseOption(state: ChatState, room: Room, actor: Actor, option: RoomOption): Result {
+  if (option === 'auto-join') return requireAdmin(state, actor, 'set-auto-join');
+  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, actor, 'set-options');
 }
 
 /** New members start in auto-join rooms, so those cannot be archived, nor private: any member's invitee would get in. */
@@ -147,12 +148,12 @@ const addToRoom = roomChange('add-to-room', { nick: nameOrId }, (...sent): Resul
 );
 
 function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRoom, isAdding = false): Result {
-  const { application, state, person } = request;
+  const { application, state, person, actor } = request;
   const isClosed = room.options.includes('invite-only');
   const refusal =
-    refuseMuted(state, person.key) ?? (isClosed ? requireModerator(state, room, person.key, 'invite') : undefined);
+    refuseMuted(state, person.key) ?? (isClosed ? requireModerator(state, room, actor, 'invite') : undefined);
   if (refusal) return refusal;
-  const invited = findPresent(state, nick, person.key);
+  const invited = findPresent(state, nick, actor);
   if (!('key' in invited)) return invited;
   const { key } = invited;
   if (room.members.includes(key)) return refuse('already-in-room', state.nickOf(key), room.name);
@@ -167,10 +168,10 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
       tell(application, key, `@${person.nick} added you to #${room.name}`, ALERT_SENDER_NICK, { mentions });
   };
   if (invited.role === 'guest')
-    return refuseGuestIn(state, person, room) ?? refuseAdding(state, person, invited, room) ?? add();
-  if (isAdding && !refuseAdding(state, person, invited, room)) return add();
+    return refuseGuestIn(state, actor, room) ?? refuseAdding(state, actor, invited, room) ?? add();
+  if (isAdding && !refuseAdding(state, actor, invited, room)) return add();
   const conversation = conversationKey(person.key, key);
-  const full = refuseRoom(state, conversation, person);
+  const full = refuseRoom(state, conversation, actor);
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
     dropForgotten(state, room.key);
@@ -181,33 +182,34 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
 }
 
 /** A guest is an outsider who gets to read the whole history, so even a public room needs a moderator to add an existing one. */
-export function refuseGuestIn(state: ChatState, { key }: Person, room: Room): Result {
-  return requireModerator(state, room, key, 'add-guests');
+export function refuseGuestIn(state: ChatState, actor: Actor, room: Room): Result {
+  return requireModerator(state, room, actor, 'add-guests');
 }
 
 /**
  * Refuses to put somebody into a room without their consent. Members cannot use up a person's quota of rooms, flood their sidebar,
  * pull them back into a room, or reach somebody who ignores them. All of that gets one refusal, because ignoring is private.
  */
-export function refuseAdding(state: ChatState, by: Person, person: Person, room: Room): Result {
+export function refuseAdding(state: ChatState, actor: Actor, person: Person, room: Room): Result {
+  const by = state.people.get(actor.person) as Person;
   const { key, nick, role, rooms, past, until } = person;
   const max = Math.min(state.limits.roomsPerPerson, until > 0 ? MAX_ROOMS_OF_INVITEE : Number.POSITIVE_INFINITY);
   if (rooms.size >= max) return refuse('other-in-too-many-rooms', nick, rooms.size);
   const founded = [...rooms.keys()].filter((one) => state.roomsByKey.get(one)?.founder === by.key);
   const isWelcome =
-    by.role === 'member' &&
+    state.roleOf(actor) === 'member' &&
     rooms.size + past.length < state.limits.roomsPerPerson / 2 &&
     founded.length < MAX_ADDED_BY_FOUNDER &&
     (role === 'guest' || !past.some((one) => one.room === room.key)) &&
     !ignores(state, key, by.number);
-  if (isWelcome || state.isAdmin(by.key)) return undefined;
+  if (isWelcome || state.actsAsAdmin(actor)) return undefined;
   return refuse('cannot-add', nick, room.name);
 }
 
 /** Adds a bot to a room directly. Unlike a person, a bot gets no invitation to accept. */
-function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
+function letBotIn({ application, state, actor }: Request, bot: Person, room: Room): Result {
   if (bot.role === 'webhook' && bot.rooms.size > 0) return refuse('webhook-has-room', bot.nick);
-  if (!mayManageBot(state, person, bot)) return refuse('not-bot-owner', state.nickOf(bot.inviter), bot.nick);
+  if (!mayManageBot(state, actor, bot)) return refuse('not-bot-owner', state.nickOf(bot.inviter), bot.nick);
   if (isStray(state, bot, room)) return refuse('owner-not-in-room', state.nickOf(bot.inviter), bot.nick, room.name);
   if (bot.rooms.size >= state.limits.roomsPerPerson) return refuse('other-in-too-many-rooms', bot.nick, bot.rooms.size);
   return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
@@ -241,12 +243,12 @@ const settings = query('settings', {
     mayDeleteHistory: flag,
   },
   answer: (context, args) => {
-    const [{ state, person }, room] = [context, readableRoom(context, args.room)];
+    const [{ state, person, actor }, room] = [context, readableRoom(context, args.room)];
     if (!room || isConversation(room.key)) return noSuchRoom(args.room);
     const { name, options, retentionMs } = room;
     const muted = room.quiet.filter((key) => maySee(state, person, key)).flatMap((key) => state.people.get(key) ?? []);
     const may = (check: typeof requireModerator) =>
-      state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, 'other');
+      state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, actor, 'other');
     return [
       {
         ...{ name, options, retentionMs, messages: room.messages - room.floor.index },
@@ -254,7 +256,7 @@ const settings = query('settings', {
         mutedIds: muted.map(({ number }) => number),
         mayModerate: may(requireModerator),
         mayDelete: may(requireLifecycleRight),
-        mayDeleteHistory: may(requireModerator) && !refuseDeletingHistory(state, person),
+        mayDeleteHistory: may(requireModerator) && !refuseDeletingHistory(state, actor),
       },
     ];
   },
@@ -306,7 +308,7 @@ export const roomOptions = feature({
 });
 
 /** Finds a person for a room's moderator, who knows the people on its lists even if they have not joined the chat yet. */
-export function findIn({ state, person }: Request, room: Room, who: PersonRef): Person | Refusal {
+export function findIn({ state, actor }: Request, room: Room, who: PersonRef): Person | Refusal {
   const isListed = [...invitedTo(state, room), ...room.quiet].includes(findPerson(state, who)?.key ?? '');
-  return findPresent(state, who, isListed ? undefined : person.key);
+  return findPresent(state, who, isListed ? undefined : actor);
 }

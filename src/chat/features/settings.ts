@@ -143,10 +143,10 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
 const hiddenNick = (number: number) => `_${number}`;
 
 const ignore = command('ignore', { nick: nameOrId, on }, (request, { nick, on }): Result => {
-  const { state, person } = request;
+  const { state, person, actor } = request;
   const { ignored } = state.table(Settings).of(person.key);
   const listed = ignored.find((number) => nick === number || nick === hiddenNick(number));
-  const other = listed ? state.personNumbered(listed) : visiblePerson(state, person.key, nick);
+  const other = listed ? state.personNumbered(listed) : visiblePerson(state, actor, nick);
   if (!other) return refuse('no-such-nick', nick);
   if (other.key === person.key) return refuse('ignoring-self');
   // Anonymous users whose accounts were deleted must not fill the list.

@@ -197,13 +197,13 @@ const followed = query('threads', {
   summary: 'the threads that you follow, the most recently active first; `read` is the last reply that you read',
   row: { room: text, root: count, read: count, unread: count, muted: flag },
   scope: ({ person }) => person,
-  answer: ({ state, person }) => {
+  answer: ({ state, person, actor }) => {
     const number = state.people.get(person)?.number ?? 0;
     return threadsOf(state, number)
       .toReversed()
       .flatMap((thread) => {
         const { on, read } = thread;
-        if (!on || !mayRead(state, person, thread.room)) return [];
+        if (!on || !mayRead(state, actor, thread.room)) return [];
         const muted = levelOf(state.people.get(person) as Person, thread.room) === 'muted';
         return {
           room: state.nameFor(person, thread.room),

@@ -6,10 +6,10 @@ import { TOPIC } from '../messages/erasure';
 import { refuseNote } from '../messages/text';
 
 const setTopic = roomChange('topic', { text }, (request, { text }, room): Result => {
-  const { state, person } = request;
+  const { state, person, actor } = request;
   const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
-  const blocked = requireModerator(state, room, person.key, 'set-topic') ?? refuseInRoom(state, room, person.key);
+  const blocked = requireModerator(state, room, actor, 'set-topic') ?? refuseInRoom(state, room, actor);
   if (blocked) return blocked;
   if (room.topic !== '') {
     const position = state.position + 1;

@@ -154,7 +154,7 @@ const share = command(
     recipients: Recipients,
   },
   (request, sent): Result => {
-    const { state, person } = request;
+    const { state, person, actor } = request;
     const found = uploadOf(state, person, sent.file);
     const file = found && isWhole(found) ? found : undefined;
     if (!file && !sent.isLink) return refuse('no-upload');
@@ -166,7 +166,7 @@ const share = command(
     const refusal =
       refuseText(text, state.limits) ??
       refuseTarget(state, person, key, sent) ??
-      (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), person.key));
+      (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), actor));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;
@@ -246,10 +246,14 @@ function shareOf(person: Person | undefined): string {
 }
 
 /** The key of the room or conversation, if the person may post there. The conversation need not exist yet. */
-function fileDestination({ state, person }: Request, which: WhichRoom, recipients?: Recipients): string | Refusal {
-  const key = refuseMuted(state, person.key) ?? destinationOf(state, person, which, recipients);
+function fileDestination(
+  { state, person, actor }: Request,
+  which: WhichRoom,
+  recipients?: Recipients,
+): string | Refusal {
+  const key = refuseMuted(state, person.key) ?? destinationOf(state, actor, which, recipients);
   const room = typeof key === 'string' ? state.roomsByKey.get(key) : undefined;
-  return (room && refuseResponse(state, room, person.key)) ?? key;
+  return (room && refuseResponse(state, room, actor)) ?? key;
 }
 
 /** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */

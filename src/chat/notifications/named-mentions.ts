@@ -1,5 +1,6 @@
 /** Resolves mentions that are typed as the chat shows them, such as `@Maria Lopez` (ADR 57). Applying a round must not use this. */
 
+import type { Actor } from '../access/scopes';
 import { visibleNumbered, visiblePerson } from '../access/visibility';
 import { Profiles } from '../features/profiles';
 import type { PersonKey } from '../ids';
@@ -23,7 +24,7 @@ const SURNAME = /\s\p{Lu}\S+$/u;
  */
 export function resolveMentions(
   state: ChatState,
-  sender: PersonKey | undefined,
+  sender: Actor | undefined,
   text: string,
   missed?: Map<string, readonly Person[]>,
 ): ReturnType<typeof findMentions> {

@@ -1,6 +1,7 @@
 /** Decides whom a post or an edit notifies, and records that in its event, in the inboxes and in its thread (ADR 51). */
 
 import { mayStartMessages } from '../access/preconditions';
+import { type Actor, asPerson } from '../access/scopes';
 import { mayRead } from '../access/visibility';
 import type { Application } from '../application';
 import { Inbox, setOutsiders, setRecipients, settleAnswered, WHOLE_ROOM } from '../features/inbox';
@@ -16,7 +17,11 @@ import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDeta
 
 /** Whether a person is in a room or conversation and may read it. */
 export function isReachable(state: ChatState, person: Person | undefined, room: string): person is Person {
-  return person !== undefined && (isConversation(room) || person.rooms.has(room)) && mayRead(state, person.key, room);
+  return (
+    person !== undefined &&
+    (isConversation(room) || person.rooms.has(room)) &&
+    mayRead(state, asPerson(person.key), room)
+  );
 }
 
 /** Finds the parent of an `early` reply in this round. If an earlier round has it, the reply stays `early`, and must be resent. */
@@ -36,14 +41,15 @@ export function withParent({ state, runs }: Application, sender: PersonKey, reso
  * Notifies people of the message or edit that was just added, which `resolution` describes. It finds whom the text names, updates
  * the thread's followers, fills the inboxes, and records the result in the event.
  */
-export function notify(application: Application, sender: Person, resolution: Resolution): void {
+export function notify(application: Application, actor: Actor, resolution: Resolution): void {
   const { state, runs, work } = application;
+  const sender = state.people.get(actor.person) as Person;
   const run = runs.at(-1) as EventRun;
   const { room, author, target = 0 } = run;
   const { edited, thread } = resolution;
   if (edited ? run.kind !== 'edit' : !isPostedMessage(run)) return;
   // `@channel` or `@here` would turn a member's reply into an announcement.
-  const mayNotifyAll = mayStartMessages(state, state.roomsByKey.get(room) as Room, sender.key);
+  const mayNotifyAll = mayStartMessages(state, state.roomsByKey.get(room) as Room, actor);
   const everyone = mayNotifyAll ? resolution.everyone : undefined;
   const sent = storedDetails(run);
   // A reply that notifies the whole room is shown there, or reading the room would dismiss it unseen.

@@ -6,6 +6,7 @@
 
 import { pushTo } from '../../lib/multimap';
 import { refuseInRoom } from '../access/preconditions';
+import { asPerson } from '../access/scopes';
 import { mayOwnerRead, mayRead } from '../access/visibility';
 import type { Application, Author } from '../application';
 import { type PersonKey, withoutCommand } from '../ids';
@@ -45,7 +46,8 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
  * rooms while its token is revoked, so the owner could otherwise use the new token to learn the rooms' names from that period.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
-  if (!state.isAdmin(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));
+  if (!state.isAdmin(bot.inviter))
+    bot.past = bot.past.filter(({ room }) => mayRead(state, asPerson(bot.inviter), room));
 }
 
 /** Removes the bots and webhooks of a kicked person from the room as well. */
@@ -110,7 +112,8 @@ export function watchForMuting(
   roomsOf = allRoomsOf,
 ): (by: Author, why: string) => void {
   const { state } = application;
-  const canPost = (bot: Person, room: string) => !refuseInRoom(state, state.roomsByKey.get(room) as Room, bot.key);
+  const canPost = (bot: Person, room: string) =>
+    !refuseInRoom(state, state.roomsByKey.get(room) as Room, asPerson(bot.key));
   const bots = accounts.filter((one) => isWorkingBot(state, one));
   const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
   const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];

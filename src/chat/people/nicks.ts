@@ -1,6 +1,7 @@
 /** Nicks. Each person keeps theirs even after being removed. Nobody else can take it, or one that looks like it. */
 
 import { isKeyText } from '../../lib/signer';
+import type { Actor } from '../access/scopes';
 import { visibleNumbered } from '../access/visibility';
 import { HOST_ADMIN, type PersonKey, type PersonRef } from '../ids';
 import { badNick, fold, nickName } from '../names';
@@ -12,7 +13,7 @@ import type { Person } from './people';
  * Finds a person by their number, their nick, or the key of one of their devices.
  * @param sender limits what a guessed number finds. Omit it only for admins, or if a stranger is refused exactly like nobody
  */
-export function findPerson(state: ChatState, who: PersonRef, sender?: PersonKey): Person | undefined {
+export function findPerson(state: ChatState, who: PersonRef, sender?: Actor): Person | undefined {
   if (typeof who === 'number' && sender && !visibleNumbered(state, sender, who)) return undefined;
   const key =
     typeof who === 'number'
@@ -35,7 +36,7 @@ export function refuseNick(state: ChatState, requested: string, key: PersonKey):
 }
 
 /** Finds a person who was not removed. */
-export function findPresent(state: ChatState, who: PersonRef, sender?: PersonKey): Person | Refusal {
+export function findPresent(state: ChatState, who: PersonRef, sender?: Actor): Person | Refusal {
   const person = findPerson(state, who, sender);
   if (!person) return refuse('no-such-person', who);
   return person.state === 'removed' ? refuse('person-gone', person.nick) : person;

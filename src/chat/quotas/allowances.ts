@@ -4,6 +4,7 @@
  */
 
 import { Permissions } from '../access/permissions';
+import { asPerson } from '../access/scopes';
 import { mayRead } from '../access/visibility';
 import { MAX_INVITATIONS } from '../limits';
 import type { Person } from '../people/people';
@@ -37,7 +38,7 @@ export function needsNoAllowance(state: ChatState, { key, role }: Person): boole
 
 /** Whether an unused link would open a private room to the member who made it, and who could use it themselves. */
 export function leaksToInviter(state: ChatState, { until, inviter }: Person, room: string): boolean {
-  return until > 0 && state.people.get(inviter)?.role === 'member' && !mayRead(state, inviter, room);
+  return until > 0 && state.people.get(inviter)?.role === 'member' && !mayRead(state, asPerson(inviter), room);
 }
 
 export function mayInvite(state: ChatState, person: Person): boolean {

@@ -118,7 +118,8 @@ function refuseSession(state: ChatState, open: Open, identity: Identity): Refusa
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
   if (isTemporary && sessions.size >= limits.sessions / 2) return refuse('no-anonymous-sessions');
   // Admins can always get in, even if somebody fills the cluster.
-  const isPrivileged = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
+  const isAdmin = state.roleOf({ person: person?.key ?? '', device: open.key }) === 'admin';
+  const isPrivileged = isAdmin || state.isFirstAdmin(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isPrivileged) return refuse('cluster-full-of-sessions', limits.sessions);
   if (!isFull(state, key) || longestOffline(state, key)) return undefined;
   const payer = payerOf(state, key);

@@ -12,13 +12,23 @@ import {
   MAX_DEVICE_UNITS,
   type NewCredential,
 } from '../access/credential-table';
+import type { Actor } from '../access/scopes';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey, type SessionId } from '../ids';
+import { VERSION_0_5 } from '../log/cluster';
 import type { ChatEvent } from '../messages/events';
 import { clipped } from '../messages/text';
 import { ALERT_SENDER_NICK, fold } from '../names';
 import { cleanProfileText } from '../people/display-names';
 import type { Nicks } from '../people/nick-index';
-import { ANONYMOUS_MS, copyPerson, type EditablePerson, MAX_FORMER_NICKS, People, type Person } from '../people/people';
+import {
+  ANONYMOUS_MS,
+  copyPerson,
+  type EditablePerson,
+  MAX_FORMER_NICKS,
+  People,
+  type Person,
+  type Role,
+} from '../people/people';
 import {
   copySession,
   type EditableSession,
@@ -266,6 +276,19 @@ export abstract class PeopleState extends LogState {
     return this.people.get(key)?.role === 'guest';
   }
 
+  /** The effective role: the lower of the person's and the credential's. Undefined for a session without a person. */
+  roleOf({ person, device }: Actor): Role | undefined {
+    const role = this.people.get(person)?.role;
+    const isLowered =
+      role === 'admin' && this.credentialWithKey(device)?.scope === 'chat' && this.isEnabled(VERSION_0_5);
+    return isLowered ? 'member' : role;
+  }
+
+  actsAsAdmin(actor: Actor): boolean {
+    return this.isAdmin(actor.person) && this.roleOf(actor) === 'admin';
+  }
+
+  /** Whether somebody is an admin. To check the sender of a command or query, use `actsAsAdmin`. */
   isAdmin(key: PersonKey): boolean {
     const person = this.people.get(key);
     return (person?.role === 'admin' && person.state === 'active') || key === HOST_ADMIN;

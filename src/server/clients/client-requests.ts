@@ -318,7 +318,7 @@ export class ClientRequests {
   /** Sends a page of missed events. @returns the approximate size of the response in bytes */
   private sendMissed(client: AssignedClient, after: number, missed: Missed): number {
     const { chat } = this.context;
-    const allowed = missed.events.filter((event) => chat.keeps(event) && mayReplay(chat, client.person, event));
+    const allowed = missed.events.filter((event) => chat.keeps(event) && mayReplay(chat, client, event));
     const events = this.shown(allowed.map(runOf));
     const runs = this.fitting(events);
     // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
@@ -392,7 +392,7 @@ export class ClientRequests {
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
     const { id, room: name, ...query } = request;
     const { person, session } = client;
-    const named = authorsNamed(this.context.chat, person, query.from);
+    const named = authorsNamed(this.context.chat, client, query.from);
     const problem = named.length > MAX_NAMED ? 'from: matches too many people; give a username' : refuseQuery(request);
     const scannedPeople = query.from === '' ? 0 : this.context.chat.people.size;
     if (problem) this.sendError(client, id, 'bad-text', problem);
@@ -404,8 +404,8 @@ export class ClientRequests {
     const task = (): Find => {
       const { chat } = this.context;
       requestedAtMs = this.context.nowMs();
-      const rooms = room === '' ? searchedRooms(chat, person) : [room];
-      const author = visiblePerson(chat, person, query.from)?.number ?? 0;
+      const rooms = room === '' ? searchedRooms(chat, client) : [room];
+      const author = visiblePerson(chat, client, query.from)?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
       return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };
     };
@@ -430,8 +430,7 @@ export class ClientRequests {
     this.read(client, id, done, reading, (found) => {
       if (room !== '' && this.readable(client, id, room) === undefined) return MATCHING_COST * found.bytes;
       const { chat } = this.context;
-      const isShown = (run: EventRun) =>
-        run.kind !== 'deleted' && chat.keeps(run) && mayRead(chat, client.person, run.room);
+      const isShown = (run: EventRun) => run.kind !== 'deleted' && chat.keeps(run) && mayRead(chat, client, run.room);
       const runs = this.seenBy(client.person, this.shown(found.runs).filter(isShown));
       this.context.sendTo(client, { type: 'found', id, runs, before: found.before || before, indexed });
       return MATCHING_COST * found.bytes;
@@ -457,8 +456,8 @@ export class ClientRequests {
     /** The file, if the client may read it now. Otherwise this sends the error. */
     const readableFile = () => {
       const { chat } = this.context;
-      const reader = hasTicket ? personOnDevice(chat, device) : client.person;
-      if (hasTicket && reader === '') return void this.sendError(client, id, 'bad-token', BAD_TICKET);
+      const reader = hasTicket ? { person: personOnDevice(chat, device), device } : client;
+      if (hasTicket && reader.person === '') return void this.sendError(client, id, 'bad-token', BAD_TICKET);
       const file = chat.table(Files).get(request.file);
       if (file && isWhole(file) && !(isPreview && file.previewBytes === 0) && mayDownload(chat, reader, file))
         return file;
@@ -490,9 +489,9 @@ export class ClientRequests {
   }
 
   private onSidebar(client: AssignedClient, request: RequestOf<'sidebar'>, done: Done): void {
-    const [{ id }, { person }] = [request, client];
+    const [{ id }, { person, device }] = [request, client];
     client.watchesSidebar ||= request.watch;
-    const reading = () => new SidebarPage(this.context, person).read(request);
+    const reading = () => new SidebarPage(this.context, { person, device }).read(request);
     this.read(client, id, done, reading, (page) => {
       this.context.sendTo(client, { type: 'sidebar', id, rows: page.rows(), next: page.next });
       return page.cost;
@@ -518,7 +517,7 @@ export class ClientRequests {
   private readable(client: AssignedClient, id: number, name: WhichRoom, key?: string): string | undefined {
     const { chat } = this.context;
     const room = key ?? chat.resolveRoom(client.person, name);
-    if (room !== undefined && mayRead(chat, client.person, room)) return room;
+    if (room !== undefined && mayRead(chat, client, room)) return room;
     const message = `there is no room or direct message ${nameIn(name, 'of yours that matches')}`;
     this.sendError(client, id, 'no-such-room', message);
     return undefined;
@@ -546,9 +545,7 @@ export class ClientRequests {
   }
 
   private onQuery(client: AssignedClient, { id, ...query }: RequestOf<'query'>, done: Done): void {
-    const state = this.context.chat;
-    const device = state.sessions.get(client.session)?.device ?? '';
-    const { answer, scanned } = answerQuery(query, { state, person: client.person, device });
+    const { answer, scanned } = answerQuery(query, { state: this.context.chat, person: client.person, actor: client });
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);

@@ -3,9 +3,9 @@
  * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
-import { hasAccess, maySee, visibleAuthor } from '../../chat/access/visibility';
+import { hasAccess, mayRead, maySee, visibleAuthor } from '../../chat/access/visibility';
 import { fullNameOf } from '../../chat/features/profiles';
-import type { PersonKey } from '../../chat/ids';
+import { ALERT_SENDER, type PersonKey } from '../../chat/ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/messages/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/messages/events';
 import { withoutCauses } from '../../chat/messages/scrub';
@@ -191,6 +191,7 @@ function readersOf(
     clients.size < audience.length && audience === chat.roomsByKey.get(room)?.members
       ? [...clients.all()].filter(({ live, person }) => live && chat.people.get(person)?.rooms.has(room))
       : liveOf(audience, clients);
+  if (room.includes(ALERT_SENDER)) return listeners.filter((client) => mayRead(chat, client, room));
   return listeners.filter(({ person }) => hasAccess(chat, person) || !chat.people.has(person));
 }
 

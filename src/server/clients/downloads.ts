@@ -1,5 +1,6 @@
 /** Decides who may download a file, and reads a byte range of it. */
 
+import type { Actor } from '../../chat/access/scopes';
 import { hasAccess, mayRead, maySee } from '../../chat/access/visibility';
 import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
@@ -32,13 +33,14 @@ export function personOnDevice(state: ChatState, device: PersonKey): PersonKey {
   return person && state.isUsable(state.credentialWithKey(device)) && hasAccess(state, person.key) ? person.key : '';
 }
 
-/** @param reader '' for a client without a session */
-export function mayDownload(state: ChatState, reader: PersonKey, { use, room, author }: StoredFile): boolean {
+/** @param actor has the person '' for a client without a session */
+export function mayDownload(state: ChatState, actor: Actor, { use, room, author }: StoredFile): boolean {
+  const reader = actor.person;
   if (use === 'chat-icon') return true;
   if (reader === '') return false;
   const owner = state.personNumbered(author);
   if (use === 'photo') return owner !== undefined && !state.isWebhook(reader) && maySee(state, reader, owner.key);
-  return use === 'upload' ? owner?.key === reader : mayRead(state, reader, room);
+  return use === 'upload' ? owner?.key === reader : mayRead(state, actor, room);
 }
 
 /** Reads the requested range, capped at about `maxBytes` (rounded up to whole chunks). @returns undefined if a chunk is missing */

@@ -8,6 +8,7 @@
  * own (`ServerContext.checks`), which is charged before the work is done.
  */
 
+import type { Actor } from '../../chat/access/scopes';
 import { countOfAll, type Group, messagesNeededBy } from '../../chat/commands';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
 import { Settings } from '../../chat/features/settings';
@@ -104,7 +105,8 @@ export class MessageChecks {
     waiting: Submitted[],
   ): boolean {
     const { chat, checks, files } = this.context;
-    const { person } = client;
+    const { person, device } = client;
+    const actor = { person, device };
     // A check that ends before `enqueue` returns is taken off the queue by the caller's loop. A late one continues that loop itself.
     let [isDone, isLate] = [false, false];
     const start = (done: (bytes: number) => void) => {
@@ -121,12 +123,12 @@ export class MessageChecks {
         else this.propose(client, { group, erasedAt, ...found });
         finish(readBytes);
       };
-      const parse = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, person, group) }, 0);
+      const parse = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, actor, group) }, 0);
       if (work === 'repeat') {
         this.onChecked(client, group);
         finish(0);
       } else if (work === 'parse') parse();
-      else if (!files.read(() => this.lookUp(person, group), onFound, parse)) finish(0);
+      else if (!files.read(() => this.lookUp(actor, group), onFound, parse)) finish(0);
     };
     this.waiting.set(client, waiting);
     // Any text may have a keyword of everybody.
@@ -146,18 +148,18 @@ export class MessageChecks {
     for (const entry of entriesOf(whole)) this.onChecked(client, entry.group, encodeEntry(entry));
   }
 
-  private *lookUp(person: PersonKey, group: Group): Work<Found> {
+  private *lookUp(actor: Actor, group: Group): Work<Found> {
     const { chat, history } = this.context;
     const found: CheckedMessage[] = [];
     for (const { room: name, index } of messagesNeededBy(group).slice(0, MAX_LOOKED_UP)) {
-      const room = chat.resolveRoom(person, name);
+      const room = chat.resolveRoom(actor.person, name);
       if (room === undefined || index === 0 || index > (chat.roomsByKey.get(room)?.messages ?? 0)) continue;
       const { owed } = history;
       const run = yield* unlessDamaged(messageAt(history, room, index));
       const [message] = withoutErased(run ? [run] : [], [...owed, ...history.owed, chat.unerased]);
       if (message) found.push(checkedOf(message));
     }
-    return { messages: found, resolved: yield* resolveWithHistory(this.context, person, group) };
+    return { messages: found, resolved: yield* resolveWithHistory(this.context, actor, group) };
   }
 }
 

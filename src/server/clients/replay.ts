@@ -61,7 +61,7 @@ export function replayTo(
     const byView = new Map<unknown, AssignedClient[]>();
     for (const { client, from, to } of members.get(run.room) ?? []) {
       const { person } = client;
-      if (run.position < from || run.position > to || !mayReplay(chat, person, run)) continue;
+      if (run.position < from || run.position > to || !mayReplay(chat, client, run)) continue;
       const isPersonal = isConversation(run.room) || chat.isGuest(person);
       pushTo(byView, isPersonal ? person : notifies && reasonFor(run, chat.people.get(person)), client);
     }

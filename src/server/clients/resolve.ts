@@ -3,6 +3,7 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
+import type { Actor } from '../../chat/access/scopes';
 import {
   carriedBy,
   countOf,
@@ -14,7 +15,6 @@ import {
 } from '../../chat/commands';
 import { Settings } from '../../chat/features/settings';
 import { Threads, threadKey } from '../../chat/features/threads';
-import type { PersonKey } from '../../chat/ids';
 import { mayMention } from '../../chat/notifications/mentions';
 import { resolveMentions } from '../../chat/notifications/named-mentions';
 import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notifications/notified';
@@ -78,7 +78,7 @@ export function mayNotify(chat: ChatState, { commands }: Group): boolean {
 /** Finds the mentions and keywords in a text. @param room a room's key */
 export function resolveText(
   chat: ChatState,
-  sender: PersonKey,
+  sender: Actor,
   room: string,
   text: string,
 ): Pick<Resolution, 'mentions' | 'everyone' | 'keyword'> {
@@ -95,13 +95,13 @@ export function resolveText(
 /** Resolves the texts of a group. Plain posts, which are most, are left out. `max`: how many people each list may have. */
 export function resolveTexts(
   chat: ChatState,
-  sender: PersonKey,
+  sender: Actor,
   group: Group,
 ): readonly (Resolution & { post: Post; max: number })[] {
   const { owners } = chat.table(Settings).customIndex;
   // A webhook posts in its own room, whatever room the command names.
-  const [ownRoom] = (chat.isWebhook(sender) && chat.people.get(sender)?.rooms.keys()) || [];
-  const keyOf = (name: WhichRoom) => ownRoom ?? chat.resolveRoom(sender, name) ?? '';
+  const [ownRoom] = (chat.isWebhook(sender.person) && chat.people.get(sender.person)?.rooms.keys()) || [];
+  const keyOf = (name: WhichRoom) => ownRoom ?? chat.resolveRoom(sender.person, name) ?? '';
   const hasKeywords = (name: WhichRoom) => {
     const room = owners.size > 0 && chat.roomsByKey.get(keyOf(name));
     return room ? listenersOf(room).some((key) => owners.has(key)) : false;
@@ -130,7 +130,7 @@ export function resolveTexts(
 }
 
 /** Like `resolveTexts`, and looks up the messages that the group answers, edits or follows. */
-export function* resolveWithHistory(store: Store, sender: PersonKey, group: Group): Work<readonly Resolution[]> {
+export function* resolveWithHistory(store: Store, sender: Actor, group: Group): Work<readonly Resolution[]> {
   const { chat } = store;
   const logged = chat.sessions.get(group.session)?.lastSeq ?? 0;
   let lookups = MAX_LOOKUPS;
@@ -138,7 +138,7 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
   const edited = new Map<string, Resolution['edited']>();
   for (const { post, max, ...resolution } of resolveTexts(chat, sender, group).filter(({ seq }) => seq > logged)) {
     const { index = 0, isEdit } = post;
-    const room = chat.roomsByKey.get(chat.resolveRoom(sender, post.room) ?? '');
+    const room = chat.roomsByKey.get(chat.resolveRoom(sender.person, post.room) ?? '');
     // The first command is always resolved in full, so that resending makes progress.
     const isAffordable = lookups > 0 || resolution.seq === found[0]?.seq;
     if (index === 0) found.push(resolution);

@@ -1,6 +1,7 @@
 /** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
 
 import { mayStartMessages } from '../../chat/access/preconditions';
+import type { Actor } from '../../chat/access/scopes';
 import { mayRead } from '../../chat/access/visibility';
 import { attentionIn } from '../../chat/features/inbox';
 import { ErasedPeople } from '../../chat/features/people';
@@ -14,7 +15,6 @@ import { withoutErased } from '../../chat/messages/scrub';
 import { utf8Length } from '../../chat/messages/text';
 import { isConversation } from '../../chat/names';
 import { levelOf } from '../../chat/notifications/notification-levels';
-import { isReachable } from '../../chat/notifications/notify';
 import type { Person } from '../../chat/people/people';
 import type { Room } from '../../chat/rooms/rooms';
 import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/rooms/sidebar-row';
@@ -46,16 +46,16 @@ export class SidebarPage {
 
   constructor(
     private readonly context: ServerContext,
-    private readonly person: PersonKey,
+    private readonly actor: Actor,
   ) {}
 
   *read({ room: name, onlyConversations, from }: SidebarRequest): Work<SidebarPage> {
     const { chat, options } = this.context;
     const { pageEvents, pageBytes } = options.limits.server;
-    const joined = chat.people.get(this.person)?.rooms ?? new Map<string, number>();
+    const joined = chat.people.get(this.actor.person)?.rooms ?? new Map<string, number>();
     const keys = name
-      ? [chat.resolveRoom(this.person, name) ?? '']
-      : [...(onlyConversations ? [] : joined.keys()), ...chat.conversations(this.person)];
+      ? [chat.resolveRoom(this.actor.person, name) ?? '']
+      : [...(onlyConversations ? [] : joined.keys()), ...chat.conversations(this.actor.person)];
     // Pages are ordered by the position at which a membership began, because that does not change between two requests.
     const wanted = keys
       .map((key) => ({ key, start: joined.get(key) ?? (chat.roomsByKey.get(key)?.since ?? 0) + 1 }))
@@ -70,7 +70,7 @@ export class SidebarPage {
       }
       const room = this.ownRoom(key);
       if (!room) continue;
-      bytes += ROW_BYTES + utf8Length(chat.nameFor(this.person, key) + room.topic);
+      bytes += ROW_BYTES + utf8Length(chat.nameFor(this.actor.person, key) + room.topic);
       const { ranges, mentions } = yield* this.count(room);
       bytes += INDEX_BYTES * (ranges.length + mentions.length);
     }
@@ -82,21 +82,21 @@ export class SidebarPage {
   rows(): readonly SidebarRow[] {
     return [...this.counted].flatMap(([key, counts]) => {
       const room = this.ownRoom(key);
-      return room ? { ...factsOf(this.context.chat, this.person, room), ...counts } : [];
+      return room ? { ...factsOf(this.context.chat, this.actor, room), ...counts } : [];
     });
   }
 
   private ownRoom(key: string): Room | undefined {
     const { chat } = this.context;
-    const person = chat.people.get(this.person);
-    return isReachable(chat, person, key) ? chat.roomsByKey.get(key) : undefined;
+    const isIn = isConversation(key) || chat.people.get(this.actor.person)?.rooms.has(key);
+    return isIn && mayRead(chat, this.actor, key) ? chat.roomsByKey.get(key) : undefined;
   }
 
   private *count(room: Room): Work<UnreadSet> {
     const { chat } = this.context;
     const { key, messages, floor } = room;
-    const attention = attentionIn(chat, chat.people.get(this.person) as Person, key);
-    const marker = markerOf(chat, this.person, key) ?? (yield* this.messagesAtJoin(room));
+    const attention = attentionIn(chat, chat.people.get(this.actor.person) as Person, key);
+    const marker = markerOf(chat, this.actor.person, key) ?? (yield* this.messagesAtJoin(room));
     const read = Math.max(marker, floor.index);
     const unreadSet = { ...attention, ...(yield* this.findUnread(key, read, messages)) };
     this.counted.set(key, { messages, read, unreadSet, latest: isConversation(key) ? yield* this.latestIn(room) : 0 });
@@ -105,7 +105,7 @@ export class SidebarPage {
 
   private *messagesAtJoin({ key, messages, lastPosition }: Room): Work<number> {
     const { chat, history } = this.context;
-    const position = chat.people.get(this.person)?.rooms.get(key);
+    const position = chat.people.get(this.actor.person)?.rooms.get(key);
     if (position === undefined || messages === 0) return 0;
     if (position === lastPosition) return messages;
     return (yield* unlessDamaged(eventAt(history, key, position)))?.index ?? 0;
@@ -149,14 +149,15 @@ export class SidebarPage {
       deleted: kind === 'deleted',
       threadOnly: !!target && replyDetailsIn(details).threadOnly === true,
     };
-    const isAuthor = author === chat.people.get(this.person)?.number;
-    const ignoresAuthor = ignores(chat, this.person, author);
+    const isAuthor = author === chat.people.get(this.actor.person)?.number;
+    const ignoresAuthor = ignores(chat, this.actor.person, author);
     return isPostedMessage(run) && canBeUnread(message, { isAuthor, ignoresAuthor });
   }
 }
 
 /** The part of a row that needs no history. */
-function factsOf(chat: ChatState, person: PersonKey, room: Room) {
+function factsOf(chat: ChatState, actor: Actor, room: Room) {
+  const { person } = actor;
   const { key, topic, options, floor, messages } = room;
   const isDirect = isConversation(key);
   return {
@@ -165,7 +166,7 @@ function factsOf(chat: ChatState, person: PersonKey, room: Room) {
     topic,
     private: options.includes('invite-only'),
     archived: options.includes('archived'),
-    repliesOnly: !mayStartMessages(chat, room, person),
+    repliesOnly: !mayStartMessages(chat, room, actor),
     level: levelOf(chat.people.get(person) as Person, key),
     closed: isDirect && messages <= closedThrough(chat, person, key),
     floor: floor.index,
@@ -181,8 +182,8 @@ export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, 
   if (chat.table(ErasedPeople).changes.length > 0)
     for (const { person } of clients.all()) changed.set(person, undefined);
   for (const [person, key] of changed) {
-    const watching = clients.liveOf(person).filter(({ watchesSidebar }) => watchesSidebar);
-    if (watching.length === 0 || (key && !mayRead(chat, person, key))) continue;
+    const watching = clients.liveOf(person).filter((one) => one.watchesSidebar && (!key || mayRead(chat, one, key)));
+    if (watching.length === 0) continue;
     const room = key ? chat.roomsByKey.get(key)?.id : undefined;
     sendToAll(watching, { type: 'sidebar-changed', room });
   }

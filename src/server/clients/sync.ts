@@ -264,8 +264,8 @@ export class Sync {
     return QUERIES.get(what)?.scope?.(this.viewerOf(client), args) ?? client.session;
   }
 
-  private viewerOf({ person, device }: AssignedClient): QueryContext {
-    return { state: this.context.chat, person, device };
+  private viewerOf(client: AssignedClient): QueryContext {
+    return { state: this.context.chat, person: client.person, actor: client };
   }
 }
 

@@ -26,11 +26,11 @@ export class TypingUpdates {
   constructor(private readonly context: ServerContext) {}
 
   /** Queues a client's typing indicator, provided that the person may post in the room. */
-  onClient({ person: key }: AssignedClient, name: WhichRoom, on: boolean): void {
-    const { chat } = this.context;
+  onClient(client: AssignedClient, name: WhichRoom, on: boolean): void {
+    const [{ chat }, key] = [this.context, client.person];
     const person = chat.people.get(key);
     const room = person && roomOrConversation(chat, person, name);
-    if (!room || room.members.length > MAX_LISTENERS || refuseResponse(chat, room, key)) return;
+    if (!room || room.members.length > MAX_LISTENERS || refuseResponse(chat, room, client)) return;
     const payer = payerOf(chat, key);
     const others = [...this.waiting].flatMap(([other, typing]) => (other === payer ? [] : typing));
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MAX_IN_ROOM) return;

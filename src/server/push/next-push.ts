@@ -1,5 +1,6 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
+import { type Actor, asPerson } from '../../chat/access/scopes';
 import { mayRead } from '../../chat/access/visibility';
 import { hasRead } from '../../chat/features/inbox';
 import {
@@ -11,7 +12,6 @@ import {
 } from '../../chat/features/push';
 import { Reminders } from '../../chat/features/reminders';
 import { Settings } from '../../chat/features/settings';
-import type { PersonKey } from '../../chat/ids';
 import { levelOf } from '../../chat/notifications/notification-levels';
 import { isPaused } from '../../chat/notifications/quiet-hours';
 import type { Person } from '../../chat/people/people';
@@ -58,16 +58,19 @@ export function endedNotification(
 ): EndedNotification {
   const { room, index, position, time } = notification;
   // Somebody who can no longer read the room must not learn its new name.
-  const name = chat.nameFor(person, room, mayRead(chat, person, room) ? undefined : position);
+  const name = chat.nameFor(person, room, mayRead(chat, asPerson(person), room) ? undefined : position);
   return { room: name, roomId: chat.roomsByKey.get(room)?.id, index, position, time, why };
 }
 
 /** Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. A reminder applies until it is removed. */
-export function isLost(chat: ChatState, key: PersonKey, notification: PushNotification): boolean {
-  const person = chat.people.get(key) as Person;
+export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
+  const person = chat.people.get(actor.person) as Person;
   if (notification.isReminder)
-    return !mayRead(chat, key, notification.room) || !chat.table(Reminders).get(personalKey(key, notification))?.isDue;
-  return !mayBePushed(chat, person, notification) || levelOf(person, notification.room) === 'muted';
+    return (
+      !mayRead(chat, actor, notification.room) ||
+      !chat.table(Reminders).get(personalKey(person.key, notification))?.isDue
+    );
+  return !mayBePushed(chat, actor, notification) || levelOf(person, notification.room) === 'muted';
 }
 
 /** For how much longer the person counts as active. */
@@ -87,7 +90,7 @@ function whyOver(
   notification: PushNotification,
 ): EndedNotification['why'] | undefined {
   const { time, isShown, isDeleted, isReminder } = notification;
-  const isGone = isLost(chat, key, notification);
+  const isGone = isLost(chat, { person: key, device }, notification);
   // A window still marks messages as read shortly after its user has left, so also require user activity after the message.
   const isRead = !isReminder && active.at >= time && hasRead(chat, chat.people.get(key) as Person, notification);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + ASSUME_SEEN_MS ? 'quietly' : undefined;

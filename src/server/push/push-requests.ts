@@ -191,7 +191,10 @@ export class PushRequests {
     const { chat } = this.context;
     const subscriber = chat.table(Pushes).get(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
-    return isThere === true && !(due.type === 'message' && isLost(chat, person, due.notification));
+    return (
+      isThere === true &&
+      !(due.type === 'message' && isLost(chat, { person, device: subscription.device }, due.notification))
+    );
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notifications/notify.ts). */
 
+import type { Actor } from '../../chat/access/scopes';
 import { mayRead } from '../../chat/access/visibility';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { ignores } from '../../chat/features/settings';
@@ -36,14 +37,15 @@ interface Audience {
   readonly byNumber: ReadonlyMap<number, Listener>;
 }
 
-/** Whether a person may be notified of a message: they can read its room, and have been a member since before it was posted. */
+/** Whether a device may be notified of a message: it can read its room, and its person has been a member since before it was posted. */
 export function mayBePushed(
   chat: ChatState,
-  person: Person,
+  actor: Actor,
   { room, position }: Pick<ChatEvent, 'room' | 'position'>,
 ): boolean {
+  const person = chat.people.get(actor.person) as Person;
   const isIn = isConversation(room) || (person.rooms.has(room) && wasMember(person, room, position));
-  return isIn && position > chat.floorOf(room) && mayRead(chat, person.key, room);
+  return isIn && position > chat.floorOf(room) && mayRead(chat, actor, room);
 }
 
 /** The history ranges to scan for notifications: rooms that have a subscriber, and events after position `after`. */
@@ -108,9 +110,10 @@ function newNotifications(
 ): readonly NewNotification[] {
   const { position, author } = message;
   const to = listeners
-    .filter(({ person }) => !ignores(chat, person.key, author))
-    .filter(({ person }) => person.number !== author && mayBePushed(chat, person, message))
-    .flatMap(({ subscriptions }) => subscriptions)
+    .filter(({ person }) => person.number !== author && !ignores(chat, person.key, author))
+    .flatMap(({ person, subscriptions }) =>
+      subscriptions.filter(({ device }) => mayBePushed(chat, { person: person.key, device }, message)),
+    )
     .filter(({ through }) => through < position);
   return inParts(message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message, false, to);
 }

@@ -1,8 +1,8 @@
 /** The steps around a search index lookup: choosing the rooms that a person may search, and reading the text of each hit. */
 
+import type { Actor } from '../../chat/access/scopes';
 import { mayRead, maySee, visiblePerson } from '../../chat/access/visibility';
 import { namedLike } from '../../chat/features/profiles';
-import type { PersonKey } from '../../chat/ids';
 import { decodeDetails } from '../../chat/messages/event-kinds';
 import type { EventRun } from '../../chat/messages/events';
 import { placesOf, searchedText, termsOf } from '../../chat/messages/search-words';
@@ -14,9 +14,9 @@ import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { SearchHit } from '../../store/search/tasks';
 
 /** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */
-export function searchedRooms(chat: ChatState, person: PersonKey): readonly string[] {
-  return [...chat.namedRooms, ...chat.conversations(person)].filter(
-    (key) => key !== AUDIT_ROOM && mayRead(chat, person, key),
+export function searchedRooms(chat: ChatState, actor: Actor): readonly string[] {
+  return [...chat.namedRooms, ...chat.conversations(actor.person)].filter(
+    (key) => key !== AUDIT_ROOM && mayRead(chat, actor, key),
   );
 }
 
@@ -50,8 +50,8 @@ export function* readFound(
 }
 
 /** The numbers of the people whose display names match a `from:` filter that is nobody's nick. */
-export function authorsNamed(chat: ChatState, person: PersonKey, from: string): readonly number[] {
-  if (from === '' || visiblePerson(chat, person, from)) return [];
-  const keys = [...namedLike(chat, from)].filter((key) => maySee(chat, person, key));
+export function authorsNamed(chat: ChatState, actor: Actor, from: string): readonly number[] {
+  if (from === '' || visiblePerson(chat, actor, from)) return [];
+  const keys = [...namedLike(chat, from)].filter((key) => maySee(chat, actor.person, key));
   return keys.flatMap((key) => chat.people.get(key)?.number ?? []);
 }

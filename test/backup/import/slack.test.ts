@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { inviteEverybody } from '../../../src/backup/import/invitations';
+import { asPerson } from '../../../src/chat/access/scopes';
 import { mayRead } from '../../../src/chat/access/visibility';
 import { Pins } from '../../../src/chat/features/pins';
 import { runQuery } from '../../chat/queries';
@@ -186,7 +187,7 @@ test('people imported from Slack keep their profiles, and gain no rights', async
     'mpims.json': [{ id: 'G2', name: 'nine', members: ['ann', ...'12345678'] }],
     'dms.json': [{ id: 'D1', members: ['ann', 'stranger'] }],
   });
-  const readable = (key: string) => [...chat.namedRooms].filter((room) => mayRead(chat, key, room));
+  const readable = (key: string) => [...chat.namedRooms].filter((room) => mayRead(chat, asPerson(key), room));
   expect(
     [...chat.people.values()].map(
       ({ nick, role, state, key }) => `${nick} ${role} ${state === 'removed' ? state : readable(key)}`,

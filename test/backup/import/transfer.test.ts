@@ -6,6 +6,7 @@ import { Catalogue, JSON_LINES } from '../../../src/backup/import/catalogue';
 import { linesOf, Sorter } from '../../../src/backup/import/files';
 import { importFiles } from '../../../src/backup/import/import';
 import { NewChat } from '../../../src/backup/import/new-chat';
+import { asPerson } from '../../../src/chat/access/scopes';
 import { mayRead } from '../../../src/chat/access/visibility';
 import { Pins } from '../../../src/chat/features/pins';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
@@ -145,7 +146,7 @@ describe('in JSON Lines exports and imports,', () => {
     const records = await exported(await backupOf(world));
     expect(jsonl(...records)).not.toContain('sealed');
     const { chat } = await imported({ all: jsonl(...records) });
-    expect([maria, id(4)].map((one) => mayRead(chat, keyFor(one), 'lobby'))).toEqual([true, false]);
+    expect([maria, id(4)].map((one) => mayRead(chat, asPerson(keyFor(one)), 'lobby'))).toEqual([true, false]);
     expect(runQuery(chat, keyFor(BOB), 'sign-on')).toMatchObject([{ email: 'bob@example.org' }]);
     const twin = { type: 'person', nick: 'twin', email: 'Bob@example.org' };
     await expect(imported({ all: jsonl(...records, twin) })).rejects.toThrow(/same email/);
@@ -230,7 +231,7 @@ describe('in JSON Lines exports and imports,', () => {
     ]);
     expect(told).toEqual([]);
     expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
-    expect(mayRead(chat, keyFor(id(4)), 'secret')).toBe(false);
+    expect(mayRead(chat, asPerson(keyFor(id(4))), 'secret')).toBe(false);
     expect([...chat.people.values()].map(({ nick, role, state, muted }) => [nick, role, state, muted])).toEqual([
       ['alice', 'admin', 'active', undefined],
       ['robert', 'member', 'active', { by: 'alice', reason: 'loud' }],
@@ -614,5 +615,5 @@ test('imported messages count as read, however many conversations somebody has',
   const messages = Array.from({ length: 260 }, (_, at) => ({ ...message, room: ['ann', `p${at}`] }));
   const { chat } = await imported({ all: jsonl({ type: 'synod', version: 1 }, ...messages, { type: 'end' }) }, 'ann');
   const ann = chat.personNamed('ann')?.key ?? '';
-  expect([chat.conversations(ann).length, listOwnRooms(restored(chat), ann, 260)]).toEqual([260, []]);
+  expect([chat.conversations(ann).length, listOwnRooms(restored(chat), asPerson(ann), 260)]).toEqual([260, []]);
 });

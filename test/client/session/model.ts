@@ -3,6 +3,7 @@
  * network that loses frames, a leader that loses commands, and a balancer that moves clients whenever it likes.
  */
 
+import { asPerson } from '../../../src/chat/access/scopes';
 import type { Entry } from '../../../src/chat/commands';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import { ownSettings, Settings } from '../../../src/chat/features/settings';
@@ -241,7 +242,7 @@ export class ModelCluster {
     } else if (request.type === 'submit') {
       const group = decodeGroup(request.group);
       if ('bad' in group) throw new Error(group.bad);
-      const resolved = resolveTexts(this.chat, entry.person, group);
+      const resolved = resolveTexts(this.chat, asPerson(entry.person), group);
       this.log.push(resolved.length > 0 ? { type: 'resolved', group, messages: [], erasedAt: 0, resolved } : group);
     } else if (entry.person === '') {
       return; // The client will ask again.
@@ -316,7 +317,7 @@ export class ModelCluster {
     const { logId, time } = chat;
     entry.person = person;
     const nick = chat.nickOf(person);
-    const rooms = listOwnRooms(chat, person, Number.POSITIVE_INFINITY);
+    const rooms = listOwnRooms(chat, asPerson(person), Number.POSITIVE_INFINITY);
     this.answer(entry, {
       type: 'welcome',
       payer: 0,

@@ -8,7 +8,7 @@ import { terminalRoutes } from '../../../src/gateway/http/terminal-sign-in';
 import type { Logger } from '../../../src/lib/log';
 import { thisMachine } from '../../../src/lib/machine';
 import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
-import { keyFor } from '../../people';
+import { keyFor, sender } from '../../people';
 
 const [GATEWAY, TERMINAL] = [id(1), id(2)];
 const SECRET = 'AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGG';
@@ -19,8 +19,7 @@ function scene() {
   const rowsFor = (who: string, what: QueryKind, args = {}) => {
     const { answer } = answerQuery(queryOf(what, args), {
       state: world.state,
-      person: keyFor(who),
-      device: keyFor(who),
+      ...sender(keyFor(who), keyFor(who)),
     });
     return 'rows' in answer ? answer.rows : undefined;
   };
