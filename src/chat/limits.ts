@@ -56,6 +56,8 @@ export const MIN_FILE_BYTES = 128 * 1024;
 export const MAX_TOUCH_SESSIONS = 4096;
 
 export const DAY_MS = 24 * 3600 * 1000;
+/** How long a theft is assumed to have gone unnoticed, unless its report says when it began. */
+export const THEFT_MS = 30 * DAY_MS;
 /** The longest pause of notifications. */
 export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 

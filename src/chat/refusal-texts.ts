@@ -353,6 +353,7 @@ export const REFUSAL_TEXTS = {
     'chat-scope': () =>
       hinted('this token or password can only chat', 'use a device, or one that was made with --full'),
     'competing-requests': () => 'two of these requests are for the same account; confirm only one',
+    'muting-alarms': () => 'your direct messages with yourself always notify you, because security alarms arrive there',
     'email-in-other-domain': () => 'you cannot join this chat: your e-mail address is in another domain; ask an admin',
     'email-not-linked': (nick: string) =>
       `your address belongs to ${nick}; sign in as before and link the account under Devices in the web app, or ask an admin`,

@@ -316,6 +316,7 @@ function peopleCommands(people: Command): void {
     .action(async (nick, flags) => (await load()).recover(nick, flags));
   add('remove <nick> [why...]', 'remove somebody from the chat at once; their messages and their username stay')
     .addOption(bots())
+    .option('--keep-links', 'leave the join links open, although the person could return with one')
     .option('--url <address>', `with --bots rotate: ${URL}`)
     .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
   add('erase <nick>', 'remove somebody, and erase all that they wrote from all servers; asks first')

@@ -14,6 +14,7 @@
  */
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access/access';
+import { Credentials } from '../../src/chat/access/credential-table';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
 import { FEATURES } from '../../src/chat/features';
 import { PushSender } from '../../src/chat/features/push';
@@ -119,6 +120,7 @@ const COMMANDS = `
   confirm-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
+  remove-keeping-links yes    .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
   set-email          yes      .      .        .        .     .    .     .      .        .      .       .
   unlink-identity    yes      .      .        .        .     .    .     .      .        .      .       .
@@ -192,6 +194,7 @@ const QUERIES = `
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   made-with          yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  additions          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   invitation-effect  .P.     .P.    .P.      ...      ...   .P.  ...   ...    ...      ...    ...     ...
   health             yes      .      .        .        .     .    .     .      .        .      .       .
   permissions        yes      .      .        .        .     .    .     .      .        .      .       .
@@ -457,6 +460,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
     { type: 'announce-terminal', code: 'DDDDDDDDDDDD', hash: hash.code, device: text },
     { type: 'remove-person', who, text },
+    { type: 'remove-keeping-links', who, text },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
     addPasskey(1),
@@ -548,6 +552,52 @@ describe('for commands,', () => {
       });
     },
   );
+});
+
+describe("an admin's credential that only chats", () => {
+  const world = worldOf('closed', KINDS);
+  const session = id(numberOf('admin'));
+  const device = keyFor(session);
+  world.does(session, { type: 'invite-person', nick: 'hidden', code: code('hidden') });
+  world.does(id(numberOf('owner')), { type: 'set-room-option', room: 'public', option: 'announcements', on: true });
+  const NAMES = [...Object.values(PLACES), '', '*', '!audit', 'dora', 'owner', 'hidden', 'removed'];
+
+  /** The state in which the admin's device has the scope `chat`, and its person has this role. */
+  function stateAs(role: 'admin' | 'member') {
+    const state = restored(world.state);
+    state.table(Credentials).merge({ id: state.credentialWithKey(device)?.id ?? 0, scope: 'chat' });
+    state.updatePerson(state.editPerson(device), { role });
+    return state;
+  }
+
+  test.each([...namesIn(COMMANDS)] as string[])("has the effect of a member's with the command %s", (name) => {
+    const outcomesAs = (role: 'admin' | 'member') =>
+      Object.values(PLACES).map((place) => {
+        const state = stateAs(role);
+        const command = commandsFor(place, 'admin', 0)[name] as Command;
+        const group = groupOf(session, (state.sessions.get(session)?.lastSeq ?? 0) + 1, 0, [command]);
+        const [room = '', author = 0] = [state.resolveRoom(device, place), state.personNamed('dora')?.number];
+        const messages = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
+        const entries = [{ type: 'resolved', resolved: [], group, messages, erasedAt: 0 }] as const;
+        const applied = state.apply(world.round, { time: 0, monotonicTime: 0, entries });
+        return [verdicts(applied)[0] === 'ok', applied.runs];
+      });
+    expect(outcomesAs('admin')).toEqual(outcomesAs('member'));
+  });
+
+  test.each([...QUERY_KINDS.keys()])("gets a member's answer to the query %s", (what) => {
+    const hidden = String(world.state.personNamed('hidden')?.number);
+    const answersAs = (role: 'admin' | 'member') => {
+      const context = { state: stateAs(role), ...sender(device, device) };
+      const answers = [...NAMES, hidden].flatMap((name) =>
+        queriesWith(what, name).map((query) => answerQuery(query, context).answer),
+      );
+      // The wording of a refusal differs, and so does the role in the sender's own row.
+      const rows = answers.map((answer) => ('rows' in answer ? answer.rows : answer.code));
+      return JSON.stringify(rows).replaceAll(/"(admin|mayInvite)":true/g, '"$1":false');
+    };
+    expect(answersAs('admin')).toEqual(answersAs('member'));
+  });
 });
 
 describe("with a person's number in place of a nick,", () => {
@@ -758,6 +808,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return queriesWith(what, room).flatMap(runQuery).length > 0;
     case 'made-with':
       return JSON.stringify(query({ device: 'spare' })).includes('password');
+    case 'additions':
+      return JSON.stringify(query()).includes('spare');
     case 'invitation-effect':
       return JSON.stringify(query({ rooms: [room] })).includes(`"privateRooms":["${room}"]`);
     case 'profile':

@@ -3,8 +3,10 @@ import type { Command, CommandOf } from '../../src/chat/commands';
 import { FEATURES } from '../../src/chat/features';
 import { updateProfile } from '../../src/chat/features/profiles';
 import { DAY_MS } from '../../src/chat/limits';
+import { VERSION_0_5 } from '../../src/chat/log/cluster';
 import { newPerson } from '../../src/chat/people/people';
 import { conversationKey } from '../../src/chat/rooms/rooms';
+import { OLDEST_VERSION } from '../../src/protocol/wire/frames';
 import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
@@ -22,8 +24,8 @@ const waiting = ({ state }: World) => runQuery(state, keyFor(ALICE), 'waiting-ac
 const confirm = (ids: readonly number[], on = true): Command => ({ type: 'confirm-accounts', ids, on });
 
 /** Alice is the admin. Bob's laptop has added his phone, which has made a token and, a day later, invited Eve. */
-function prepared(): World {
-  const world = World.withTwo({ sessions: 30, people: 30 }).governedBy(ALICE, { mode: 'closed' });
+function prepared(version?: number): World {
+  const world = World.withTwo({ sessions: 30, sessionsPerPerson: 4, people: 30 }, version).governedBy(ALICE, { mode: 'closed' });
   world.does(BOB, { type: 'invite', code: code('phone') });
   world.open(PHONE, '', { code: code('phone'), device: 'phone' });
   world.does(PHONE, { type: 'add-token', name: 'script', code: code('token') });
@@ -48,15 +50,79 @@ describe('a token without the full scope', () => {
   });
 });
 
-test('a person is told of each new credential and link, but not of their first device', () => {
-  const notices = prepared().history.filter(({ kind }) => kind === 'notice');
-  expect(notices.map(({ room }) => room)).toEqual(new Array(4).fill(conversationKey(keyFor(BOB), keyFor(BOB))));
-  expect(notices.map(({ text }) => text.split('.')[0])).toEqual([
-    'New device code, added with your device `laptop`',
-    'New device `phone`, added with your device code',
-    'New token `script`, added with your device `phone`',
-    'New invitation for eve, added with your device `phone`',
+const noticesIn = ({ history }: World) => history.filter(({ kind }) => kind === 'notice');
+const firstSentences = (world: World) => noticesIn(world).map(({ text }) => text.split('.')[0]);
+
+test('a person is told only of a new way into their account, and only if another device can see it', () => {
+  const world = prepared();
+  expect(noticesIn(world).map(({ room }) => room)).toEqual([conversationKey(keyFor(BOB), keyFor(BOB))]);
+  expect(firstSentences(world)).toEqual(['New token `script`, added with your device `phone`']);
+});
+
+test("all that was made with a person's credentials is listed for them, newest first", () => {
+  const world = prepared();
+  world.does(PHONE, { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('pager') });
+  world.does(BOB, remove('script', { stolen: false }));
+  expect(runQuery(world.state, keyFor(BOB), 'additions')).toMatchObject([
+    { name: 'token of the webhook pager', madeWith: 'device "phone"', ended: false },
+    { name: 'account of eve', madeWith: 'device "phone"' },
+    { name: 'token "script"', ended: true },
+    { name: 'device "phone"', madeWith: 'device "laptop"' },
   ]);
+});
+
+describe('while a server of 0.4.0 may apply the log,', () => {
+  test('a person is told of each new credential and link, but not of their first device', () => {
+    expect(firstSentences(prepared(OLDEST_VERSION))).toEqual([
+      'New device code, added with your device `laptop`',
+      'New device `phone`, added with your device code',
+      'New token `script`, added with your device `phone`',
+      'New invitation for eve, added with your device `phone`',
+    ]);
+  });
+
+  test("an admin's token that only chats keeps an admin's rights, until the switch", () => {
+    const world = prepared(OLDEST_VERSION);
+    const mute: Command = { type: 'mute', who: 'eve', on: true, text: '' };
+    world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+    expect(verdicts(world.does(TOKEN, mute))).toEqual(['ok']);
+    world.apply({ type: 'version', version: VERSION_0_5 });
+    expect(world.does(TOKEN, mute).outcomes[0]?.refusal?.message).toMatch(/can only chat/);
+  });
+});
+
+describe('reporting a device whose maker was signed out', () => {
+  /** The phone adds a device with a similar name, and signs out. */
+  function imitated(): World {
+    const world = prepared();
+    world.does(PHONE, { type: 'invite', code: code('imitation') });
+    world.open(OTHER, '', { code: code('imitation'), device: 'phone' });
+    world.does(PHONE, remove('phone', { stolen: false }));
+    return world;
+  }
+
+  test('also ends what that maker has made', () => {
+    const world = imitated();
+    world.does(BOB, remove('phone 2', { stolen: true }));
+    expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'account-unconfirmed']);
+  });
+
+  test.each([
+    ['more than 30 days ago', 31 * DAY_MS, {}, 'in'],
+    ['more than 30 days ago, but after the theft began', 31 * DAY_MS, { since: DAY_MS }, 'account-unconfirmed'],
+    ['before the theft began', DAY_MS, { since: DAY_MS + 1 }, 'in'],
+  ])('%s ends what that maker has made only if the theft may have begun before', (_, afterMs, more, outcome) => {
+    const world = imitated();
+    world.timeMs += afterMs;
+    expect(verdicts(world.does(BOB, remove('phone 2', { stolen: true, ...more })))).toEqual(['ok']);
+    expect(world.knock(EVE, '')).toBe(outcome);
+  });
+
+  test('spares the makers of the device that reports it', () => {
+    const world = imitated();
+    world.does(OTHER, { type: 'add-token', name: 'leaked', code: code('leaked') }, remove('leaked', { stolen: true }));
+    expect(world.knock(TOKEN, '')).toBe('in');
+  });
 });
 
 describe('removing a device that has made others', () => {

@@ -3,13 +3,15 @@
 import type { SignInRules } from '../../src/chat/access/access';
 import { asPerson } from '../../src/chat/access/scopes';
 import { hasAccess, mayRead } from '../../src/chat/access/visibility';
-import type { Command } from '../../src/chat/commands';
+import type { Command, CommandOf } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { Profiles } from '../../src/chat/features/profiles';
 import { HOST_ADMIN } from '../../src/chat/ids';
-import { DAY_MS } from '../../src/chat/limits';
+import { DAY_MS, THEFT_MS } from '../../src/chat/limits';
+import { VERSION_0_5 } from '../../src/chat/log/cluster';
+import { OLDEST_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
-import { formattedQuery } from './queries';
+import { formattedQuery, runQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
@@ -18,8 +20,8 @@ const email = 'maria@example.org';
 
 /** Alice is the admin, and Bob a member who joined before single sign-on was set up. */
 class Chat extends World {
-  constructor(rules: Partial<SignInRules> = {}) {
-    super({ sessions: 30, people: 20 });
+  constructor(rules: Partial<SignInRules> = {}, version?: number) {
+    super({ sessions: 30, people: 20, textBytes: 400 }, version);
     this.open(ALICE, 'alice');
     this.open(BOB, 'bob');
     this.governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
@@ -299,10 +301,11 @@ test("taking over a suspended person's bot does not revive the token that they k
   expect(chat.knock(BOT, '', { code: code('renewed') })).toBe('in');
 });
 
-test('a person who is both recovered and suspended is told to have their identity unlinked', () => {
+test('a person who was linked long ago, and is both recovered and suspended, is told to have their identity unlinked', () => {
   const [chat, consent] = [new Chat(), code('consent')];
   chat.ok(BOB, { type: 'invite', code: consent });
   chat.signIn('robert', BOB, { consent });
+  chat.timeMs += THEFT_MS;
   chat.suspend('robert');
   chat.ok(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
   expect(chat.knock(PHONE, '', { code: code('link') })).toBe('suspended');
@@ -328,4 +331,103 @@ test('with required single sign-on, a recovery code does not let a member remove
   chat.configure({ isRequired: true });
   expect(verdicts(chat.does(BOB, { type: 'remove-device', device: keyFor(BOB) }))).toEqual(['last-device']);
   chat.ok(BOB, { type: 'remove-device', device: 'recovery code' });
+});
+
+describe("when a thief has linked their own identity with Bob's phone,", () => {
+  const THIEF = 'mallory@example.org';
+  const recover: Command = { type: 'recover', nick: 'bob', code: code('link') };
+  const report: Command = { type: 'remove-device', device: 'phone', stolen: true };
+  const statusOf = ({ state }: Chat) => runQuery(state, keyFor(ALICE), 'sign-on', { nick: 'bob' })?.[0];
+  const toldAdmins = ({ history }: Chat) => history.filter(({ nick }) => nick === '_synod').at(-1)?.text;
+
+  function link(chat: Chat, device: string, subject: string, more: Partial<CommandOf<'vouch'>> = {}): void {
+    const consent = code(`consent ${chat.round}`);
+    chat.ok(device, { type: 'invite', code: consent });
+    expect(chat.signIn(subject, device, { consent, email: `${subject}@example.org`, ...more })).toBe('bob');
+  }
+
+  function robbed(chat = new Chat(), more: Partial<CommandOf<'vouch'>> = {}): Chat {
+    chat.ok(BOB, { type: 'invite', code: code('phone') });
+    chat.open(PHONE, '', { code: code('phone'), device: 'phone' });
+    link(chat, PHONE, 'mallory', more);
+    return chat;
+  }
+
+  test.each<[string, (chat: Chat) => unknown]>([
+    ['at once', () => {}],
+    ['a year later', (chat) => chat.sweep(365 * DAY_MS)],
+    ['after the provider has disabled the thief', (chat) => chat.suspend('mallory')],
+    [
+      'after the thief has removed the link',
+      (chat) => chat.ok(PHONE, { ...report, device: 'single sign-on', stolen: false }),
+    ],
+    ['after a removal', (chat) => chat.ok(ALICE, { type: 'remove-person', who: 'bob', text: '' })],
+    ['after an admin has unlinked it', (chat) => chat.ok(ALICE, { type: 'unlink-identity', who: 'bob' })],
+  ])('a recovery %s ends the identity and its address, and Bob can link his own', (_, meanwhile) => {
+    const chat = robbed();
+    meanwhile(chat);
+    chat.ok(ALICE, recover);
+    chat.suspend('mallory');
+    expect([chat.knock(OTHER, '', { code: code('link') }), statusOf(chat)]).toMatchObject([
+      'in',
+      { status: 'not linked', email: '' },
+    ]);
+    expect(chat.signIn('mallory', MARIA)).not.toBe('bob');
+    link(chat, OTHER, 'robert');
+    expect(statusOf(chat)).toMatchObject({ status: 'linked', email: 'robert@example.org' });
+  });
+
+  test('a recovery also ends an identity that was linked under 0.4.0', () => {
+    const chat = robbed(new Chat({}, OLDEST_VERSION));
+    chat.apply({ type: 'version', version: VERSION_0_5 });
+    chat.ok(ALICE, recover);
+    expect(statusOf(chat)).toMatchObject({ status: 'not linked', email: '' });
+  });
+
+  test.each(['before', 'after'])('a recovery keeps an address that an admin set %s the theft', (when) => {
+    const chat = new Chat();
+    if (when === 'after') robbed(chat);
+    chat.ok(ALICE, { type: 'set-email', who: 'bob', email });
+    if (when === 'before') robbed(chat);
+    chat.ok(ALICE, recover, { ...recover, code: code('again') });
+    expect(statusOf(chat)).toMatchObject({ status: 'not linked', email });
+  });
+
+  test("a recovery takes back the admin's role that the thief's group gave", () => {
+    const chat = robbed(new Chat(), { inAdminGroup: true });
+    expect(chat.state.isAdmin(keyFor(BOB))).toBe(true);
+    chat.ok(ALICE, recover);
+    expect(chat.state.isAdmin(keyFor(BOB))).toBe(false);
+  });
+
+  test("Bob's report of the phone ends the identity and its address, and the admins are told", () => {
+    const chat = robbed();
+    expect(statusOf(chat)).toMatchObject({ status: 'linked', email: THIEF });
+    chat.ok(BOB, report);
+    chat.suspend('mallory');
+    expect([chat.knock(BOB, ''), statusOf(chat)]).toMatchObject(['in', { status: 'not linked', email: '' }]);
+    expect(toldAdmins(chat)).toMatch(/no longer checks them/);
+  });
+
+  test.each<[string, () => Chat]>([
+    ['single sign-on is required', () => robbed(new Chat({ isRequired: true }))],
+    ['the identity has made him an admin', () => robbed(new Chat(), { inAdminGroup: true })],
+    ['the link is older than a theft', () => Object.assign(robbed(), { timeMs: THEFT_MS + 1 })],
+  ])("Bob's report does not end the provider's checks if %s, and the admins are asked to decide", (_, prepare) => {
+    const chat = prepare();
+    chat.ok(BOB, report);
+    expect(toldAdmins(chat)).toMatch(/people recover bob/);
+    chat.suspend('mallory');
+    expect(chat.knock(BOB, '')).toBe('suspended');
+  });
+});
+
+test('a suspension ends the join link by which the person came', () => {
+  const [chat, consent] = [new Chat(), code('consent')];
+  chat.ok(ALICE, { type: 'add-join-link', days: 7, uses: 9, rooms: [], code: code('team') });
+  chat.open(MARIA, 'maria', { code: code('team') });
+  chat.ok(MARIA, { type: 'invite', code: consent });
+  chat.signIn('maria', MARIA, { consent });
+  chat.suspend('maria');
+  expect(chat.knock(PHONE, 'alias', { code: code('team') })).toBe('bad-code');
 });

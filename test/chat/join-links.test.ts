@@ -4,6 +4,7 @@ import type { Person } from '../../src/chat/people/people';
 import { answerQuery, queryOf } from '../../src/chat/queries';
 import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { PEOPLE } from '../../src/client/commands/people';
+import { OLDEST_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor, sender } from '../people';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
@@ -126,4 +127,35 @@ test('/people link parses its days, number of uses and rooms, and rejects values
     invitation: { days: 30, uses: 500, rooms: ['#ops', '#2026'] },
   });
   for (const terms of ['0', '366', '7 10001', '1 2 3']) expect(actionOf(`link ${terms}`).type).toBe('problem');
+});
+
+describe('when Eve has come by one of two join links,', () => {
+  const OTHER = { code: code('other') };
+  const [OPEN, ENDED] = ['in', 'bad-code'];
+  const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
+
+  function afterCommand(command: Command, version?: number): readonly string[] {
+    const world = World.withTwo({}, version).governedBy(ALICE, { mode: 'closed' });
+    world.does(ALICE, add(), add(OTHER), { type: 'invite-person', nick: 'tom', code: code('tom') });
+    world.does(ALICE, { type: 'add-bot', nick: 'robot', room: '', renew: false, code: code('robot') });
+    world.open(id(1), 'eve', LINK);
+    expect(verdicts(world.does(ALICE, command))).toEqual(['ok']);
+    return [world.knock(id(2), 'alias', LINK), world.knock(id(3), 'twin', OTHER)];
+  }
+
+  test.each<[string, Command, readonly string[]]>([
+    ['removing her ends both', remove('eve'), [ENDED, ENDED]],
+    ['removing another member ends both', remove('bob'), [ENDED, ENDED]],
+    ['erasing her ends both', { type: 'erase-person', who: 'eve', confirmed: true }, [ENDED, ENDED]],
+    ['making her a guest ends the one that she used', { type: 'make-guest', who: 'eve', until: 0 }, [ENDED, OPEN]],
+    ['an admin can remove her and keep both', { type: 'remove-keeping-links', who: 'eve', text: '' }, [OPEN, OPEN]],
+    ['removing a bot ends neither', remove('robot'), [OPEN, OPEN]],
+    ['removing somebody who never joined ends neither', remove('tom'), [OPEN, OPEN]],
+  ])('%s', (_, command, outcomes) => {
+    expect(afterCommand(command)).toEqual(outcomes);
+  });
+
+  test('removing her ends neither while a server of 0.4.0 may apply the log', () => {
+    expect(afterCommand(remove('eve'), OLDEST_VERSION)).toEqual([OPEN, OPEN]);
+  });
 });

@@ -114,5 +114,7 @@ test('after random commands, no table mutates a row in place, and the state matc
     'markedReplies',
     'accountRequests',
     'reminders',
+    'alarms',
+    'deviceLinks',
   ]);
 });

@@ -116,6 +116,10 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     ),
   },
   { weight: 3, arbitrary: fc.record({ type: fc.constantFrom('pin', 'pin', 'unpin'), room, index: fc.nat(2) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ type: fc.constant('remove-keeping-links' as const), who, text: fc.constant('') }),
+  },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {
     weight: 3,

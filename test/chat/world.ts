@@ -130,8 +130,8 @@ export class World {
   }
 
   /** Alice and Bob, both in the lobby. */
-  static withTwo(limits: Partial<ChatLimits> = {}): World {
-    const world = new World(limits);
+  static withTwo(limits: Partial<ChatLimits> = {}, version?: number): World {
+    const world = new World(limits, version);
     world.open(ALICE, 'alice');
     world.open(BOB, 'bob');
     world.join(ALICE, 'lobby');

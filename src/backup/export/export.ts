@@ -1,6 +1,7 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import type { Credential, LASTING_KINDS } from '../../chat/access/credential-table';
+import { isLinkEnded } from '../../chat/access/device-links';
 import { EmailAddresses, emailOf, Identities } from '../../chat/access/identity-state';
 import { Permissions } from '../../chat/access/permissions';
 import { Branding, pictureOf } from '../../chat/features/pictures';
@@ -171,7 +172,7 @@ function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }:
 function signOnOf(chat: ChatMachine, key: PersonKey) {
   const [address, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
   const email = emailOf(chat, key) ? { email: address } : { emailHash: address };
-  if (!linked) return email;
+  if (!linked || isLinkEnded(chat, key)) return email;
   const { issuer, id, inAdminGroup, standing } = linked;
   return { ...email, identity: { issuer, id, inAdminGroup, suspended: standing.isSuspended } };
 }

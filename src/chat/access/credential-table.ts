@@ -15,12 +15,12 @@ export const MAX_ORIGIN_UNITS = 270;
 /** Enough for an RSA key of 4,096 bits. */
 export const MAX_PUBLIC_KEY_UNITS = 740;
 
-/** These kinds keep their row when they have ended. The first three open sessions; all others add a device. */
+/** These kinds keep their row when they have ended. Those that open no sessions add a device. */
 export const LASTING_KINDS = ['device', 'token', 'password', 'passkey', 'recovery code', 'single sign-on'] as const;
 /** Links expire, and their rows do not stay. So a device that a link adds gets the parent of that link. */
 const LINK_KINDS = ['device code', 'invitation', 'join link'] as const;
 export const CredentialKind = oneOf([...LASTING_KINDS, ...LINK_KINDS]);
-/** A `full` credential may do all that its owner may. A `chat` one may not manage credentials or accounts (scopes.ts). */
+/** A `full` credential may do all that its owner may. A `chat` one has fewer rights (scopes.ts). */
 export const SCOPES = ['chat', 'full'] as const;
 
 /** `origin`: that of the web app where the passkey was created. `publicKey`: SPKI, in base64url. */
@@ -86,6 +86,10 @@ export const LastCredential = singleRow('lastCredential', record({ id: count }),
 
 export function isLink(row: Pick<Credential, 'kind'>): boolean {
   return isOneTimeCode(row) || row.kind === 'join link';
+}
+
+export function opensSessions({ kind }: Credential): boolean {
+  return kind === 'device' || kind === 'token' || kind === 'password';
 }
 
 /** An account has at most one of these at a time. */

@@ -19,5 +19,5 @@ export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'settings', 'pins', 'similar', 'branding', 'erasures', 'revisions'],
   ...['names', 'people', 'whois', 'directory', 'absent', 'profile', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'notifications', 'threads', 'reminders', 'consumers'],
-  ...['levels', 'sign-on', 'own-settings', 'devices', 'made-with', 'terminal', 'sign-in-methods', 'push'],
+  ...['levels', 'sign-on', 'own-settings', 'devices', 'made-with', 'additions', 'terminal', 'sign-in-methods', 'push'],
 ]);

@@ -4,7 +4,7 @@ import { type Application, roomOfKey } from '../application';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey, withoutCommand } from '../ids';
 import { shorten } from '../messages/text';
 import { ALERT_SENDER_NICK } from '../names';
-import type { MentionDetails } from '../notifications/notified';
+import type { StoredDetails } from '../notifications/notified';
 import { conversationKey } from '../rooms/rooms';
 
 /** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
@@ -13,7 +13,7 @@ export function tell(
   person: PersonKey,
   text: string,
   sender = 'sign-in',
-  details: MentionDetails = {},
+  details: Pick<StoredDetails, 'mentions' | 'knownTo'> = {},
 ): void {
   if (person === HOST_ADMIN) return;
   const key = conversationKey(person, person);

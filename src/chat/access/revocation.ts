@@ -1,14 +1,16 @@
 /** Ends credentials, and finds what a thief could have made with one (ADR 67). */
 
-import type { Application } from '../application';
+import type { Application, Author } from '../application';
 import type { PersonKey } from '../ids';
 import { MAX_INVITATIONS } from '../limits';
+import { VERSION_0_5 } from '../log/cluster';
 import { isBot, type Person } from '../people/people';
 import { cancelLink } from '../people/temporary-accounts';
 import { needsNoAllowance } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { byId, type Credential, Credentials, isLink, isOneTimeCode } from './credential-table';
+import { JoinLinks } from './join-link-table';
 import { tellAdmins } from './notices';
 
 /** Revokes a credential for good. @param refusal what its sessions are told */
@@ -22,6 +24,22 @@ export function revoke(application: Application, row: Credential, refusal?: Refu
 /** Revokes all invitations, join links and device codes that a person has created. */
 export function cancelLinksOf(application: Application, creator: PersonKey): void {
   for (const link of application.state.linksOf(creator)) revoke(application, link);
+}
+
+/** Revokes the open join links that somebody who loses rights may know. @param which `used`: only the one by which they came */
+export function endJoinLinks(
+  application: Application,
+  by: Author,
+  { nick, number }: Person,
+  which: 'all' | 'used',
+): void {
+  const { state } = application;
+  for (const link of state.isEnabled(VERSION_0_5) ? state.table(JoinLinks).rows() : []) {
+    const row = state.credentialWithHash(link.code) as Credential;
+    if (!state.isUsable(row) || (which === 'used' && !link.joined.includes(number))) continue;
+    state.revoke(row);
+    application.audit(by, `revoked join link ${link.number}, which ${nick} may know`);
+  }
 }
 
 /** The person who has a credential's secret: its owner, or whoever made the link or the bot's token. */

@@ -16,7 +16,7 @@ export function asPerson(person: PersonKey): Actor {
 /** An operator with a server's key may send only these. Others, such as `join`, could make their hidden account visible. */
 export const ACCOUNT_COMMANDS: ReadonlySet<string> = new Set([
   ...['invite-person', 'invite-guest', 'uninvite', 'set-invitations', 'add-join-link', 'revoke-join-link'],
-  ...['role', 'make-guest', 'recover', 'confirm-accounts', 'remove-person', 'erase-person'],
+  ...['role', 'make-guest', 'recover', 'confirm-accounts', 'remove-person', 'remove-keeping-links', 'erase-person'],
   ...['set-email', 'unlink-identity', 'accept-issuer', 'set-permissions'],
   ...['add-bot', 'add-webhook', 'remove-bot', 'take-over-bot', 'set-bot-budget'],
 ]);

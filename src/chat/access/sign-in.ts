@@ -1,11 +1,15 @@
 /** Makes credentials within their limits. Signing in is one case of that: it adds a device (ADR 55). */
 
 import type { Application } from '../application';
+import { markerOf, setMarker } from '../features/read-markers';
 import { type PersonKey, withoutCommand } from '../ids';
+import { VERSION_0_5 } from '../log/cluster';
 import { type EditablePerson, isBot, type Person } from '../people/people';
 import { leaksToInviter } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
+import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
+import { Alarms, isWitness } from './alarms';
 import {
   type Credential,
   Credentials,
@@ -15,6 +19,7 @@ import {
   MAX_DEVICES_EVER,
   madeWith,
   type NewCredential,
+  opensSessions,
 } from './credential-table';
 import { Identities, issuerOfLinks } from './identity-state';
 import { JoinLinks, roomsOfLink } from './join-link-table';
@@ -24,21 +29,39 @@ import { revoke } from './revocation';
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
 export const MAX_NAMESAKES = 16;
 
-/** Makes a credential with `source`, and tells the owner of `source`, unless they are just joining. */
+/** Makes a credential with `source`, and raises an alarm if it is a new way into an account that is in use. */
 export function issue(application: Application, source: Credential | undefined, fields: NewCredential): Credential {
   const { state } = application;
   const isJoining =
     state.people.get(fields.owner)?.state === 'invited' && ['device', 'single sign-on'].includes(fields.kind);
   const row = state.addCredential({ ...madeWith(source), ...fields });
-  if (source && !isJoining) {
-    const [what, how] = [row, source].map((one) => labelOf(state, one));
-    tell(
-      application,
-      source.owner,
-      `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`,
-    );
-  }
+  if (!source || isJoining) return row;
+  if (!state.isEnabled(VERSION_0_5)) tell(application, source.owner, formatAddition(state, row, source));
+  else if (row.owner === source.owner && !isLink(row)) raiseAlarm(application, row);
   return row;
+}
+
+function formatAddition(state: ChatState, added: Credential, source: Credential): string {
+  const [what, how] = [added, source].map((one) => labelOf(state, one));
+  return `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`;
+}
+
+/** Posts a notice that is unread only on the witnesses of a new credential. IRC clients and programs get it as it is posted. */
+function raiseAlarm(application: Application, added: Credential): void {
+  const [{ state }, { id, owner }] = [application, added];
+  const maker = state.table(Credentials).get(String(added.parent));
+  const others = state.credentialsOf(owner).filter((row) => row.id !== id && row !== maker && opensSessions(row));
+  if (!maker || others.length === 0) return;
+  const room = conversationKey(owner, owner);
+  const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
+  const knownTo = [maker.key, added.key].filter(Boolean);
+  tell(application, owner, formatAddition(state, added, maker), 'sign-in', { knownTo });
+  if ((markerOf(state, owner, room) ?? 0) === index - 1) setMarker(state, owner, room, index);
+  if (others.some((row) => isWitness(row, added))) state.table(Alarms).put({ id, owner, index });
+  // 0.4.0 allowed muting this conversation.
+  const person = state.editPerson(owner);
+  person.levels = person.levels.filter((one) => one.room !== room);
+  application.onAttentionChanged(owner, room);
 }
 
 /** Such as "invitation for bob". A name is formatted as code, so that a thief cannot put a link or a mention into a notice. */

@@ -1,16 +1,20 @@
 /** How people list, add and remove their credentials. A new one registers with a code when it opens its first session (open-session.ts). */
 
+import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
 import { type Credential, CredentialKind, Credentials, SCOPES } from '../access/credential-table';
-import { tell } from '../access/notices';
+import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from '../access/device-links';
+import { Identities, signInRules } from '../access/identity-state';
+import { tell, tellAdmins } from '../access/notices';
 import { refuseCode } from '../access/preconditions';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
 import type { Request } from '../application';
 import { command, feature, listed, query, type Result } from '../feature';
 import { Name, type PersonKey } from '../ids';
-import { MAX_CREDENTIAL_IDS } from '../limits';
+import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../limits';
+import { VERSION_0_5 } from '../log/cluster';
 import { announceStopped, ownedBy } from '../people/bot-owners';
 import { isBot, type Person } from '../people/people';
 import { explain, refuse } from '../refusals';
@@ -21,6 +25,7 @@ import { isLastWayIn } from './passkeys';
 const MIN_KEY = 4;
 /** How long a one-time code for adding a device is valid. */
 export const CODE_MS = 10 * 60 * 1000;
+const LISTED_ADDITIONS = 20;
 
 /** Allows one more device to join for `CODE_MS`. `code`: the hash of the one-time code that the device must present; '' cancels it. */
 const invite = command(
@@ -59,6 +64,25 @@ function findOne(rows: readonly Credential[], wanted: string): Credential | unde
   );
 }
 
+/**
+ * The removed credentials from which `row` descends, if they were in use during the theft. A thief can replace the stolen device with
+ * one of a similar name, which its owner then reports. @param trusted IDs at which to stop @param since when the theft began, or 0
+ */
+function removedMakersOf(
+  state: ChatState,
+  row: Credential,
+  trusted: ReadonlySet<unknown>,
+  since: number,
+): readonly Credential[] {
+  // A confirmation gives a credential a newer parent, which did not make it.
+  const makerOf = ({ id, parent }: Credential) =>
+    parent >= id || trusted.has(parent) ? undefined : state.table(Credentials).get(String(parent));
+  const makers: Credential[] = [];
+  for (let maker = makerOf(row); maker?.owner === row.owner; maker = makerOf(maker)) makers.push(maker);
+  const began = since || state.time - THEFT_MS;
+  return makers.filter(({ isRevoked, lastUse }) => isRevoked && lastUse >= began && state.isEnabled(VERSION_0_5));
+}
+
 /** The selected credentials, and in `tree` also what was made with them. Revoked ones count, because a thief may have signed out. */
 function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: ValuesOf<typeof SELECTION>) {
   const { device: wanted, since = 0, keep = [] } = selection;
@@ -69,14 +93,15 @@ function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: V
   const one = findOne(all, wanted) ?? findOne(tokens, wanted);
   const roots = wanted === '*' ? all.filter(({ kind, id }) => kind === 'device' && !kept.has(id)) : one ? [one] : [];
   const owner = state.people.get(person);
-  const tree = owner ? withDescendants(state, owner, roots, (row) => kept.has(row.id) || row.since < since) : [];
+  const suspects = [...roots, ...(one?.owner === person ? removedMakersOf(state, one, kept, since) : [])];
+  const tree = owner ? withDescendants(state, owner, suspects, (row) => kept.has(row.id) || row.since < since) : [];
   const scanned = all.length + tree.length + state.inviteesOf(person).size;
   return { roots, tree, affected: tree.filter(({ isRevoked }) => !isRevoked), scanned };
 }
 
 const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }, (request, given): Result => {
   const { application, state, person, credential, author } = request;
-  const { roots, affected, scanned } = select(request, given);
+  const { roots, tree, affected, scanned } = select(request, given);
   application.work.chargeScan(person.key, scanned);
   const ended = given.stolen ? affected : roots.filter(({ isRevoked }) => !isRevoked);
   if ((given.stolen ? roots : ended).length === 0) return given.device === '*' ? undefined : refuse('no-such-device');
@@ -94,9 +119,36 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   }
   suspendInvitees(application, person, ended);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
+  if (given.stolen) disownIdentity(request, tree);
 }).publish(
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
+
+/**
+ * Ends an identity that was linked with a stolen credential. Somebody who is about to leave must not escape the provider's checks that
+ * way, so an older link, a required one and an admin's are left to the admins.
+ */
+function disownIdentity({ application, state, person }: Request, stolen: readonly Credential[]): void {
+  const link = deviceLinkOf(state, person.key);
+  const latest = state.everHeldBy(person.key).findLast(({ kind }) => kind === 'single sign-on');
+  const identity = state.table(Identities).get(person.key);
+  if (!link || !stolen.some(({ id }) => id === latest?.id) || !identity?.dueAt) return;
+  const isKept = link.since < state.time - THEFT_MS || signInRules(state).isRequired || identity.inAdminGroup;
+  (isKept ? dropLinkedAddress : endDeviceLink)(state, person.key);
+  const outcome = isKept
+    ? `The provider still decides over their access. If the identity is not theirs, use /people recover ${person.nick}`
+    : 'The provider no longer checks them, until they link their account again';
+  tellAdmins(
+    application,
+    `${person.nick} has lost the device that linked their account to single sign-on. ${outcome}.`,
+  );
+}
+
+/** How a credential is listed for the person who made it. */
+function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
+  const holder = holderOf(state, row);
+  return holder === person ? labelOf(state, row).replaceAll('`', '"') : `account of ${state.nickOf(holder)}`;
+}
 
 /** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
 const madeWithDevice = query('made-with', {
@@ -112,8 +164,7 @@ const madeWithDevice = query('made-with', {
       const [{ id, since }, holder] = [row, holderOf(state, row)];
       const isPerson = holder !== person;
       if (isPerson ? !unlisted.delete(holder) : row.isRevoked) return [];
-      const name = isPerson ? `account of ${state.nickOf(holder)}` : labelOf(state, row).replaceAll('`', '"');
-      return [{ id, name, since, isPerson }];
+      return [{ id, name: nameFor(state, person, row), since, isPerson }];
     });
   },
   scans: (context, selection) => select(context, selection).scanned,
@@ -176,7 +227,31 @@ const ownDevices = query('devices', {
     }),
 });
 
+/** Invitations, bots and webhooks raise no alarm, so this list is where their owner sees one that a thief has made. */
+const additions = query('additions', {
+  since: VERSION_0_5,
+  summary: 'the latest credentials, links, bots and accounts that were made with your credentials, newest first',
+  row: { id: count, name: text, madeWith: text, since: count, ended: flag },
+  maxRows: LISTED_ADDITIONS,
+  answer: ({ state, person }) => {
+    const made = state.everHeldBy(person).flatMap(({ id }) => state.table(Credentials).find('parent', id));
+    return firstOf(made, LISTED_ADDITIONS, (a, b) => b.id - a.id).map((row) => ({
+      id: row.id,
+      name: nameFor(state, person, row),
+      madeWith: nameFor(state, person, state.table(Credentials).of(String(row.parent))),
+      since: row.since,
+      ended: row.isRevoked,
+    }));
+  },
+  scans: ({ state, person }) =>
+    state.everHeldBy(person).reduce((sum, { id }) => sum + 1 + state.table(Credentials).count('parent', id), 0),
+  format: (rows, _, dateOf) =>
+    listed('recently added', rows, ({ name, madeWith, since, ended }) => {
+      return `${dateOf(since, true)}: ${name}, with your ${madeWith}${ended ? ' (ended)' : ''}`;
+    }),
+});
+
 export const devices = feature({
   commands: [invite, remove, addSecret('password', 'IRC password'), addSecret('token', 'token'), resume],
-  queries: [ownDevices, madeWithDevice],
+  queries: [ownDevices, madeWithDevice, additions],
 });

@@ -7,7 +7,7 @@ import { toDate } from '../../lib/format';
 import { count, listOf, nameOrId, optional, text, withDefault } from '../../lib/schema';
 import { signInRules } from '../access/identity-state';
 import { notInRoom, onlyAdminsMay, requireAdmin, roomOf } from '../access/preconditions';
-import { cancelLinksOf } from '../access/revocation';
+import { cancelLinksOf, endJoinLinks } from '../access/revocation';
 import type { Application } from '../application';
 import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, withoutCommand } from '../ids';
@@ -68,6 +68,7 @@ const makeGuest = adminCommand('make-guest', { who: nameOrId, until }, (request,
   if (role !== 'guest') {
     // Cancel the invitations that the person created as a member, or they could use one themselves to become a member again.
     cancelLinksOf(application, key);
+    endJoinLinks(application, request.author, found, 'used');
     endClaimsOf(application, new Set([key]));
     for (const room of Array.from(rooms.keys(), (one) => state.editRoom(one)))
       room.moderators = room.moderators.filter((one) => one !== key);

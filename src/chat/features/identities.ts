@@ -5,6 +5,7 @@ import { firstOf } from '../../lib/first-of';
 import { count, flag, nameOrId, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access/access';
 import { Credentials, isOriginalSignOn } from '../access/credential-table';
+import { DeviceLinks, dropLinkedAddress, isLinkEnded, recordAddressSource } from '../access/device-links';
 import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../access/identity-policy';
 import {
   EMAIL_ADDRESS,
@@ -27,13 +28,14 @@ import {
 } from '../access/identity-state';
 import { tell, tellAdmins } from '../access/notices';
 import { onlyAdminsMay, refuseNewPerson } from '../access/preconditions';
-import { cancelLinksOf } from '../access/revocation';
+import { cancelLinksOf, endJoinLinks } from '../access/revocation';
 import { addDevice, hasProvider, issue, refuseNewKey } from '../access/sign-in';
 import { refuseAccess } from '../access/visibility';
 import type { Application } from '../application';
 import { feature, gatewayCommand, listed, query, type Result } from '../feature';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
 import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
+import { VERSION_0_5 } from '../log/cluster';
 import { announceStopped, workingBotsOf } from '../people/bot-owners';
 import { findPerson } from '../people/nicks';
 import { type EditablePerson, isBot, newPerson, type Person } from '../people/people';
@@ -90,6 +92,10 @@ const vouch = gatewayCommand(
     const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
     const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
     const before = identities.get(person.key);
+    if (before?.id !== id && state.credentialWithKey(key) && state.isEnabled(VERSION_0_5)) {
+      dropLinkedAddress(state, person.key);
+      state.table(DeviceLinks).put({ person: person.key, since: state.time, gaveAddress: false });
+    }
     identities.put({
       ...{ person: person.key, id, issuer: issuerOfLinks(state), token, batch: '' },
       standing: confirmedAt(now, token === '' ? 0 : groups),
@@ -100,8 +106,10 @@ const vouch = gatewayCommand(
     state.table(IdentityProvider).merge({ workedAt: now });
     // If subjects ever change, only the address prevents a second account, or the return of somebody who was removed.
     const addresses = state.table(EmailAddresses);
-    if (EMAIL_ADDRESS.test(email) && !addresses.has(person.key) && !addresses.first('id', email))
+    if (EMAIL_ADDRESS.test(email) && !addresses.has(person.key) && !addresses.first('id', email)) {
       addresses.put({ person: person.key, id: email });
+      recordAddressSource(state, person.key, 'identity');
+    }
     if (before?.id !== id) {
       if (before?.issuer === issuerOfLinks(state))
         tellAdmins(application, `${person.nick} now signs in with another account at the identity provider.`);
@@ -306,6 +314,7 @@ function suspend(application: Application, person: Person): void {
     state.table(Credentials).merge({ id: row.id, isSuspended: row.kind !== 'single sign-on' });
   }
   cancelLinksOf(application, person.key);
+  endJoinLinks(application, withoutCommand(AUTHOR), person, 'used');
   state.endCode(state.editPerson(person.key));
   announceStopped(application, withoutCommand(AUTHOR), bots, () => `its owner, ${person.nick}, is suspended`);
   application.audit(withoutCommand(AUTHOR), `suspended ${person.nick}, whom the identity provider no longer confirms`);
@@ -330,6 +339,7 @@ const setEmail = adminCommand('set-email', { who: nameOrId, email: text }, ({ st
   if (holder !== person) return refuse('email-taken', holder.nick);
   if (email === '') addresses.delete(person.key);
   else addresses.put({ person: person.key, id });
+  recordAddressSource(state, person.key, 'elsewhere');
   return `${email === '' ? 'deleted' : 'set'} the e-mail address of ${person.nick}`;
 }).publish('set the address by which single sign-on claims an unused account, or clear it; for admins');
 
@@ -344,7 +354,9 @@ const unlink = adminCommand('unlink-identity', { who: nameOrId }, (request, { wh
     lockOut(application, state.editPerson(person.key), refusal);
   }
   for (const link of state.credentialsOf(person.key, 'single sign-on')) state.revoke(link);
+  dropLinkedAddress(state, person.key);
   state.table(Identities).delete(person.key);
+  state.table(DeviceLinks).delete(person.key);
   return `unlinked ${person.nick} from single sign-on`;
 }).publish('detach an account from single sign-on; for admins');
 
@@ -381,7 +393,7 @@ function signOnRow(state: ChatState, { key, nick: name }: Person) {
   const email = emailOf(state, key);
   const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({ name, issuer, status, until, email });
   if (row?.standing.isSuspended) return shown('suspended');
-  if (row?.issuer !== issuerOfLinks(state)) return shown('not linked');
+  if (row?.issuer !== issuerOfLinks(state) || isLinkEnded(state, key)) return shown('not linked');
   const { graceUntil } = row.standing;
   if (graceUntil > 0) return shown('must sign in again', state.time + Math.max(0, graceUntil - state.monotonicTime));
   return shown(
@@ -392,6 +404,6 @@ function signOnRow(state: ChatState, { key, nick: name }: Person) {
 export const identities = feature({
   commands: [vouch, claimChecks, reportCheck, setEmail, unlink],
   queries: [signOn, mayVouch, claimedChecks],
-  tables: [IdentityProvider, Identities, EmailAddresses],
+  tables: [IdentityProvider, Identities, EmailAddresses, DeviceLinks],
   triggers: { personRemoved: stopChecks, personErased: eraseAddress },
 });

@@ -1,11 +1,23 @@
 /** Messages in rooms, and direct messages. */
 
-import { checked, count, flag, nameOrId, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
+import {
+  checked,
+  count,
+  flag,
+  listOf,
+  nameOrId,
+  type Of,
+  oneOf,
+  optional,
+  text,
+  textTo,
+  typed,
+} from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
 import type { Actor } from '../access/scopes';
 import { type Application, roomOfKey } from '../application';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
-import { ALERT_SENDER, Name, type PersonKey } from '../ids';
+import { ALERT_SENDER, Name, PersonKey } from '../ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { Attachment } from '../messages/attachments';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../messages/replies';
@@ -79,7 +91,8 @@ export const messages = feature({
   events: [
     messageKind('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
     messageKind('action', 'posted', DETAILS),
-    messageKind('notice', 'posted', DETAILS),
+    // `knownTo`: in a notice about a new credential, its key and that of its maker. It is not news on those devices.
+    messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),
     // A placeholder in the history for a message lost to disk corruption, so that its index is not reused. Never in the log.
     messageKind('lost', 'written', {}),
     event('tags', { format: ({ nick, text }) => `${nick} marked a message: ${text}` }),

@@ -5,6 +5,7 @@ import { noSuchRoom, readableRoom } from '../access/preconditions';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
 import { Name } from '../ids';
 import { MAX_MENTIONS } from '../limits';
+import { VERSION_0_5 } from '../log/cluster';
 import { withReason } from '../messages/text';
 import { isConversation, roomLabel } from '../names';
 import { resolveMentions } from '../notifications/named-mentions';
@@ -12,7 +13,7 @@ import { Level, MAX_LEVELS, usualLevel } from '../notifications/notification-lev
 import { displayNameOf, FULL_NAME } from '../people/display-names';
 import type { Person } from '../people/people';
 import { refuse } from '../refusals';
-import { listenersOf } from '../rooms/rooms';
+import { conversationKey, listenersOf } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { fullNameOf } from './profiles';
 
@@ -20,6 +21,8 @@ const setLevel = roomCommand('level', { level: Level }, (request, { level }, roo
   const { application, state, person } = request;
   const others = levelsOf(state, person).filter((one) => one.room !== room.key);
   const isUsual = level === usualLevel(room.key);
+  if (!isUsual && room.key === conversationKey(person.key, person.key) && state.isEnabled(VERSION_0_5))
+    return refuse('muting-alarms');
   if (!isUsual && others.length >= MAX_LEVELS) return refuse('too-many-levels', MAX_LEVELS);
   person.levels = isUsual ? others : [...others, { room: room.key, level }];
   application.work.addOutcomes(person.levels.length);

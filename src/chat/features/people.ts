@@ -17,15 +17,17 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { type Credential, isOriginalSignOn } from '../access/credential-table';
-import { exemptFromChecks, recoverIdentity } from '../access/identity-state';
+import { deviceLinkOf, endDeviceLink, isLinkEnded } from '../access/device-links';
+import { exemptFromChecks, Identities, recoverIdentity } from '../access/identity-state';
 import { onlyAdminsMay, refuseCode } from '../access/preconditions';
-import { cancelLinksOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
+import { cancelLinksOf, endJoinLinks, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, renewDeviceAllowance } from '../access/sign-in';
 import { hasAccess } from '../access/visibility';
 import { type Application, type Author, type Request, roomOfKey } from '../application';
 import { event, feature, listed, type QueryContext, query } from '../feature';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../ids';
-import { PEOPLE_ROWS } from '../limits';
+import { PEOPLE_ROWS, THEFT_MS } from '../limits';
+import { VERSION_0_5 } from '../log/cluster';
 import { ErasedAuthors } from '../messages/erasure';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import {
@@ -109,16 +111,32 @@ const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request
 });
 
 /** The account of an anonymous user, or of an invitee who never joined, is deleted. */
-const removePerson = adminCommand(
-  'remove-person',
-  { who: nameOrId, text: reason },
-  (request, { who, text }): AdminResult => {
+function removal<const Type extends string>(type: Type, perform: typeof remove) {
+  return adminCommand(type, { who: nameOrId, text: reason }, (request, { who, text }): AdminResult => {
     const { state } = request;
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
-    return refuseLastAdmin(state, found) ?? remove(request, state.editPerson(found.key), text);
-  },
-).publish('remove somebody from the chat, keeping their messages and username; for admins');
+    return refuseLastAdmin(state, found) ?? perform(request, state.editPerson(found.key), text);
+  });
+}
+
+const removePerson = removal('remove-person', removeWithLinks).publish(
+  'remove somebody from the chat, and end the open join links; their messages and username stay; for admins',
+);
+
+const removeKeepingLinks = {
+  ...removal('remove-keeping-links', remove).publish(
+    'like remove-person, but the join links of other admins stay open',
+  ),
+  since: VERSION_0_5,
+};
+
+/** Whoever was in the team may have been given any join link, and could return with it under another name. */
+function removeWithLinks(request: Request, person: EditablePerson, text: string): string {
+  const wasInTeam = person.until === 0 && !refuseNonMember(person);
+  if (wasInTeam) endJoinLinks(request.application, request.author, person, 'all');
+  return remove(request, person, text);
+}
 
 /** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
@@ -180,7 +198,7 @@ const erasePerson = adminCommand(
     for (const room of [...rooms].slice(0, MAX_NOTIFIED_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
       if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
     }
-    if (found.state !== 'removed') remove(request, state.editPerson(key), '');
+    if (found.state !== 'removed') removeWithLinks(request, state.editPerson(key), '');
     if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.table(ErasedAuthors).put({ author: number, through: state.position });
     state.trigger('personErased', found);
@@ -261,7 +279,7 @@ function recoverPerson(
   lockOut(application, person, refuse('account-recovered', nick, by ? author.nick : ''));
   // A thief may have used up the allowance.
   renewDeviceAllowance(state, person);
-  recoverIdentity(state, key);
+  recoverLink(application, author, person);
   issue(application, by, { kind: 'invitation', owner: key, hash: code, expiry: state.expiryIn(LINK_MS) });
   if (person.until > 0) person.until = monotonicTime + LINK_MS;
   if (before === 'invited') {
@@ -283,6 +301,22 @@ function recoverPerson(
   const notifier = { ...author, session: NO_SESSION, seq: 0 };
   application.addEvent(roomOfKey(state, conversation, conversation), notifier, { kind: 'notice', text });
   return before === 'removed' ? `let ${nick} back in` : `recovered the account of ${nick}`;
+}
+
+/**
+ * Ends an identity that a thief may have linked, with the admin's role that the provider gave for it. Its suspension ends too, unless the
+ * link is older than a theft: then its owner has probably left, and must not get back in by saying that they have lost a device.
+ */
+function recoverLink(application: Application, author: Author, person: Person): void {
+  const { state } = application;
+  const link = deviceLinkOf(state, person.key);
+  if (!link) return recoverIdentity(state, person.key);
+  const { inAdminGroup, standing } = state.table(Identities).of(person.key);
+  if (isLinkEnded(state, person.key) || (standing.isSuspended && link.since < state.time - THEFT_MS)) return;
+  endDeviceLink(state, person.key);
+  application.audit(author, `unlinked ${person.nick} from single sign-on, because a thief may have linked it`);
+  if (inAdminGroup && person.role === 'admin' && !refuseLastAdmin(state, person))
+    application.audit(author, changeRole(application, author, person, 'member'));
 }
 
 /** Ends the person's sessions, and revokes their devices, the links that they created, and the tokens of their bots. */
@@ -427,7 +461,7 @@ const account = query('account', {
 });
 
 export const people = feature({
-  commands: [setRole, recover, removePerson, erasePerson],
+  commands: [setRole, recover, removePerson, erasePerson, removeKeepingLinks],
   events: [erased],
   queries: [accounts, account, erasures],
   tables: [ErasedPeople],

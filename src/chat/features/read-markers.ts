@@ -2,6 +2,7 @@
 
 import { mapOfPairs, valueInPairs, withPair } from '../../lib/compact';
 import { count, flag, flatListOf, optional, record, SchemaError, text } from '../../lib/schema';
+import { Alarms, alarmsOn } from '../access/alarms';
 import { noSuchMessage } from '../access/preconditions';
 import type { Actor } from '../access/scopes';
 import { mayRead } from '../access/visibility';
@@ -69,6 +70,12 @@ export function markerOf(
     : valueInPairs(state.table(ReadMarkers).of(key)[kind], room);
 }
 
+/** The marker as a device sees it: before the first of its alarms. */
+export function markerOn(state: ChatState, actor: Actor, room: string): number | undefined {
+  const marker = markerOf(state, actor.person, room);
+  return marker && Math.min(marker, ...alarmsOn(state, actor, room).map(({ index }) => index - 1));
+}
+
 /** The last message of a conversation when the person closed it, or 0. A later message brings the conversation back. */
 export function closedThrough(state: ChatState, key: PersonKey, room: string): number {
   return valueInPairs(state.table(ConversationMarkers).of(room).closed, key) ?? 0;
@@ -94,8 +101,14 @@ export function advanceMarker(state: ChatState, key: PersonKey, { room, index }:
   if (index > (markerOf(state, key, room, kind) ?? 0)) setMarker(state, key, room, index, kind);
 }
 
-function receivedThrough(state: ChatState, key: PersonKey, room: string): number {
-  return Math.max(markerOf(state, key, room) ?? 0, markerOf(state, key, room, 'delivered') ?? 0);
+function receivedThrough(state: ChatState, actor: Actor, room: string): number {
+  return Math.max(markerOn(state, actor, room) ?? 0, markerOf(state, actor.person, room, 'delivered') ?? 0);
+}
+
+/** Moves the sender's marker forward, and dismisses the alarms up to it that their device has. */
+function markRead({ state, actor }: Request, marker: MessageId): void {
+  advanceMarker(state, actor.person, marker);
+  state.table(Alarms).deleteAll(alarmsOn(state, actor, marker.room).filter(({ index }) => index <= marker.index));
 }
 
 /** Checks that a command names a message of the room, applies `change`, and tells the sender's devices. */
@@ -109,7 +122,7 @@ const read = roomCommand('read', { index: count, onlyDelivered: optional(flag) }
   const { state, person } = request;
   return changeMarker(request, room, sent.index, (marker) => {
     if (sent.onlyDelivered) return advanceMarker(state, person.key, marker, 'delivered');
-    advanceMarker(state, person.key, marker);
+    markRead(request, marker);
     state.trigger('roomRead', person, marker);
   });
 }).publish(
@@ -120,7 +133,7 @@ const closeConversation = roomCommand('close-conversation', { index: count }, (r
   const { state, person } = request;
   if (!isConversation(room.key)) return refuse('not-a-conversation');
   return changeMarker(request, room, sent.index, (marker) => {
-    advanceMarker(state, person.key, marker);
+    markRead(request, marker);
     const { closed } = state.table(ConversationMarkers).of(marker.room);
     state.table(ConversationMarkers).merge({ room: marker.room, closed: withPair(closed, person.key, marker.index) });
   });
@@ -133,7 +146,7 @@ const markers = query('markers', {
   row: { room: text, index: count },
   answer: ({ state, person, actor }, { orDelivered }) =>
     [...(state.people.get(person)?.rooms.keys() ?? []), ...state.conversations(person)].flatMap((room) => {
-      const index = orDelivered ? receivedThrough(state, person, room) : markerOf(state, person, room);
+      const index = orDelivered ? receivedThrough(state, actor, room) : markerOn(state, actor, room);
       return index !== undefined && mayRead(state, actor, room) ? { room: state.nameFor(person, room), index } : [];
     }),
   scans: ({ state, person }) => state.conversations(person).length,
@@ -143,7 +156,7 @@ const markers = query('markers', {
 export const readMarkers = feature({
   commands: [read, closeConversation],
   queries: [markers],
-  tables: [ReadMarkers, ConversationMarkers],
+  tables: [ReadMarkers, ConversationMarkers, Alarms],
   triggers: {
     roomLeft(state, { key }, room) {
       setMarker(state, key, room, undefined);
@@ -157,14 +170,14 @@ export function listOwnRooms(state: ChatState, actor: Actor, max: number) {
   const key = actor.person;
   const stateOf = (room: string) => {
     const { id = 0, messages = 0 } = state.roomsByKey.get(room) ?? {};
-    return { id, name: state.nameFor(key, room), messages, read: markerOf(state, key, room) ?? 0 };
+    return { id, name: state.nameFor(key, room), messages, read: markerOn(state, actor, room) ?? 0 };
   };
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
   const messagesIn = (room: string) => state.roomsByKey.get(room)?.messages ?? 0;
-  const isNew = (room: string) => receivedThrough(state, key, room) < messagesIn(room);
+  const isNew = (room: string) => receivedThrough(state, actor, room) < messagesIn(room);
   const unread = state
     .conversations(key)
-    .filter((room) => mayRead(state, actor, room) && (markerOf(state, key, room) ?? 0) < messagesIn(room))
+    .filter((room) => mayRead(state, actor, room) && (markerOn(state, actor, room) ?? 0) < messagesIn(room))
     .sort((a, b) => Number(isNew(a)) - Number(isNew(b)))
     .map(stateOf);
   return [...rooms, ...unread.slice(-max)];

@@ -54,6 +54,7 @@ export interface StoredDetails extends MentionDetails {
   readonly root?: number | undefined;
   readonly threadOnly?: boolean;
   readonly notified?: Notified | undefined;
+  readonly knownTo?: readonly string[];
 }
 
 type Stored = { readonly details?: string | undefined };

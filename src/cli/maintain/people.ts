@@ -17,12 +17,13 @@ import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../context';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
-import { confirm, prompt } from './prompt';
+import { confirm } from './prompt';
 import { rescue } from './rescue';
 
 /** The flags of the commands that revoke a person's access: remove, erase and recover. */
 interface RemovalFlags extends SessionFlags {
   readonly bots?: BotsChoice;
+  readonly keepLinks?: boolean;
   readonly yes?: boolean;
   readonly serverKey?: boolean;
 }
@@ -122,8 +123,8 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
     // Read the account before removing it: admins may remove themselves, and could not query it afterwards.
     const [before] = (await user.inTime(session.query('account', { nick }))) ?? [];
     const bots = await handleBotsOf(user, nick, flags.bots);
-    await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
-    await offerToRevokeLinks(user, nick);
+    const type = flags.keepLinks ? 'remove-keeping-links' : 'remove-person';
+    await reportingLinks(user, nick, () => done(session.post({ type, who: nick, text: why.join(' ') })));
     if (flags.json) return print(JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots }));
     if (before?.state !== 'active' || before.role === 'anonymous') return print(`${nick} is removed`);
     print(
@@ -136,14 +137,22 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
   });
 }
 
-/** Any open join link may have been passed on to a person, who could return with it under another name. */
-async function offerToRevokeLinks({ session, inTime, done }: UserSession, nick: string): Promise<void> {
-  for (const { number, status, joined } of (await inTime(session.query('join-links', {}))) ?? []) {
-    if (status !== 'open') continue;
-    const warning = `${nick} ${joined.includes(nick) ? 'came by' : 'may know'} join link ${number}, which is still open`;
-    if (!process.stdin.isTTY) tell(`${warning}; synod join-link revoke ${number} ends it`);
-    else if (/^y(es)?$/.test(await prompt(`${warning}. Revoke it? (yes/no) `)))
-      await done(session.post({ type: 'revoke-join-link', number }));
+/** Performs a removal, and says what became of each open join link. Servers of 0.4.0 end only those that the person made. */
+async function reportingLinks(
+  { session, inTime }: UserSession,
+  nick: string,
+  removal: () => Promise<unknown>,
+): Promise<void> {
+  const openLinks = async () =>
+    (await inTime(session.query('join-links', {})))?.filter(({ status }) => status === 'open');
+  const before = (await openLinks()) ?? [];
+  await removal();
+  const after = before.length > 0 ? await openLinks() : [];
+  for (const { number } of before) {
+    const outcome = after?.some((one) => one.number === number)
+      ? `is still open; synod join-link revoke ${number} ends it`
+      : 'has ended; synod join-link add makes a new one';
+    tell(`join link ${number}, which ${nick} may know, ${outcome}`);
   }
 }
 
@@ -164,8 +173,7 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
     const what = await consequencesOf(user, { ...command, confirmed: false });
     if (!flags.yes) await confirm(`${what}. It cannot be undone`);
     await handleBotsOf(user, nick, flags.bots);
-    await done(session.post({ ...command, confirmed: true }));
-    await offerToRevokeLinks(user, nick);
+    await reportingLinks(user, nick, () => done(session.post({ ...command, confirmed: true })));
     if (!flags.json) print(`the messages of ${nick} are deleted; waiting until the servers have erased them`);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
     if (!how) throw new ExitError(EXIT.unconfirmed, 'erasing the messages was not confirmed in time; see synod status');

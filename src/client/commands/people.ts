@@ -30,7 +30,10 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people invitations NICK COUNT', 'set how many more people or guests a member may invite'],
   ['/people guests', 'list the guests, with their rooms and end dates'],
   ['/people recover NICK', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
-  ['/people remove NICK [WHY]', 'remove somebody from the chat; their messages and username stay'],
+  [
+    '/people remove NICK [WHY]',
+    'remove somebody, and end all join links unless you add --keep-links; their messages and username stay',
+  ],
   ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
   ['/people email NICK ADDRESS|off', 'set the address by which single sign-on claims an unused account'],
   ['/people sign-on [NICK]', 'list who is suspended, must sign in again or lacks single sign-on'],
@@ -56,7 +59,8 @@ export function reviewBefore(
     const advice = `${again} To spare what you made yourself, add since YYYY-MM-DD, or keep ID…; /bot renew NAME gives a bot a new token`;
     return { queries: [queryOf('made-with', { device, since, keep })], advice };
   }
-  const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
+  const isRemoval = sent?.type === 'remove-person' || sent?.type === 'remove-keeping-links';
+  const nick = isRemoval ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
   if (nick === undefined) return undefined;
   const keep =
     '/webhook take-over NAME keeps one with the same URL, /webhook renew NAME with a new one; /bot does the same';
@@ -64,10 +68,10 @@ export function reviewBefore(
     queryOf('owned-bots', { owner: nick }),
     `${again} The webhooks and bots of ${nick} then stop working. ${keep}`,
   ];
-  if (sent?.type === 'recover') return { queries: [bots], advice };
+  if (sent?.type !== 'remove-person') return { queries: [bots], advice };
   return {
     queries: [bots, queryOf('join-links')],
-    advice: `${advice}. /people revoke-link NUMBER ends a join link that they know`,
+    advice: `${advice}. Open join links end too, unless you add --keep-links`,
   };
 }
 
@@ -126,8 +130,11 @@ function people(typed: string, _: unknown, room: string): Action {
         : needs('people revoke-link', 'NUMBER');
     case 'recover':
       return withNick(invite({ type: 'recover', nick }));
-    case 'remove':
-      return nick === '' ? needs('people remove', 'NICK') : post({ type: 'remove-person', who: nick, text: rest });
+    case 'remove': {
+      const why = rest.replace(/(^|\s)--keep-links(?!\S)/, '');
+      const type = why === rest ? 'remove-person' : 'remove-keeping-links';
+      return nick === '' ? needs('people remove', 'NICK') : post({ type, who: nick, text: why.trim() });
+    }
     case 'invitations':
       return /^\d+$/.test(rest) && Number(rest) <= MAX_INVITATIONS
         ? post({ type: 'set-invitations', who: nick, count: Number(rest) })

@@ -69,7 +69,7 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 }
 
 export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
-  const { nick, person, session, position, rooms, roomIds } = welcome;
+  const { nick, person, device, session, position, rooms, roomIds } = welcome;
   const listed = rooms.map((room, at) => ({ room, roomId: roomIds?.[at] }));
   // Tell the user if the server's nick for them differs from the local one. The web app starts with no local nick ('').
   const announced = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
@@ -78,6 +78,7 @@ export function onWelcome(model: ChatModel, welcome: WelcomeEvent): Updated {
     ...listed.filter(mayBeRenamed).reduce(nameRoom, announced),
     nick,
     person,
+    device,
     session,
     position: Math.max(model.position, position),
   };

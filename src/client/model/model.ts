@@ -18,6 +18,8 @@ export interface ChatModel {
   /** The user's numeric ID; 0 until the session has been opened. */
   readonly person: number;
   readonly session: string;
+  /** The public key of this device, once the session has been opened. */
+  readonly device?: string | undefined;
   /** The open rooms by key, in display order. Only `rooms.ts` changes this map. */
   readonly rooms: ReadonlyMap<number, RoomModel>;
   /** An index of `rooms`: their keys by ID and by case-folded name. */

@@ -243,8 +243,8 @@ export function isUpToDate({ connection: { state } }: ChatModel): boolean {
 
 /** Collects the information about the user that a room needs to count unread messages and mentions. */
 export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
-  const { session, person, settings, current } = model;
+  const { session, person, device, settings, current } = model;
   const { ignored } = settings;
   const seesEnd = isLooking(model) && isUpToDate(model) && room.key === current.key && !room.scrolled;
-  return { session, person, ignored, seesEnd };
+  return { session, person, device, ignored, seesEnd };
 }

@@ -23,6 +23,8 @@ export interface WelcomeEvent {
   readonly nick: string;
   /** The user's numeric ID, which appears as `author` in their events. */
   readonly person: number;
+  /** The public key of this device. */
+  readonly device?: string;
   readonly position: number;
   /** The rooms that the user is in, and the newest 256 direct conversations with unread messages. `sidebar` lists all. */
   readonly rooms: readonly string[];
@@ -72,6 +74,8 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly root?: number;
   /** Whether this reply is shown only in its thread, and not in the room. */
   readonly threadOnly?: boolean;
+  /** In a notice about a new credential: its public key, and that of the one that made it. */
+  readonly knownTo?: readonly string[];
   /** The attached file. If the sender wrote no text, `text` is the file's name. */
   readonly file?: Attachment | undefined;
   /** Posted by a bot or a webhook. */

@@ -10,7 +10,7 @@ import { changesTarget } from '../../chat/messages/event-kinds';
 import { eventsOf } from '../../chat/messages/events';
 import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
 import type { ParsedQuery } from '../../chat/messages/search-query';
-import { mayHaveMore, problemIn, type RowOf } from '../../chat/queries';
+import { mayHaveMore, problemIn, QUERIES, type RowOf } from '../../chat/queries';
 import { nameIn, type WhichMessage, type WhichRoom } from '../../chat/rooms/address';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -33,6 +33,7 @@ import {
   type Refusal,
 } from './events';
 import { eventOf, withLater } from './log-events';
+import { NOT_UPGRADED } from './posts';
 import { Retry } from './retry';
 
 /** The type of the server's reply to each type of query. */
@@ -93,6 +94,10 @@ interface Pending extends QueryOptions {
   after: number;
   /** Whether the query was sent to the current server. */
   isSent: boolean;
+}
+
+function isSentAndNew({ isSent, query }: Pending): boolean {
+  return isSent && query.type === 'query' && QUERIES.get(query.what)?.since !== undefined;
 }
 
 /** What the queries need from the rest of the session. */
@@ -231,6 +236,10 @@ export class Queries {
   /** Handles an error from the server. An error with ID 0 belongs to no query. */
   onError({ id, code, message }: ErrorAnswer): void {
     if (code === TOO_MANY_QUERIES) return; // The query stays pending and is retried later.
+    // An older server cannot decode a newer query, and so cannot tell its ID (ADR 26).
+    const tooNew = id === 0 && code === 'bad-request' && [...this.pending.values()].find(isSentAndNew);
+    if (tooNew)
+      return this.onError({ type: 'error', id: tooNew.query.id, seq: 0, code: 'upgrading', message: NOT_UPGRADED });
     const entry = this.forget(id);
     if (entry?.onError) entry.onError(code, message);
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);

@@ -532,11 +532,11 @@ export class ClientSession {
     const resumes = this.identity.onWelcome(welcome);
     if (!resumes) this.reader.restart(Math.min(position, this.after));
     this.after = Number.POSITIVE_INFINITY;
-    const { nick } = this.identity;
+    const { nick, device } = this.identity;
     this.stage = 'reading';
     this.openRetry.disarm();
     const listed = { rooms: rooms.map(({ name }) => name), roomIds: rooms.map(({ id }) => id) };
-    this.out.emit({ type: 'welcome', session, server, nick, person, position, ...listed });
+    this.out.emit({ type: 'welcome', session, server, nick, person, device, position, ...listed });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.resendRequests();

@@ -15,12 +15,13 @@ export interface Viewer {
   readonly session: string;
   /** The user's number; 0 until it is known. */
   readonly person: number;
+  readonly device?: string | undefined;
   readonly ignored: Ignored;
 }
 
-/** Whether the viewer posted the message. */
-export function isOwn({ session, person }: Omit<Viewer, 'ignored'>, message: MessageEvent): boolean {
-  return message.session === session || message.author === person;
+/** Whether the viewer posted the message, or it is the notice of a credential that this device has made. */
+export function isOwn({ session, person, device = '' }: Omit<Viewer, 'ignored'>, message: MessageEvent): boolean {
+  return message.session === session || message.author === person || message.knownTo?.includes(device) === true;
 }
 
 /** The number of the person whom an event's `nick` names. In a kick, for example, that is not its author. */

@@ -1,11 +1,12 @@
 /** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
 
+import { alarmsOn } from '../../chat/access/alarms';
 import { mayStartMessages } from '../../chat/access/preconditions';
 import type { Actor } from '../../chat/access/scopes';
 import { mayRead } from '../../chat/access/visibility';
 import { attentionIn } from '../../chat/features/inbox';
 import { ErasedPeople } from '../../chat/features/people';
-import { closedThrough, markerOf } from '../../chat/features/read-markers';
+import { closedThrough, markerOn } from '../../chat/features/read-markers';
 import { ignores } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
@@ -15,6 +16,7 @@ import { withoutErased } from '../../chat/messages/scrub';
 import { utf8Length } from '../../chat/messages/text';
 import { isConversation } from '../../chat/names';
 import { levelOf } from '../../chat/notifications/notification-levels';
+import { storedDetails } from '../../chat/notifications/notified';
 import type { Person } from '../../chat/people/people';
 import type { Room } from '../../chat/rooms/rooms';
 import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/rooms/sidebar-row';
@@ -96,7 +98,7 @@ export class SidebarPage {
     const { chat } = this.context;
     const { key, messages, floor } = room;
     const attention = attentionIn(chat, chat.people.get(this.actor.person) as Person, key);
-    const marker = markerOf(chat, this.actor.person, key) ?? (yield* this.messagesAtJoin(room));
+    const marker = markerOn(chat, this.actor, key) ?? (yield* this.messagesAtJoin(room));
     const read = Math.max(marker, floor.index);
     const unreadSet = { ...attention, ...(yield* this.findUnread(key, read, messages)) };
     this.counted.set(key, { messages, read, unreadSet, latest: isConversation(key) ? yield* this.latestIn(room) : 0 });
@@ -149,7 +151,8 @@ export class SidebarPage {
       deleted: kind === 'deleted',
       threadOnly: !!target && replyDetailsIn(details).threadOnly === true,
     };
-    const isAuthor = author === chat.people.get(this.actor.person)?.number;
+    const isKnown = kind === 'notice' && storedDetails(run).knownTo?.includes(this.actor.device) === true;
+    const isAuthor = isKnown || author === chat.people.get(this.actor.person)?.number;
     const ignoresAuthor = ignores(chat, this.actor.person, author);
     return isPostedMessage(run) && canBeUnread(message, { isAuthor, ignoresAuthor });
   }
@@ -168,7 +171,7 @@ function factsOf(chat: ChatState, actor: Actor, room: Room) {
     archived: options.includes('archived'),
     repliesOnly: !mayStartMessages(chat, room, actor),
     level: levelOf(chat.people.get(person) as Person, key),
-    closed: isDirect && messages <= closedThrough(chat, person, key),
+    closed: isDirect && messages <= closedThrough(chat, person, key) && alarmsOn(chat, actor, key).length === 0,
     floor: floor.index,
   };
 }

@@ -1,5 +1,6 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
+import { isAlarmOn } from '../../chat/access/alarms';
 import { type Actor, asPerson } from '../../chat/access/scopes';
 import { mayRead } from '../../chat/access/visibility';
 import { hasRead } from '../../chat/features/inbox';
@@ -36,16 +37,20 @@ export function dueOf(
   subscription: Subscription,
   time: number,
 ): Due | undefined {
-  const { notifications, retryAt } = subscription;
+  const { device, notifications, retryAt } = subscription;
+  // A thief could hold back an alarm by staying active, marking it as read or pausing notifications.
+  const isAlarm = (one: PushNotification) => isAlarmOn(chat, { person: subscriber.person, device }, one);
   const ended = notifications.flatMap((notification) => {
-    const why = whyOver(chat, subscriber, subscription, notification);
+    const why = !isAlarm(notification) && whyOver(chat, subscriber, subscription, notification);
     return why ? endedNotification(chat, subscriber, notification, why) : [];
   });
-  const notification = notifications.find(({ isShown }) => !isShown);
+  const waiting = notifications.filter(({ isShown }) => !isShown);
+  const notification = waiting.find(isAlarm) ?? waiting[0];
   const due: Due | undefined =
     ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
-  if (due?.type === 'message' && isPaused(chat.table(Settings).of(subscriber.person), time)) return { type: 'paused' };
-  const heldMs = due?.type === 'message' ? activeMs(chat, subscriber, time) : 0;
+  const mayWait = due?.type === 'message' && !isAlarm(due.notification);
+  if (mayWait && isPaused(chat.table(Settings).of(subscriber.person), time)) return { type: 'paused' };
+  const heldMs = mayWait ? activeMs(chat, subscriber, time) : 0;
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;
 }

@@ -1,5 +1,6 @@
 /** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notifications/notify.ts). */
 
+import { isAlarmOn } from '../../chat/access/alarms';
 import type { Actor } from '../../chat/access/scopes';
 import { mayRead } from '../../chat/access/visibility';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
@@ -109,10 +110,12 @@ function newNotifications(
   listeners: readonly Listener[],
 ): readonly NewNotification[] {
   const { position, author } = message;
+  const { knownTo } = storedDetails(message);
+  const concerns = (actor: Actor) => (knownTo ? isAlarmOn(chat, actor, message) : mayBePushed(chat, actor, message));
   const to = listeners
     .filter(({ person }) => person.number !== author && !ignores(chat, person.key, author))
     .flatMap(({ person, subscriptions }) =>
-      subscriptions.filter(({ device }) => mayBePushed(chat, { person: person.key, device }, message)),
+      subscriptions.filter(({ device }) => concerns({ person: person.key, device })),
     )
     .filter(({ through }) => through < position);
   return inParts(message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message, false, to);

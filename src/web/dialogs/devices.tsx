@@ -1,11 +1,13 @@
 /** The dialog that lists the user's credentials: browsers, terminals, passkeys, the recovery code, IRC passwords and API tokens. */
 
 import { useEffect } from 'preact/hooks';
+import { queryOf, type RowsOf } from '../../chat/queries';
 import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
 import { load, NEXT_LINK } from '../storage';
+import { useAnswer } from '../view/use-answer';
 import { Button, Field, Form } from './controls';
-import { formatDevice } from './format';
+import { formatDevice, relative } from './format';
 import { DialogLink, Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { OwnSignOn } from './sign-on';
@@ -104,6 +106,7 @@ export function Devices() {
           <Field label="Program" name="name" placeholder="Name" />
         </Form>
       </Group>
+      <Additions key={devices.rows?.length} />
       {removed.length > 0 && (
         <Group title="Removed devices" hint="If one of these was stolen, you can still end what was made with it.">
           {removed.map((device) => (
@@ -114,6 +117,25 @@ export function Devices() {
         </Group>
       )}
     </>
+  );
+}
+
+function Additions() {
+  const { chat } = useDialogContext();
+  const answer = useAnswer(chat, queryOf('additions'));
+  const rows = answer?.type === 'answer' ? (answer.rows as RowsOf<'additions'>) : [];
+  if (rows.length === 0) return null;
+  return (
+    <Group title="Recently added" hint="If one of these is not yours, report the device that added it as stolen.">
+      {rows.map(({ id, name, madeWith, since, ended }) => (
+        <Entry
+          key={id}
+          title={name}
+          tags={[ended && 'ended']}
+          detail={`Added ${relative(since, chat.model.time)} with your ${madeWith}`}
+        />
+      ))}
+    </Group>
   );
 }
 

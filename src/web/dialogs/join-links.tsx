@@ -1,12 +1,12 @@
 /** The dialog in which admins create and revoke join links, and see who came by them. */
 
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { JOIN_LINKS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
 import { LinkEffect } from './invite';
-import { Entry, Group, List, normalizeName } from './layout';
+import { Entry, Group, List, normalizeName, Summary } from './layout';
 import { useDialogContext, useNames, useRows } from './queries';
 
 export function JoinLinks() {
@@ -82,18 +82,24 @@ export function JoinLinks() {
   );
 }
 
-/** For an admin who is about to remove somebody: the links by which that person could return. */
-export function KnownLinks({ nick }: { nick: string }) {
+/** For an admin who is about to remove somebody: the join links that end too. @param keeps receives the choice to keep them */
+export function KnownLinks({ keeps }: { keeps?: { current: boolean } }) {
   const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
+  useEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
   if (rows.length === 0) return null;
+  const numbers = rows.map(({ number }) => number).join(', ');
   return (
     <div class="affected">
-      <p>With an open join link, they can return under another name. Revoke those that they know.</p>
-      {rows.map(({ number, joined }) => (
-        <Entry key={number} icon="invite" title={`Link ${number}`} detail={joined.includes(nick) && 'They came by it'}>
-          <Revoke number={number} />
-        </Entry>
-      ))}
+      <p>They could return with an open join link, so these will end too: {numbers}.</p>
+      {keeps && (
+        <label class="entry setting">
+          <Summary title="Keep the join links open" detail="Except those that they made" />
+          <input
+            type="checkbox"
+            onChange={({ currentTarget }) => Object.assign(keeps, { current: currentTarget.checked })}
+          />
+        </label>
+      )}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 /** A person's profile card, with the actions that the user may take on them, and their account for admins. */
 
+import { useRef } from 'preact/hooks';
 import { MAX_INVITATIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { clockIn } from '../../chat/notifications/quiet-hours';
@@ -148,7 +149,12 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
   );
   const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
-  const beforeRemoval = [affected, isPerson && <KnownLinks key="links" nick={nick} />];
+  // A button takes its action before the prompt in which this changes.
+  const keepsLinks = useRef(false);
+  const beforeRemoval = (keeps?: typeof keepsLinks) => [
+    affected,
+    isPerson && !isRemoved && <KnownLinks key="links" {...(keeps && { keeps })} />,
+  ];
   return (
     <>
       <DialogHeader title={nick} person={who} detail={STATES[state]} />
@@ -174,8 +180,14 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
               look="danger"
               confirmText={`${name} will be signed out immediately and removed from all rooms.`}
               hasReason
-              details={beforeRemoval}
-              action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
+              details={beforeRemoval(keepsLinks)}
+              action={({ reason }) =>
+                requests.post({
+                  type: keepsLinks.current ? 'remove-keeping-links' : 'remove-person',
+                  who,
+                  text: reason,
+                })
+              }
             />
           </Entry>
         )}
@@ -261,7 +273,7 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
             <Button
               label="Erase"
               look="danger"
-              details={beforeRemoval}
+              details={beforeRemoval()}
               action={({ confirmed }) => requests.post({ type: 'erase-person', who, confirmed })}
             />
           </Entry>

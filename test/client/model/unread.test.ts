@@ -13,6 +13,7 @@ function coming(rooms: readonly string[] = []): TestClient {
     session: OWN,
     server: 1,
     person: 1,
+    device: 'laptop',
     nick: 'alice',
     position: 0,
     rooms,
@@ -24,6 +25,14 @@ function coming(rooms: readonly string[] = []): TestClient {
 function markers(client: TestClient, index: number, room = 'lobby'): TestClient {
   return client.hear(sidebar({ room, read: index }));
 }
+
+test.each([
+  ['this device', 'laptop', 0],
+  ['another device', 'phone', 1],
+])('the notice of a credential that %s has made is unread only on other devices', (_, maker, unread) => {
+  const client = coming(['lobby']).hear(message({ room: '@alice', index: 1, nick: 'sign-in', knownTo: [maker] }));
+  expect(room(client, '@alice')).toMatchObject({ unread });
+});
 
 describe('a message from another user', () => {
   function elsewhere(fields: Parameters<typeof message>[0]) {

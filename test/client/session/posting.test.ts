@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { queryOf } from '../../../src/chat/queries';
 import { defaultLimits } from '../../../src/config/limits';
 import { createClientCodec } from '../../../src/protocol/wire/client';
 import { FrameRate } from '../../../src/protocol/wire/frame-rate';
@@ -171,6 +172,15 @@ describe('when a client posts,', () => {
       expect(eventsIn(script.look(), 'error')).toMatchObject([{ message }]);
     },
   );
+
+  test('a new query that an older server cannot decode fails with a hint to upgrade, and is not repeated', () => {
+    const script = new Script().online();
+    script.session.sendQuery(queryOf('additions'), script.nowMs, { id: 'new' });
+    script.look();
+    const told = script.says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown kind' }).look();
+    expect(eventsIn(told, 'error')).toMatchObject([{ id: 'new', message: expect.stringContaining('upgraded') }]);
+    expect(requestsIn(script.pass(5000).look(), 'query')).toEqual([]);
+  });
 
   describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {
     const error = { type: 'error', id: 0, seq: 0, code, message: 'no' } as const;

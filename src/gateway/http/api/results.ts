@@ -52,6 +52,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['later'][number
   deleted: optional(flag),
   incomplete: optional(flag),
   invitation: optional(text),
+  knownTo: optional(listOf(text)),
   tags: optional(text),
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
   root: optional(count),

@@ -1,0 +1,164 @@
+/** What a server sends to each of one person's credentials: alarms about new ones, and what only admins may read. */
+
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
+import type { Command } from '../../../src/chat/commands';
+import { eventsOf } from '../../../src/chat/messages/events';
+import { withCounts } from '../../../src/chat/rooms/sidebar-row';
+import { encodeEntry } from '../../../src/protocol/wire/batch';
+import type { ClientRequest } from '../../../src/protocol/wire/client';
+import { hashOfCode } from '../../../src/protocol/wire/proof';
+import { subscribing, VAPID } from '../../chat/subscribing';
+import { personKey } from '../../people';
+import { searchRequest } from '../../store/search/in-memory';
+import { ServerHarness, UNLIMITED_QUERIES } from '../harness';
+
+const [LAPTOP, TABLET, PHONE, TOKEN, LATER, GATEWAY] = [1, 2, 3, 4, 5, 9];
+const room = '@ann';
+
+/** Ann, an admin, has a laptop that has added her tablet and her phone. She has read all notices. */
+class Ann {
+  readonly server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
+    ...OPEN_TO_ALL,
+    firstAdmin: personKey(LAPTOP),
+    gatewayKey: personKey(GATEWAY),
+  });
+  private readonly sent = new Map([[LAPTOP, 1]]);
+
+  constructor() {
+    this.server.enter(LAPTOP, LAPTOP, 'ann');
+    this.server.assign(GATEWAY);
+    this.server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
+    this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+    this.adds(LAPTOP, TABLET).adds(LAPTOP, PHONE).readsAll(TABLET);
+  }
+
+  does(who: number, ...commands: readonly Command[]): this {
+    const before = this.sent.get(who) ?? 0;
+    this.server.submit(who, who, before + 1, commands);
+    this.sent.set(who, before + commands.length);
+    this.server.pass(20);
+    return this;
+  }
+
+  /** Adds a credential, and connects with it. */
+  adds(maker: number, added: number, kind: 'device' | 'token' | 'full token' = 'device'): this {
+    const [secret, full] = [`secret ${added}`, kind === 'full token'];
+    const code = hashOfCode(secret);
+    this.does(maker, kind === 'device' ? { type: 'invite', code } : { type: 'add-token', name: '', code, full });
+    this.server.assign(added);
+    this.server.open(added, added, '', { code: secret });
+    this.server.request(added, { type: 'read', after: this.server.core.status().position });
+    return this;
+  }
+
+  readsAll(who: number): this {
+    return this.does(who, { type: 'read', room, index: this.row(who)?.messages ?? 0 });
+  }
+
+  row(who: number, name = room) {
+    this.server.request(who, { type: 'sidebar', id: 1, from: 0, watch: true });
+    const rows = this.server.toldTo(who, 'sidebar').at(-1)?.rows.map(withCounts);
+    return rows?.find((one) => one.room === name);
+  }
+
+  alarmed(...all: readonly number[]): readonly number[] {
+    return all.filter((who) => this.row(who)?.unread);
+  }
+
+  /** Acts as the push gateway. @returns the endpoints that get a message now */
+  pushed(): readonly string[] {
+    const ask = () => {
+      this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
+      return this.server.toldTo(GATEWAY, 'pushes').at(-1);
+    };
+    for (const one of ask()?.notifications ?? []) this.does(GATEWAY, { type: 'add-notification', ...one });
+    return (
+      ask()?.pushes.flatMap(({ endpoint, message }) => (message.length > 0 ? endpoint.split('/').slice(-1) : [])) ?? []
+    );
+  }
+}
+
+describe('the alarm about a new way into an account', () => {
+  const ALL = [LAPTOP, TABLET, PHONE, TOKEN];
+  const robbed = () => new Ann().adds(PHONE, TOKEN, 'full token');
+
+  test('is unread only on the older devices that did not make it', () => {
+    expect(robbed().adds(LAPTOP, LATER).alarmed(LAPTOP, LATER)).toEqual([LAPTOP]);
+    expect(robbed().alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test.each([PHONE, TOKEN])('stays when the thief reads, closes and mutes it with credential %i', (thief) => {
+    const ann = robbed().readsAll(thief);
+    ann.does(thief, { type: 'close-conversation', room, index: 2 }, { type: 'level', room, level: 'muted' });
+    ann.does(thief, { type: 'delete', room, index: 2 }, { type: 'remove-device', device: 'token', stolen: false });
+    expect(ann.row(LAPTOP)).toMatchObject({ unread: 1, read: 1, closed: false, level: 'all' });
+  });
+
+  test('is in the markers and the welcome of such a device, which would otherwise dismiss it unseen', () => {
+    const { server } = robbed().readsAll(PHONE);
+    server.request(TABLET, { type: 'query', id: 1, what: 'markers', args: {} });
+    expect(server.toldTo(TABLET, 'answer').at(-1)?.rows).toContainEqual({ room, index: 1 });
+    server.open(TABLET, TABLET, '', { resume: true });
+    expect(server.toldTo(TABLET, 'welcome').at(-1)?.rooms).toContainEqual(
+      expect.objectContaining({ name: room, read: 1 }),
+    );
+  });
+
+  test.each(['token', 'full token'] as const)('stays when an older %s of the stolen device reads it', (kind) => {
+    const ann = new Ann().adds(PHONE, TOKEN, kind).readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
+    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test('stays when an older token that only chats reads it', () => {
+    const ann = new Ann().adds(TABLET, TOKEN, 'token').readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
+    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test('ends on all devices when one of them reads it', () => {
+    const ann = robbed().readsAll(TABLET);
+    expect(ann.alarmed(...ALL)).toEqual([]);
+  });
+
+  test('is pushed only to those devices, although the thief is active and pauses notifications', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, subscribing('phone'));
+    ann.does(PHONE, { type: 'pause', minutes: 60 }).adds(PHONE, TOKEN, 'token').readsAll(PHONE);
+    ann.server.request(PHONE, { type: 'active', on: true });
+    ann.server.pass(20);
+    expect(ann.pushed()).toEqual(['tablet']);
+  });
+});
+
+describe("of an admin's credentials, one that only chats", () => {
+  const ann = new Ann().adds(LAPTOP, TOKEN, 'token');
+  const { server } = ann;
+  const after = server.core.status().position;
+  ann.does(LAPTOP, subscribing('laptop')).does(TOKEN, subscribing('token'));
+  server.propose(encodeEntry({ type: 'announce', key: 'disk', after: 0, announced: [], text: 'a disk is full' }));
+  server.pass(2000);
+  const page = { id: 1, before: 0, limit: 10 };
+
+  test.each<[string, RegExp, ClientRequest]>([
+    ['the audit room', /first admin/, { type: 'history', room: '!audit', ...page }],
+    ['a search of the audit room', /first admin/, searchRequest('admin', { room: '!audit' })],
+    ['the history of the alerts', /disk/, { type: 'history', room: '@_synod', ...page }],
+    ['a search for an alert', /disk/, searchRequest('disk')],
+    ['a replay of the alerts', /disk/, { type: 'read', after }],
+  ])('does not get %s', (_, wanted, request) => {
+    const isShownTo = (who: number) => {
+      const before = server.told.length;
+      server.request(who, request);
+      const runs = server.told
+        .slice(before)
+        .flatMap(({ message }) => (message.type !== 'acks' && 'runs' in message ? message.runs : []));
+      return eventsOf(runs).some(({ text }) => wanted.test(text));
+    };
+    expect([LAPTOP, TOKEN].filter(isShownTo)).toEqual([LAPTOP]);
+  });
+
+  test('gets no alert live, in its sidebar or as a push', () => {
+    const isDelivered = (who: number) => server.toldTo(who, 'deliver').some(({ runs }) => runs[0]?.room === '@_synod');
+    expect([LAPTOP, TOKEN].filter(isDelivered)).toEqual([LAPTOP]);
+    expect([LAPTOP, TOKEN].filter((who) => ann.row(who, '@_synod'))).toEqual([LAPTOP]);
+    expect(ann.pushed()).toEqual(['laptop']);
+  });
+});
