@@ -23,7 +23,7 @@ export const Alarms = table('alarms', {
  * Whether `row` gets the alarm about `added`, and may dismiss it. A thief controls the credential that made `added`, and may find
  * the tokens and passwords of that credential on the same machine.
  */
-export function isWitness(row: Credential, added: Credential): boolean {
+export function getsAlarm(row: Credential, added: Credential): boolean {
   const isIndependent = row.id !== added.parent && (row.kind === 'device' || row.parent !== added.parent);
   return row.scope === 'full' && row.id < added.id && isIndependent;
 }
@@ -32,7 +32,7 @@ export function isWitness(row: Credential, added: Credential): boolean {
 export function alarmsOn(state: ChatState, { person, device }: Actor, room: string) {
   const own = room === conversationKey(person, person) && state.credentialWithKey(device);
   const all = own ? state.table(Alarms).find('owner', person) : [];
-  return all.filter(({ id }) => own && isWitness(own, state.table(Credentials).of(String(id))));
+  return all.filter(({ id }) => own && getsAlarm(own, state.table(Credentials).of(String(id))));
 }
 
 export function isAlarmOn(state: ChatState, actor: Actor, { room, index }: MessageId): boolean {

@@ -9,7 +9,7 @@ import { leaksToInviter } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
 import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
-import { Alarms, isWitness } from './alarms';
+import { Alarms, getsAlarm } from './alarms';
 import {
   type Credential,
   Credentials,
@@ -46,7 +46,7 @@ function formatAddition(state: ChatState, added: Credential, source: Credential)
   return `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`;
 }
 
-/** Posts a notice that is unread only on the witnesses of a new credential. IRC clients and programs get it as it is posted. */
+/** Posts a notice that is unread only on those that get the alarm. IRC clients and programs get it as it is posted. */
 function raiseAlarm(application: Application, added: Credential): void {
   const [{ state }, { id, owner }] = [application, added];
   const maker = state.table(Credentials).get(String(added.parent));
@@ -57,7 +57,7 @@ function raiseAlarm(application: Application, added: Credential): void {
   const knownTo = [maker.key, added.key].filter(Boolean);
   tell(application, owner, formatAddition(state, added, maker), 'sign-in', { knownTo });
   if ((markerOf(state, owner, room) ?? 0) === index - 1) setMarker(state, owner, room, index);
-  if (others.some((row) => isWitness(row, added))) state.table(Alarms).put({ id, owner, index });
+  if (others.some((row) => getsAlarm(row, added))) state.table(Alarms).put({ id, owner, index });
   // 0.4.0 allowed muting this conversation.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);
