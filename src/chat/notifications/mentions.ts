@@ -15,6 +15,12 @@ export function splitAtCode(text: string): readonly string[] {
   return text.includes('`') ? text.split(CODE) : [text];
 }
 
+/** Converts the prose and the code of a text separately. By default, code stays as it is. */
+export function mapProse(text: string, inProse: (prose: string) => string, inCode = (code: string) => code): string {
+  const parts = splitAtCode(text).map((part, at) => (at % 2 === 0 ? inProse(part) : inCode(part)));
+  return parts.join('');
+}
+
 /** A line of a quotation. `>= 5` and `>_<` are none. */
 const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +){0,8}>(?![=_<.:]).*/gm;
 /** A URL, from the first characters that show it to be one. In a Markdown link it ends at `)`, and without a scheme where ASCII ends. */
@@ -75,8 +81,8 @@ function isInAsciiWord(text: string, at: number): boolean {
 /** Blanks out code, quotations and URLs. All other characters keep their offsets. */
 export function proseOf(text: string): string {
   const blank = (part: string) => part.replace(/.+/g, ({ length }) => '\0'.repeat(length));
-  const parts = splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : blank(part)));
-  return parts.join('').replace(QUOTATION, blank).replace(URL_TAIL, blank);
+  const withoutCode = mapProse(text, (prose) => prose, blank);
+  return withoutCode.replace(QUOTATION, blank).replace(URL_TAIL, blank);
 }
 
 /** The `name` of a text that begins with `name:`, which mentions anybody of that name. */

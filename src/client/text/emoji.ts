@@ -1,7 +1,7 @@
 /** Emoji by their short names: `:smile:`. Pure. */
 
 import { EMOJI_NAMES } from '#emoji-names';
-import { splitAtCode } from '../../chat/notifications/mentions';
+import { mapProse } from '../../chat/notifications/mentions';
 
 /** Matches one or more adjacent `:name:` codes, unless they are part of a time or a URL. */
 const SHORT_NAMES = /(?<![\p{L}\p{N}:/])(?::[a-z0-9_+-]+:)+(?![\p{L}\p{N}:/])/gu;
@@ -12,9 +12,7 @@ const SKIN = /(?!(?<=\u200d)🤝)(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
 /** Replaces short names in a text. Unknown names, and those in code, stay as they are. */
 export function withEmoji(text: string): string {
-  return splitAtCode(text)
-    .map((part, at) => (at % 2 === 0 ? part.replace(SHORT_NAMES, emojiOf) : part))
-    .join('');
+  return mapProse(text, (prose) => prose.replace(SHORT_NAMES, emojiOf));
 }
 
 /** Converts short names to emoji. @param names a string of only short names, such as `:tada::clap::skin-tone-3:` */

@@ -1,5 +1,5 @@
 /** Writes texts and emoji as Slack sends them to a bot. webhooks/slack-message.ts converts in the other direction. Pure. */
-import { NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/notifications/mentions';
+import { mapProse, NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/notifications/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiNamed, emojiOf } from '../../client/text/emoji';
 import { MARKED, markLinks, withScheme } from '../../client/text/links';
@@ -42,8 +42,7 @@ export function splitAtOpenCode(text: string): readonly [settled: string, open: 
 }
 
 export function mrkdwnOf(message: Text): string {
-  const parts = splitAtCode(withMentions(message)).map((part, at) => (at % 2 === 0 ? proseOf(part) : escaped(part)));
-  return parts.join('').replaceAll(NO_KEYWORDS, '').replace(MENTION, '<$1>');
+  return mapProse(withMentions(message), proseOf, escaped).replaceAll(NO_KEYWORDS, '').replace(MENTION, '<$1>');
 }
 
 function proseOf(text: string): string {

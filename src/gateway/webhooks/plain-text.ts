@@ -3,7 +3,7 @@
  * `markPlain` marks each `@` and line of such text before a message is converted. `trimMarks` removes the needless marks
  * afterwards, as only the finished text shows what is code or a URL.
  */
-import { NO_KEYWORDS, NO_MENTION, proseOf, splitAtCode } from '../../chat/notifications/mentions';
+import { mapProse, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
 import { type Fields, stringOf } from './json';
 import { BROADCAST } from './slack-message';
 
@@ -61,9 +61,7 @@ export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fi
 function emphasisAsCode(text: string): string {
   const inProse = (prose: string) =>
     prose.replace(OPENING_WORD, (word, mark, at) => (prose.includes(mark, at + 2) ? `\`${word}\`` : word));
-  return splitAtCode(text)
-    .map((part, at) => (at % 2 === 0 ? inProse(part) : part))
-    .join('');
+  return mapProse(text, inProse);
 }
 
 export function marked(text: string, level: Level): string {

@@ -4,7 +4,7 @@
  * It accepts any JSON, because exports and webhook senders differ in what they write, and Slack keeps adding block types.
  * Everything that Slack would display, except the content of files, is either kept or reported to `leaveOut`.
  */
-import { splitAtCode } from '../../chat/notifications/mentions';
+import { mapProse } from '../../chat/notifications/mentions';
 import { emojiOf } from '../../client/text/emoji';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { labelled, lines, link, named } from './text-layout';
@@ -118,9 +118,7 @@ class MessageReader {
         .replace(REFERENCE, (whole, sign, to, label = '') =>
           label || (sign && /^\w+$/.test(to)) ? this.reference(sign, to, label) : whole,
         );
-    return splitAtCode(text)
-      .map((part, at) => (at % 2 === 0 ? convert(part) : part))
-      .join('');
+    return mapProse(text, convert);
   }
 
   private reference(sign: string, to: string, label: string): string {
