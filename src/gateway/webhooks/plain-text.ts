@@ -25,8 +25,10 @@ const MARKS = new RegExp(`(?<!${NO_MENTION})${NO_MENTION}+(?=[@＠!#<])`);
 const IN_ADDRESS = /^[\n -~]?[a-z\d]$/i;
 /** Matches the code, list marks and emphasis at the start of a line of prose, which no mark may precede. */
 const LEADING_MARKUP = /^(?:[\s\0*_~+-]|\d+[.)] )*/;
-/** Matches a word that can open emphasis, and captures its mark. A star before U+FE0F is an emoji. */
-const OPENING_WORD = /(?<!\S)[("'[]?([*_~])(?!\ufe0f)[^\s`]+(?!\S)/g;
+/** Matches a mark that can open emphasis (client/text/markdown.ts), and occurs again. A star before U+FE0F is an emoji. */
+const OPENING_MARK = /(?<![a-zA-Z\d/\\.])([*_~])(?<![\p{L}_]_)(?!\ufe0f)(?=\S.*?\1)/su;
+/** Matches a word without backticks that has such a mark, other than in a URL. */
+const OPENING_WORD = new RegExp(`(?<!\\S)(?!\\S*\`)(?:(?!://|www\\.)\\S)*?${OPENING_MARK.source}\\S+`, 'gsu');
 
 /** The level of a message's `text`. */
 export function levelOf({ link_names, parse, mrkdwn }: Fields): Level {
@@ -59,9 +61,7 @@ export function markPlain({ text, blocks, attachments, ...parsing }: Fields): Fi
 
 /** Turns words that open emphasis into code, so that `rm *tmp*` keeps its stars. Our Markdown has no general escape (ADR 38). */
 function emphasisAsCode(text: string): string {
-  const inProse = (prose: string) =>
-    prose.replace(OPENING_WORD, (word, mark, at) => (prose.includes(mark, at + 2) ? `\`${word}\`` : word));
-  return mapProse(text, inProse);
+  return mapProse(text, (prose) => prose.replace(OPENING_WORD, '`$&`'));
 }
 
 export function marked(text: string, level: Level): string {

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { KEYWORD_UNITS, KeywordIndex } from '../../../src/chat/notifications/keywords';
 import { findMentions, NO_KEYWORDS } from '../../../src/chat/notifications/mentions';
 import { eventOf } from '../../../src/client/session/log-events';
+import { blocksOf } from '../../../src/client/text/markdown';
 import { readWebhook, withNote } from '../../../src/gateway/webhooks/parse';
 import type { WireEvent } from '../../../src/protocol/wire/events';
 
@@ -76,10 +77,23 @@ test.each([
   ['rm *tmp* now', 'rm `*tmp*` now'],
   ['see __init__.py, (_a_b c_) ~x~', 'see `__init__.py,` `(_a_b` c_) `~x~`'],
   ['a *_b_* *c https://a.org/?f[_id_]=1 d*', 'a `*_b_*` `*c` https://a.org/?f[_id_]=1 d*'],
+  ['so x=*a* y:_b_ {~~c~~} 1~2,*d* é*e*', 'so `x=*a*` `y:_b_` `{~~c~~}` `1~2,*d*` `é*e*`'],
+  ['2*3 4*5 /*/*.ts é_a_é www.a.org/?x=_a_', '2*3 4*5 /*/*.ts é_a_é www.a.org/?x=_a_'],
   ['2 * 3 * 4, a_b_c, ~5 s, ` *a* `', '2 * 3 * 4, a_b_c, ~5 s, ` *a* `'],
 ])('the plain text "%s" keeps its marks visible', (plain, expected) => {
   expect(read({ text: plain, mrkdwn: false })).toBe(NO_KEYWORDS + expected);
   expect(read({ blocks: [section('plain_text', plain)] })).toBe(NO_KEYWORDS + expected);
+});
+
+test('no plain text without backticks is shown with emphasis', () => {
+  const unit = fc.constantFrom(...'**__~~ ab=:,("é中./\\');
+  fc.assert(
+    fc.property(fc.string({ unit, maxLength: 12, size: 'max' }), (plain) => {
+      const shown = JSON.stringify(blocksOf(read({ text: `x ${plain}`, mrkdwn: false })));
+      expect(shown).not.toMatch(/"(bold|italic|strike)"/);
+    }),
+    { numRuns: 2000 },
+  );
 });
 
 test('code that ends after the searched part of a text has no keywords', () => {
