@@ -251,7 +251,7 @@ export class Restoring {
     return !latest || (round >= latest.round && file.name !== latest.file.name);
   }
 
-  /** Records that a peer's snapshot does not help. After two such passes over all peers, gives up the files that none has. */
+  /** Records that a peer's snapshot does not help. Gives up the files that no peer has once all peers were asked twice in vain. */
   private onUseless(job: Job, peer: number): void {
     this.backOff(job, peer);
     job.useless.add(peer);
