@@ -1,5 +1,8 @@
-/** A process that a native library aborts, or that takes too much memory, is started again, and no message is lost. */
+/** Which processes a supervisor starts again: after an abort or too much memory, but not to begin an empty chat. */
+import { renameSync } from 'node:fs';
 import path from 'node:path';
+import { EXIT } from '../../src/lib/exit';
+import { until } from '../protocol/transport/until';
 import { Cluster } from './cluster';
 import { checkTranscripts, Load } from './load';
 
@@ -33,4 +36,14 @@ test('the balancer and the leader are restarted after an abort or excess memory 
   await load.stop();
   checkTranscripts(load.clients);
   await cluster.untilEqual();
+});
+
+test('a single server whose data folder disappears while it runs exits with status 65, and is not restarted', async () => {
+  cluster = await Cluster.start({ servers: 1, supervised: true });
+  const folder = path.join(cluster.folder, 'server-1');
+  const isRestarted = () => /starting again/.test(cluster.logs.get('server 1') ?? '');
+  renameSync(folder, `${folder}-moved`);
+  await until('the supervisor has decided', () => isRestarted() || cluster.endOf('server 1') !== undefined);
+  expect(isRestarted()).toBe(false);
+  expect(cluster.endOf('server 1')).toBe(EXIT.data);
 });
