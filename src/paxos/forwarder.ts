@@ -11,7 +11,7 @@
  * detect that before a client posts.
  */
 import { Backlog, takeBatch } from './backlog';
-import type { ServerId } from './ballot';
+import { floorOf, type ServerId } from './ballot';
 import type { ReplicaContext } from './context';
 
 /** The leader counts as unreachable after this many request timeouts without a reply. */
@@ -19,7 +19,7 @@ const MAX_TIMEOUTS = 2;
 
 export class Forwarder {
   readonly backlog: Backlog;
-  private serial = 0;
+  private serial: number;
   private out: { readonly commands: readonly Uint8Array[]; to: ServerId; dueMs: number } | undefined;
   /** When the leader last answered, or this batch was first sent, whichever is later. */
   private answeredMs = 0;
@@ -28,6 +28,8 @@ export class Forwarder {
 
   constructor(private readonly context: ReplicaContext) {
     this.backlog = new Backlog(context.limits.backlogBytes);
+    // Each membership change makes a new forwarder, which must not take a late reply to the last one for its own.
+    this.serial = floorOf(context.memory.generation).counter;
   }
 
   enqueue(commands: readonly Uint8Array[]): void {

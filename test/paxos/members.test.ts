@@ -114,3 +114,14 @@ test.each([
 test('a printed ballot is prefixed with the number of membership changes, unless there were none', () => {
   expect([OLD, NEW].map(showBallot)).toEqual(['1.2', '1:1.4']);
 });
+
+test('a late confirmation of commands from before a membership change does not confirm later ones', () => {
+  const bench = server('first');
+  bench.step(2, { type: 'Heartbeat', ballot: OLD, committed: 0, beat: 1, clients: 0 });
+  const before = bench.waitFor('Forward');
+  bench.step(2, TOLD);
+  bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 1, beat: 1, clients: 0 });
+  bench.propose('a');
+  bench.step(4, { type: 'Taken', serial: before.serial });
+  expect(bench.waitFor('Forward').commands).toEqual([bytes('a')]);
+});
