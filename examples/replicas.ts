@@ -88,7 +88,7 @@ class Server {
         return this.receive(this.id, effect.message);
       case 'request': // A real server uses the number to find who asked. Here any number will do.
         return servers.get(effect.to)?.receive(this.id, effect.message, 0);
-      case 'reply':
+      case 'reply': // The server may have restarted since it asked. Its new replica then ignores the reply.
         return servers.get(effect.to)?.receive(this.id, effect.message);
       case 'commit':
         for (const word of textOf(effect.value).split(' ').filter(Boolean)) {

@@ -13,6 +13,7 @@ export type Ignored =
   | 'no request'
   | 'stale ballot'
   | 'late answer'
+  | 'other process'
   | 'stale incarnation'
   | 'not a voter'
   | 'too far ahead'
@@ -24,7 +25,7 @@ export type Ignored =
 export class ReplicaContext {
   membership: Membership;
   readonly memory: Memory;
-  readonly outbox = new Outbox();
+  readonly outbox: Outbox;
   readonly peers: Peers;
   readonly ignored = new Map<Ignored, number>();
   /** The time of the current call, on the caller's monotonic clock. */
@@ -34,6 +35,8 @@ export class ReplicaContext {
     readonly options: ReplicaOptions,
     stored: StoredState | undefined,
   ) {
+    // biome-ignore lint/style/noRestrictedGlobals: a restart may repeat all arguments, also the seed of `random` and the time
+    this.outbox = new Outbox(options.processId ?? crypto.randomUUID());
     const servers = stored?.state.members?.servers ?? options.servers;
     this.membership = new Membership(options.me, servers);
     this.memory = new Memory(servers.indexOf(options.me), servers.length, stored);
@@ -97,9 +100,13 @@ export class ReplicaContext {
 export class Outbox {
   private effects: Effect[] = [];
   private waiting: Effect[] = [];
+  /** The process whose request the current call handles. */
+  requester: string | undefined;
+
+  constructor(readonly processId: string) {}
 
   emit(effect: Effect): void {
-    this.effects.push(effect);
+    this.effects.push(this.withRequester(effect));
   }
 
   broadcast(message: BroadcastMessage): void {
@@ -107,16 +114,16 @@ export class Outbox {
   }
 
   sendRequest(to: ServerId, message: PaxosRequest): void {
-    this.effects.push({ type: 'request', to, message });
+    this.emit({ type: 'request', to, message });
   }
 
   reply(to: ServerId, requestId: RequestId, message: PaxosReply): void {
-    this.effects.push({ type: 'reply', to, requestId, message });
+    this.emit({ type: 'reply', to, requestId, message });
   }
 
   /** Defers an effect until all writes so far are durable. Required for anything that reveals a promise, vote or incarnation. */
   afterDurable(effect: Effect): void {
-    this.waiting.push(effect);
+    this.waiting.push(this.withRequester(effect));
   }
 
   /** Ends the current call to the replica. @returns its effects, including a `persist` if a write is due or awaited */
@@ -128,6 +135,12 @@ export class Outbox {
     effects.push({ type: 'persist', write: memory.takeWrite(), then: this.waiting });
     this.waiting = [];
     return effects;
+  }
+
+  private withRequester(effect: Effect): Effect {
+    if (effect.type === 'request') return { ...effect, message: { ...effect.message, requester: this.processId } };
+    if (effect.type !== 'reply' || this.requester === undefined) return effect;
+    return { ...effect, message: { ...effect.message, requester: this.requester } };
   }
 }
 

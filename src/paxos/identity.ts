@@ -18,7 +18,7 @@
  *
  * A new incarnation needs a higher number than every incarnation that ever voted. Before an incarnation votes, f+1 voters have
  * recorded its number, so any f+1 voters together know the highest one, and so do all peers together. A number that fewer servers
- * know may be reused: it never voted, and replies to it do not outlive the process that requested them.
+ * know may be reused: it never voted, and a process ignores the replies to an earlier one (`requester` in messages.ts).
  */
 import { type Ballot, compareBallots, type ServerId } from './ballot';
 import type { ReplicaContext } from './context';

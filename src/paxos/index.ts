@@ -1,7 +1,7 @@
 /**
  * Multi-Paxos for a state machine of your own. A `Replica` is one server's part in the agreement, as an object without
- * sockets, files, clocks or randomness of its own: messages, commands and the time go in, effects come out. (Lamport:
- * The Part-Time Parliament, 1998; Paxos Made Simple, 2001.)
+ * sockets, files or clocks: messages, commands and the time go in, effects come out. (Lamport: The Part-Time
+ * Parliament, 1998; Paxos Made Simple, 2001.)
  *
  * Two invariants describe the result:
  *   1. Of the committed logs of any two servers, one is a prefix of the other.
@@ -31,8 +31,8 @@
  * the rounds that the snapshot contains. Then call `install` with the end of that snapshot, in case the last process
  * stored a peer's snapshot and stopped before `install`.
  *
- * Messages are plain data: numbers, strings, arrays and Uint8Arrays. Send them as you like. They may get lost, arrive
- * late, twice, or in another order. `examples/replicas.ts` is a whole cluster in one process.
+ * Messages are plain data: numbers, strings, arrays and Uint8Arrays. Send them as you like, with all their fields. They may
+ * get lost, arrive late, twice, in another order, or after a restart. `examples/replicas.ts` is a whole cluster in one process.
  *
  * ## Changing the members
  *

@@ -101,6 +101,16 @@ export type BroadcastMessage = Accept | Accepted | Heartbeat | Alive;
 
 // ---- requests -------------------------------------------------------------------------------------------------------
 
+/**
+ * A request names the process that sends it, and its reply repeats that name. A reply may outlive this process, and a later one
+ * that believed it could vote with a lost disk. The schemas leave the field out: Synod's servers match each reply to its request
+ * by the number in the envelope (server/process.ts).
+ */
+interface OfProcess {
+  /** The requester's `processId`. If a reply has none, the replica trusts the transport, and takes it for its own. */
+  readonly requester?: string;
+}
+
 /** Asks whether a peer would vote in this ballot. Sent before a candidate raises its ballot, so as not to depose a live leader. */
 export const PreVote = typed('PreVote', { ballot: Ballot, committed: count });
 export type PreVote = Of<typeof PreVote>;
@@ -132,7 +142,7 @@ export const Recover = typed('Recover', {
 });
 export type Recover = Of<typeof Recover>;
 
-export type PaxosRequest = PreVote | Prepare | RequestValue | Forward | Recover;
+export type PaxosRequest = (PreVote | Prepare | RequestValue | Forward | Recover) & OfProcess;
 
 // ---- replies --------------------------------------------------------------------------------------------------------
 
@@ -222,7 +232,7 @@ export const RecoverReply = typed('RecoverReply', {
 });
 export type RecoverReply = Of<typeof RecoverReply>;
 
-export type PaxosReply = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
+export type PaxosReply = (PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply) & OfProcess;
 
 /**
  * All messages between replicas. A message's index in this list is its tag on the wire. Adding one shifts the tags of the

@@ -67,6 +67,11 @@ export interface ReplicaOptions {
   changeIn?(value: Uint8Array, generation: number): Change | undefined;
   /** Jitter for the timers, so that servers do not act at the same time. Use `seededRandom` with a different seed per server. */
   readonly random: Random;
+  /**
+   * Lets this process ignore replies to earlier processes of this server, so none of them may have had the same ID. By default it
+   * is a random UUID. Set it only to make a simulation repeatable.
+   */
+  readonly processId?: string;
   readonly limits: PaxosLimits;
   /**
    * Makes one value out of a batch of commands. Only the leader calls it, once a round. You can add the leader's time

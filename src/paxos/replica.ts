@@ -91,10 +91,13 @@ export class Replica {
    * @param requestId for a request: any number that identifies it. The `reply` effect carries the same number
    */
   step(from: ServerId, message: PaxosMessage, nowMs: number, requestId?: RequestId): Effect[] {
+    const { outbox } = this.context;
     this.context.nowMs = nowMs;
+    outbox.requester = isRequest(message) ? message.requester : undefined;
     if (from === this.context.me && message.type === 'Accepted') {
       if (senderGeneration(message) === this.context.memory.generation) this.onAccepted(from, message);
     } else if (!this.isPeer(from)) this.context.ignore('unknown sender');
+    else if (isReplyToOther(message, outbox.processId)) this.context.ignore('other process');
     else this.onPeer(from, message, requestId);
     return this.finish();
   }
@@ -528,7 +531,11 @@ function isBroadcast(message: PaxosMessage): message is BroadcastMessage {
   return type === 'Accept' || type === 'Accepted' || type === 'Heartbeat' || type === 'Alive';
 }
 
-function isRequest(message: PaxosRequest | PaxosReply): message is PaxosRequest {
+function isReplyToOther(message: PaxosMessage, processId: string): boolean {
+  return !isBroadcast(message) && !isRequest(message) && (message.requester ?? processId) !== processId;
+}
+
+function isRequest(message: PaxosMessage): message is PaxosRequest {
   const { type } = message;
   return (
     type === 'PreVote' || type === 'Prepare' || type === 'RequestValue' || type === 'Forward' || type === 'Recover'

@@ -137,6 +137,7 @@ export class ServerCore {
         generation: options.generation,
         changeIn,
         random: options.random,
+        processId: options.instance,
         limits: limits.paxos,
         assemble: (commands) => encodeBatch(this.logClock.now, commands),
         clients: () => this.clients.size,

@@ -16,6 +16,8 @@ export const DEFAULT_BOUNDS = {
   firstCandidates: 0b011,
   /** 1: one reply at a time may be delayed. */
   late: 0,
+  /** 1: replies may reach a later process of the server that asked. */
+  outliving: 0,
   /** 1: the first members propose nothing but the change. */
   onlyChange: 0,
   /** No disk is lost before this many votes. Random runs would otherwise use up their faults at once. */
@@ -57,6 +59,9 @@ export const SEARCHES: Readonly<Record<string, Search>> = {
   'wipe-restart': { bounds: { ...WIPE, restarts: 1 }, witnesses: AFTER_WIPE },
   'wipe-rollback': { bounds: { ...WIPE, ...ROLLBACK }, witnesses: AFTER_WIPE },
   'rollback-restart': { bounds: { ...ROLLBACK, restarts: 1 }, witnesses: AFTER_ROLLBACK },
+  'wipe-old-replies': { bounds: { ...WIPE, late: 1, outliving: 1 }, witnesses: AFTER_WIPE },
+  'rollback-old-replies': { bounds: { ...ROLLBACK, outliving: 1 }, witnesses: AFTER_ROLLBACK },
+  'two-wipes-old-replies': { bounds: { ...WIPE, wipes: 2, incarnations: 3, outliving: 1 }, witnesses: AFTER_WIPE },
 };
 
 /** Mutants of test/sim/mutants.ts that paxos.pml has as well. Each must break agreement under the allowed faults. */
@@ -67,6 +72,7 @@ export const PLANTED_BUGS: Readonly<Record<string, Bounds>> = {
   'votes-again-without-the-promise-it-was-told': WIPE,
   'an-older-copy-is-not-noticed': ROLLBACK,
   'members-begin-afresh-with-another-disk': { ...CHANGE, ...WIPE },
+  'believes-replies-to-an-earlier-process': { ...ROLLBACK, outliving: 1 },
 };
 
 /** Faults that the safety rules exclude. Each must break agreement without any bug. The first is the case of ADR 15. */
@@ -75,7 +81,7 @@ export const EXCEPTIONS: Readonly<Record<string, Bounds>> = {
   'silent-peer': ROLLBACK,
 };
 
-const WIDE = { rounds: 2, incarnations: 7, late: 1, pruned: 0, firstCandidates: 0b111 };
+const WIDE = { rounds: 2, incarnations: 7, late: 1, outliving: 1, pruned: 0, firstCandidates: 0b111 };
 
 /** Bounds that are too wide to search. In random runs within them, the real code must be in the model's state after each step. */
 export const WALKS: readonly Bounds[] = [

@@ -4,8 +4,8 @@
  * near the end. configurations.ts sets the bounds and planted bugs. Each step prints a line that replay.ts runs on the real code.
  *
  * Abstractions, and why they hide no violation:
- * - Broadcasts and requests stay in the network for ever, and arrive at any time, often or never. A reply reaches only the
- *   process that asked, as in the transport.
+ * - Broadcasts and requests stay in the network for ever, and arrive at any time, often or never, also at a later process.
+ * - A process ID is one bit in a reply: whether its requester has ended. The code only compares the ID with its own.
  * - There are no clocks, pre-votes or check-quorum. They only keep a server from standing, leading or accepting.
  * - Ballots are 1, 2, ..., and belong to the first server that takes them. The code only compares ballots, so any run can be
  *   renumbered like this. It also makes servers interchangeable: it does not matter which one is FAULTY.
@@ -18,6 +18,8 @@
  * - A refused Prepare gets no reply. That could only end a candidacy, or pass on a vector as a RecoverReply does.
  * - An incarnation does not repeat a vote. The first is still in the network, and counts whenever the second would.
  * - Vote summaries are kept only of FAULTY servers. Any other server remembers all that a peer can have recorded.
+ *
+ * With OUTLIVING, replies reach later processes too: the delayed one, and at any time those that a server's first process got.
  *
  * PRUNED is a bound, not an abstraction. It leaves out two kinds of steps, which make up most of the states:
  * - committing the last round's chosen value a second time (committing another value stays possible);
@@ -67,7 +69,8 @@ typedef Process {
   mtype role; byte next;                /* role 0: follower. The ballot of a candidate or leader is its promise */
   mtype becoming; bool inRecovery; PeerReport reports[SERVERS];
   byte promised; byte log[ROUNDS];      /* the highest that Recovery has collected */
-  bool hasTicket                        /* the change names this process */
+  bool hasTicket;                       /* the change names this process */
+  bool hasPredecessor                   /* set only with OUTLIVING */
 }
 
 Memory memory[SERVERS];
@@ -102,7 +105,7 @@ int voted[SERVERS];                        /* by sender: the set of ballot * ROU
 
 typedef Reply {
   short vector; mtype type; byte from; byte to; byte promised; byte log[ROUNDS];
-  byte incarnation; byte known; mtype standing; VoteSummary voteSummary
+  byte incarnation; byte known; mtype standing; VoteSummary voteSummary; bool isForOtherProcess
 }
 chan late = [1] of { Reply };              /* with LATE, one reply at a time is delayed. Others arrive at once or never */
 byte lateTo = NOBODY;
@@ -310,7 +313,7 @@ inline enter() {
 /* ---- replica.ts ---- */
 
 inline onAnswer() {
-  when(takesPart(me, generationOf(reply.promised)),
+  when(takesPart(me, generationOf(reply.promised)) && (!reply.isForOtherProcess || BELIEVES_REPLIES_TO_AN_EARLIER_PROCESS),
     merge(reply.vector);
     if
     :: reply.type == Promise && P.role == candidate && reply.promised == M.promised && isCurrent(reply.vector, reply.from) -> onPromise()
@@ -350,7 +353,7 @@ inline finish() {
 }
 inline dropReply() {
   reply.type = 0; reply.from = 0; reply.to = 0; reply.promised = 0; reply.vector = 0; reply.incarnation = 0;
-  reply.known = 0; reply.standing = 0; reply.voteSummary.ballot = 0; reply.voteSummary.votes = 0;
+  reply.known = 0; reply.standing = 0; reply.voteSummary.ballot = 0; reply.voteSummary.votes = 0; reply.isForOtherProcess = false;
   each(r, ROUNDS) { reply.log[r] = 0 }
   r = 0
 }
@@ -371,10 +374,19 @@ inline dropReply() {
 #define mayMissPeer (!(mustHearAll && lost == self) || SILENT_PEER)
 
 inline newProcess() {
-  when(lateTo == me, late?reply; dropReply(); lateTo = NOBODY);
+  when(lateTo == me,
+    late?reply;
+    if :: OUTLIVING -> reply.isForOtherProcess = true; late!reply :: else -> lateTo = NOBODY fi;
+    dropReply());
+  P.hasPredecessor = OUTLIVING;
   when(M.standing == voter, M.standing = starting);
   P.hasTicket = false; unsentVotes = 0;
   start()
+}
+/* What server s replied to the Recover of t's first process. Before the initial state, the servers became voters in turn. */
+inline firstReply(s, t) {
+  reply.type = RecoverReply; reply.from = s; reply.to = t; reply.vector = firstVector(0); reply.known = 1;
+  reply.standing = (s < t -> voter : starting); reply.isForOtherProcess = true
 }
 inline wipe() {
   M.standing = recovering; M.incarnation = 0; M.vector = 0; M.promised = 0; M.committed = 0; M.hasTicket = false;
@@ -418,6 +430,7 @@ inline wipe() {
 #define mayDiffer(s) (memory[s].standing != voter || I.vector != memory[s].vector || knowsMore(s))
 #define mayAsk(s) (s < SERVERS && s != self && mayDiffer(s) && isMember(s, generation(self)) && isMember(self, generation(self)))
 #define hasRecover(i) (i == 0 && requested(x) == 0 && generation(x) == generation(self) || recovers[x] >> 8 * generation(self) + i & 1)
+#define hasFirstReply(s) (process[self].hasPredecessor && s != self && isMember(s, 0) && isMember(self, 0))
 #define isRemembering(s) (process[self].reports[s].incarnation > 0 && process[self].reports[s].standing != recovering)
 #define hasWaited (I.standing == starting && !process[self].becoming && countOf(isRemembering) > 0)
 
@@ -441,6 +454,7 @@ end:
          step(printf("Recover %d %d", x + 1, y); onRecover(x, y))
       :: hasWaited && mayMissPeer; step(printf("timeout"); trustDisk())
       :: lateTo == self; d_step { late?reply; lateTo = NOBODY; printf("%d late-reply", self + 1) }; goto arrives
+      :: any4(x, hasFirstReply); d_step { firstReply(x, self); printf("%d first-reply %d", self + 1, x + 1); x = 0 }; goto arrives
       :: wipes > 0 && mayLose; step(printf("wipe"); wipes--; lost = me; voted[me] = 0; wipe(); newProcess())
 #if RESTARTS
       :: restarts > 0; step(printf("saveHints"); mustWrite = true)

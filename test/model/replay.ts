@@ -5,6 +5,7 @@
  *   stand BALLOT, propose VALUE, issueTicket, saveHints       it does that; `timeout`: it stops waiting for a peer at its start
  *   Prepare BALLOT, Recover FROM INCARNATION                  it gets that request
  *   reply, delay-reply, late-reply                            the latest reply arrives, or is delayed; the delayed one arrives
+ *   first-reply FROM                                          the reply that its first process got at its start arrives again
  *   Accept, Heartbeat or Values BALLOT ROUND                  it gets that message
  *   Accepted FROM/BALLOT/ROUND/VECTOR/COUNT…                  it counts two votes, or only takes note of one
  *   restart, wipe, save, rollback                             faults; `STEP unwritten`: it restarts before the step's write
@@ -71,8 +72,6 @@ class Server {
 interface Sent {
   readonly from: number;
   readonly message: PaxosMessage;
-  /** The process that sent a request, and the only one that may get the reply. */
-  readonly requester?: Replica | undefined;
 }
 
 class Run {
@@ -82,11 +81,11 @@ class Run {
   /** The latest message of each name. */
   private readonly network = new Map<string, Sent>();
   private readonly chosen = new Map<number, string>();
-  private requester: Replica | undefined;
   private reply: Sent | undefined;
   private lateReply: Sent | undefined;
   private isUnwritten = false;
   private tickets = 0;
+  private processes = 0;
 
   /** @param floor the model's number for `floorOf(1)` */
   constructor(
@@ -102,6 +101,7 @@ class Run {
     for (const id of OLD_MEMBERS) {
       for (const peer of OLD_MEMBERS.filter((one) => one !== id)) {
         this.play(`${peer} Recover ${id} 0`);
+        this.network.set(`first-reply ${peer} ${id}`, this.reply as Sent);
         this.play(`${id} reply`);
       }
     }
@@ -148,6 +148,8 @@ class Run {
         return this.deliverReply(server, this.reply);
       case 'late-reply':
         return this.deliverReply(server, this.lateReply);
+      case 'first-reply':
+        return this.deliverReply(server, this.network.get(`first-reply ${args[0]} ${server.id}`));
       case 'delay-reply':
         this.lateReply = this.reply;
         return;
@@ -178,12 +180,14 @@ class Run {
   private restart(server: Server): void {
     this.isAllowed &&= this.servers.every(({ loss }) => loss === undefined || loss === 'wiped');
     this.isUnwritten = false;
+    this.processes += 1;
     server.replica = new Replica(
       {
         me: server.id,
         servers: OLD_MEMBERS,
         generation: 0,
         random: seededRandom(1),
+        processId: `process-${this.processes}`,
         limits: LIMITS,
         assemble: (commands) => Buffer.concat(commands),
         changeIn: (value, generation) => (textOf(value) === CHANGE && generation === 1 ? this.change : undefined),
@@ -240,7 +244,7 @@ class Run {
   }
 
   private deliverReply(server: Server, reply: Sent | undefined): void {
-    if (reply?.requester !== server.replica) return;
+    if (!reply) return;
     const { from, message } = reply;
     if (message.type !== 'RecoverReply') return this.deliver(server, reply);
     // The model has no pages. The code would ignore this reply if it has asked for a later page since.
@@ -251,7 +255,6 @@ class Run {
   private deliver(server: Server, sent: Sent | undefined): void {
     this.reply = undefined;
     if (!sent) return;
-    this.requester = sent.requester;
     // In the model a server may fetch a value that only it had committed, before it lost its disk.
     const isOwn = sent.message.type === 'Values' && sent.from === server.id;
     const from = isOwn ? (server.replica.context.membership.peers[0] as number) : sent.from;
@@ -273,8 +276,7 @@ class Run {
       } else if (effect.type === 'commit') {
         if (!this.chosen.has(effect.round)) this.chosen.set(effect.round, textOf(effect.value));
         this.agrees &&= this.chosen.get(effect.round) === textOf(effect.value);
-      } else if (effect.type === 'reply')
-        this.reply = { from: server.id, message: effect.message, requester: this.requester };
+      } else if (effect.type === 'reply') this.reply = { from: server.id, message: effect.message };
       else if (effect.type === 'request') this.send(server, effect.message, effect.to);
       else if (effect.type === 'broadcast') this.send(server, effect.message);
       else if (effect.type === 'ticket') server.ticket = effect.ticket;
@@ -313,8 +315,8 @@ class Run {
     }
   }
 
-  private publish(name: string, { id, replica }: Server, message: PaxosMessage): void {
-    this.network.set(name, { from: id, message, requester: replica });
+  private publish(name: string, { id }: Server, message: PaxosMessage): void {
+    this.network.set(name, { from: id, message });
   }
 
   private get generation(): number {

@@ -256,12 +256,13 @@ export class Bench {
   }
 }
 
-/** All messages of one type that were sent. Does not include those that wait for a write. */
+/** All messages of one type that were sent, without their `requester`. Does not include those that wait for a write. */
 export function sent<T extends PaxosMessage['type']>(effects: readonly Effect[], type: T): Of<T>[] {
   const found: Of<T>[] = [];
   for (const effect of effects) {
     if (effect.type !== 'broadcast' && effect.type !== 'request' && effect.type !== 'reply') continue;
-    if (effect.message.type === type) found.push(effect.message as Of<T>);
+    const { requester: _, ...message } = { requester: '', ...effect.message };
+    if (message.type === type) found.push(message as Of<T>);
   }
   return found;
 }

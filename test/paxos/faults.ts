@@ -10,7 +10,7 @@ export type Action =
   | { readonly kind: 'connection'; readonly who: number; readonly other: number; readonly up: boolean }
   | { readonly kind: 'cutLog'; readonly who: number; readonly snapshotShare: number; readonly cutShare: number }
   | { readonly kind: 'copySnapshot'; readonly who: number; readonly other: number; readonly fate: CopyFate }
-  | { readonly kind: 'save' | 'rollBack'; readonly who: number }
+  | { readonly kind: 'save' | 'rollBack' | 'redeliver'; readonly who: number }
   | { readonly kind: 'heal' | 'doubt' }
   | { readonly kind: 'leader'; readonly fate: 'crash' | 'pause' | 'isolate' | 'forget' };
 
@@ -35,6 +35,7 @@ export const actions: fc.Arbitrary<Action[]> = fc.array(
       }),
     },
     { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('save', 'rollBack'), who }) },
+    { weight: 2, arbitrary: fc.record({ kind: fc.constant('redeliver' as const), who }) },
     { weight: 2, arbitrary: fc.record({ kind: fc.constant('cut' as const), who, other: who }) },
     {
       weight: 4,
@@ -101,6 +102,8 @@ export function act(cluster: Cluster, action: Action): void {
       return cluster.save(pick(cluster, action.who).id);
     case 'rollBack':
       return rollBack(cluster, pick(cluster, action.who));
+    case 'redeliver':
+      return cluster.redeliver(pick(cluster, action.who).id);
     case 'heal':
       return cluster.heal();
     case 'doubt':
@@ -130,8 +133,14 @@ function rollBack(cluster: Cluster, node: Node): void {
   if (!cluster.runUntil(vote, 2000)) return;
   cluster.run(400);
   cluster.rollBack(node.id);
-  cluster.start(node.id);
+  start(cluster, node);
   cluster.runUntil(vote, 2000);
+}
+
+/** Every other time, a new process first gets the messages of its predecessors, when they can do the most harm. */
+function start(cluster: Cluster, node: Node): void {
+  cluster.start(node.id);
+  if (cluster.random.next() < 0.5) cluster.redeliver(node.id);
 }
 
 /** All connections to the leader seem to close, so that several servers stand for election at about the same time. */
@@ -148,11 +157,11 @@ function doTo(cluster: Cluster, node: Node, fate: Fate): void {
     case 'crash':
       return cluster.crash(node.id);
     case 'restart':
-      return cluster.start(node.id);
+      return start(cluster, node);
     case 'forget': {
       const forgot = [...cluster.nodes.values()].filter((one) => one.forgot && one !== node).length;
       if (forgot < cluster.f) cluster.forget(node.id);
-      return cluster.start(node.id);
+      return start(cluster, node);
     }
     case 'pause':
       return cluster.pause(node.id);

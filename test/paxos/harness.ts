@@ -1,5 +1,6 @@
 /**
- * A cluster of replicas in one process, with virtual time. The network loses, delays, repeats and reorders messages.
+ * A cluster of replicas in one process, with virtual time. The network loses, delays, repeats and reorders messages,
+ * and gives them to whichever process a server has by then.
  * Disks take time and lose unfinished writes. Servers crash, lose their memory, pause, and are cut off in one
  * direction. The same seed gives the same run. Each step checks agreement, order, that nothing is sent before it is
  * durable, and the invariants of the replica.
@@ -54,6 +55,15 @@ interface Job {
   readonly run: () => void;
 }
 
+interface Delivery {
+  readonly from: number;
+  readonly message: PaxosMessage;
+  readonly requestId: RequestId | undefined;
+}
+
+/** How many messages to each process are kept for `redeliver`: enough for its start and an election. */
+const KEPT_MESSAGES = 40;
+
 /** Whether the process crashes before it installs its snapshot, or before that is written. */
 export type CopyFate = 'install' | 'crash before' | 'crash after';
 
@@ -71,8 +81,10 @@ export class Node {
   disk = new Disk();
   /** A backup of the disk. */
   saved: Disk | undefined;
-  /** Grows with each start, because messages to an earlier process never arrive. */
+  /** Grows with each start, because the timers and writes of an earlier process never finish. */
   life = 0;
+  /** The first messages that were sent to each of its processes, for `redeliver`. */
+  readonly received: Delivery[][] = [];
   paused = false;
   overloaded = false;
   /** When the disk began its latest write. */
@@ -92,6 +104,9 @@ export class Node {
   promisedAloud: Ballot = NO_BALLOT;
   /** For each round, the ballot of its last vote. */
   votedAloud = new Map<number, Ballot>();
+  /** The highest incarnation in which it could vote, and the same at the time of its last wipe. */
+  voterIncarnation = 0;
+  wipedIncarnation = 0;
 
   constructor(readonly id: number) {}
 }
@@ -124,7 +139,6 @@ export class Cluster {
   private jobs: Job[] = [];
   private order = 0;
   private requests = 0;
-  private readonly readers = new Map<RequestId, { reader: number; life: number }>();
   private commands = 0;
 
   constructor(
@@ -162,6 +176,7 @@ export class Cluster {
     const node = this.node(id);
     if (node.replica) return;
     node.life += 1;
+    node.received.push([]);
     node.applied = [...node.disk.snapshot];
     node.next = node.disk.first;
     node.halted = '';
@@ -172,6 +187,7 @@ export class Cluster {
         me: id,
         servers: this.servers,
         random: seededRandom(this.seed * 1000 + id * 100 + node.life),
+        processId: `${id}.${node.life}`,
         limits: this.limits,
         assemble: (commands) => Buffer.from(commands.map((command) => Buffer.from(command).toString()).join(' ')),
         clients: () => node.pending.length,
@@ -196,6 +212,7 @@ export class Cluster {
 
   /** The process crashes and loses its disk. */
   forget(id: number): void {
+    this.node(id).wipedIncarnation = this.node(id).voterIncarnation;
     this.replaceDisk(id, new Disk());
   }
 
@@ -268,6 +285,11 @@ export class Cluster {
     const node = this.node(id);
     node.paused = false;
     for (const run of node.inbox.splice(0)) run();
+  }
+
+  /** The first messages to each earlier process of this server arrive once more, as from a queue that delivers again. */
+  redeliver(id: number): void {
+    for (const delivery of this.node(id).received.slice(0, -1).flat()) this.arrive(id, delivery);
   }
 
   /** Loses all messages in this direction. */
@@ -361,7 +383,12 @@ export class Cluster {
     for (const effect of effects) this.carryOne(node, effect);
     if (!node.replica) return;
     checkReplica(node.replica);
-    if (node.replica.view().standing === 'voter') node.forgot = false;
+    const { standing, incarnation } = node.replica.context.memory;
+    if (standing !== 'voter') return;
+    const isReused = incarnation <= node.wipedIncarnation;
+    invariant(!isReused || this.f === 0, `server ${node.id} votes in incarnation ${incarnation} again after a wipe`);
+    node.voterIncarnation = Math.max(node.voterIncarnation, incarnation);
+    node.forgot = false;
   }
 
   private carryOne(node: Node, effect: Effect): void {
@@ -379,16 +406,12 @@ export class Cluster {
         return;
       case 'request': {
         this.requests += 1;
-        this.readers.set(this.requests, { reader: node.id, life: node.life });
         this.checkSpeech(node, effect.message);
         return this.send(node.id, effect.to, effect.message, this.requests);
       }
-      case 'reply': {
-        const reader = this.readers.get(effect.requestId);
+      case 'reply':
         this.checkSpeech(node, effect.message, effect.to);
-        if (reader?.life === this.node(effect.to).life) this.send(node.id, effect.to, effect.message);
-        return;
-      }
+        return this.send(node.id, effect.to, effect.message);
       case 'wake':
         return this.wakeLater(node, effect.afterMs, node.life);
       case 'commit':
@@ -578,17 +601,19 @@ export class Cluster {
     const { loss, repeat } = this.faults;
     const copies = loss > 0 && this.random.next() < loss ? 0 : repeat > 0 && this.random.next() < repeat ? 2 : 1;
     if (this.cuts.has(`${from}>${to}`) || !this.filter(from, to, message)) return;
-    const { life } = this.node(to);
+    const received = this.node(to).received.at(-1);
+    if (received && received.length < KEPT_MESSAGES) received.push({ from, message, requestId });
     for (let copy = 0; copy < copies; copy += 1) {
       const { fastMs, slowMs } = this.faults;
       const delayMs = slowMs === fastMs ? fastMs : fastMs + this.random.next() ** 3 * (slowMs - fastMs);
-      this.later(delayMs, () => this.arrive(from, to, life, message, requestId));
+      this.later(delayMs, () => this.arrive(to, { from, message, requestId }));
     }
   }
 
-  private arrive(from: number, to: number, life: number, message: PaxosMessage, requestId?: RequestId): void {
+  private arrive(to: number, { from, message, requestId }: Delivery): void {
     const node = this.node(to);
-    if (node.life !== life || !node.replica) return;
+    const { life } = node;
+    if (!node.replica) return;
     const handle = () => {
       if (node.life !== life || !node.replica) return;
       this.trace(`${from}→${to} ${describe(message)}`);

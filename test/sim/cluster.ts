@@ -123,6 +123,7 @@ export class VirtualCluster {
     this.chance = streamOf(plan.seed, 3);
     this.conditions = new NetworkConditions(streamOf(plan.seed, 4));
     this.conditions.staleAnswers = plan.staleAnswers;
+    if (plan.oldAnswers) this.conditions.firstAnswers = new Map();
     this.network = new Network(this.scheduler, this.conditions, {
       sent: (...sent) => this.onSent(...sent),
       refused: () => {

@@ -140,8 +140,8 @@ async function explain({ seed, hash }: RunResult, options: PlanOptions): Promise
   process.stdout.write(`\nagain, with every message: npm run simulate -- ${again(seed)}\n`);
 }
 
-function sizeOf({ servers, clients, storage, faults, lasting, staleAnswers }: Plan): string {
-  const conditions = [...lasting, ...(staleAnswers ? ['stale-answers'] : [])];
+function sizeOf({ servers, clients, storage, faults, lasting, staleAnswers, oldAnswers }: Plan): string {
+  const conditions = [...lasting, ...(staleAnswers ? ['stale-answers'] : []), ...(oldAnswers ? ['old-answers'] : [])];
   const words = [`${servers} servers`, storage, `${clients} clients`, `${faults.length} faults`, ...conditions];
   return words.join(', ');
 }

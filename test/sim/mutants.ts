@@ -107,6 +107,12 @@ export const mutants: readonly Mutant[] = [
     },
     { path: 'src/server/process.ts', from: 'if (envelope.requestId !== requestId)', to: 'if (requestId < 0)' },
   ),
+  mutant(
+    'believes-replies-to-an-earlier-process',
+    { path: 'src/paxos/replica.ts', from: 'isReplyToOther(message, outbox.processId)', to: 'false' },
+    // Between servers, the request number does the work of the process ID.
+    { path: 'src/server/process.ts', from: 'randomInt(options.random, 0, MAX_REQUEST_ID)', to: '0' },
+  ),
   mutant('gaps-not-filled', {
     path: 'src/paxos/proposer.ts',
     from: 'if (this.next < this.adoptedEnd) this.proposeNext(',

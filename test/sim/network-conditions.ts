@@ -34,6 +34,8 @@ export const MTU_BYTES = 800;
 export class NetworkConditions {
   /** Whether a late reply is taken for the reply to the current request. */
   staleAnswers = false;
+  /** If set, the first reply that each host got from each address. Its later processes get that reply again. */
+  firstAnswers: Map<string, Uint8Array> | undefined;
   /** Until this time reconnects are nearly instant, so that multi-step faults finish before timeouts fire. */
   fastReconnectUntilMs = 0;
   private readonly degradations = new Set<Degradation>();

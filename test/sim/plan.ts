@@ -66,6 +66,7 @@ export const CONDITIONS = [
   'restores',
   'versions',
   'gateways',
+  'old-answers',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -117,6 +118,8 @@ export interface Plan {
   readonly faults: readonly Fault[];
   /** Whether a late reply is taken for that of the next request, as with ZMQ_REQ_RELAXED without correlation. */
   readonly staleAnswers: boolean;
+  /** Whether the first request of a restarted server gets the reply that its first process got. */
+  readonly oldAnswers: boolean;
   readonly lasting: readonly Lasting[];
   /** At the end all servers are rolled back to copies that were made together. */
   readonly allOldCopies: boolean;
@@ -159,10 +162,11 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   restores: 0.2,
   versions: 0.2,
   gateways: 0.5,
+  'old-answers': 0.15,
 };
 
 /** These conditions are drawn from streams of their own, so that they change nothing else of a seed's plan. */
-const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62, gateways: 70 };
+const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62, gateways: 70, 'old-answers': 86 };
 
 /** How many rounds a leader has under way. */
 const ROUNDS = [
@@ -218,6 +222,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     capacityBytes: pick(random, [300, 16_384]),
     shortLived: pick(random, [0.05, 0.05, 0.7]),
     staleAnswers: wanted.has('stale-answers'),
+    oldAnswers: wanted.has('old-answers'),
     allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory') && !restores,
     restores,
     changesMembers: wanted.has('members'),

@@ -34,6 +34,7 @@ class Shrinking {
     }
     await this.try({ ...this.best, lasting: [] });
     await this.try({ ...this.best, staleAnswers: false });
+    await this.try({ ...this.best, oldAnswers: false });
     while (this.best.clients > 1 && (await this.try({ ...this.best, clients: this.best.clients - 1 })));
     await this.fewerFaults();
     for (const share of [0.25, 0.5, 0.75]) {

@@ -19,13 +19,16 @@ export class VirtualRequester implements Requester {
 
   constructor(
     private readonly process: VirtualProcess,
-    conditions: NetworkConditions,
+    private readonly conditions: NetworkConditions,
+    /** The host and the address that it asks. */
+    private readonly link: string,
     private readonly max: number,
     connect: (onFrames: (frames: Frames) => void, onConnectionChange: () => void) => Connection,
   ) {
     this.connection = connect(
       ([number, answer]) => {
         const isOwn = Number(Buffer.from(number as Uint8Array).toString()) === this.number;
+        if (answer?.length && !conditions.firstAnswers?.has(link)) conditions.firstAnswers?.set(link, answer);
         if (isOwn || conditions.staleAnswers) this.settle?.(answer);
       },
       () => this.send(),
@@ -62,6 +65,8 @@ export class VirtualRequester implements Requester {
     this.number += 1;
     this.unsent = requested.request;
     this.send();
+    const old = this.number === 1 && this.conditions.firstAnswers?.get(this.link);
+    if (old) this.process.timers.soon(() => this.settle?.(old));
   }
 
   private send(): void {

@@ -87,6 +87,7 @@ export class VirtualTransport implements Transport {
     return new VirtualRequester(
       this.process,
       this.network.conditions,
+      `${this.process.host.name} ${address}`,
       this.peerRequests,
       (onFrames, onConnectionChange) =>
         this.connect(address, { out: 'request', back: 'answer', waits: false, onFrames, onConnectionChange }),
