@@ -479,8 +479,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('anybody-rules', {
     path: 'src/chat/access/preconditions.ts',
-    from: "if (state.isAdmin(key)) return undefined;\n  return refuse('only-admins'",
-    to: "if (state !== undefined) return undefined;\n  return refuse('only-admins'",
+    from: 'if (state.actsAsAdmin(actor)) return undefined;\n  return state.isAdmin',
+    to: 'if (state !== undefined) return undefined;\n  return state.isAdmin',
   }),
   mutant('rulings-without-a-record', {
     path: 'src/chat/application.ts',
