@@ -19,6 +19,7 @@ import {
   shown,
   testPage,
 } from './browser';
+import { synod } from './cluster';
 
 const field = (page: Page, name: string | RegExp) => page.locator('dialog').getByRole('textbox', { name, exact: true });
 const flip = (page: Page, name: RegExp) => page.getByRole('switch', { name }).click();
@@ -301,3 +302,67 @@ testPage('a changed status keeps its end, and an admin deletes a message without
   await press(olga.locator('.prompt'), 'Delete');
   await olga.locator('.message', { hasText: 'spam' }).waitFor({ state: 'detached' });
 });
+
+testPage(
+  'only the older device that did not make a token shows its alarm, until it reads it, and webhooks are only listed',
+  async () => {
+    await cluster.client('ann').joined();
+    const laptop = await enter(await invite('bob'));
+    const phone = await enter(await addDevice(laptop));
+    const alarmOn = (page: Page) => page.locator('nav .count.notifying');
+    for (const text of ['/webhook add pager', '/devices token calendar']) {
+      await say(phone, text);
+      await close(phone);
+    }
+    await alarmOn(laptop).waitFor();
+    await phone.locator('nav .lists').getByText('bob', { exact: true }).click();
+    await sees(phone, /New token calendar, added with your device/);
+    await laptop.reload();
+    await alarmOn(laptop).getByText('1').waitFor();
+    expect(await alarmOn(phone).count()).toBe(0);
+    await inspect(laptop, 'alarm');
+
+    await laptop.bringToFront();
+    await alarmOn(laptop).click();
+    await sees(laptop, /New token calendar/);
+    await alarmOn(laptop).waitFor({ state: 'detached' });
+    await openSettings(laptop, 'Devices');
+    await laptop.locator('dialog').getByText('token of the webhook pager').scrollIntoViewIfNeeded();
+    await inspect(laptop, 'additions');
+  },
+  { closed: true },
+);
+
+testPage(
+  'removing somebody ends the join links, unless the admin keeps them',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const olga = await enter(await invite('olga'));
+    for (const nick of ['bob', 'cleo', 'dan', 'eve']) await cluster.client(nick, await invite(nick)).joined();
+    await ann.command('/people role olga admin');
+    await ann.command('/people link');
+    await press(olga, 'Administration');
+    await press(olga, /^Manage people/);
+    for (const [nick, status] of [
+      ['bob', 'open'],
+      ['cleo', 'revoked'],
+    ] as const) {
+      await press(olga, new RegExp(`^${nick}`));
+      await press(olga, 'Remove');
+      if (status === 'open') await olga.getByRole('checkbox', { name: /^Keep the join links/ }).check();
+      await inspect(olga, 'removal-with-links');
+      await submit(olga, /^Reason/, 'has left');
+      await says(olga, 'Restore the account');
+      expect(await ann.command('/people links')).toMatchObject({ rows: [{ status }] });
+      await press(olga, 'Back');
+    }
+
+    await ann.command('/people link');
+    const remove = async (...words: string[]) =>
+      (await synod(['people', 'remove', ...words, '--config', cluster.config])).stderr;
+    expect(await remove('dan', '--keep-links')).toContain('join link 2, which dan may know, is still open');
+    expect(await remove('eve')).toContain('join link 2, which eve may know, has ended');
+  },
+  { closed: true },
+);

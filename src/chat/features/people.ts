@@ -133,7 +133,7 @@ const removeKeepingLinks = {
 
 /** Whoever was in the team may have been given any join link, and could return with it under another name. */
 function removeWithLinks(request: Request, person: EditablePerson, text: string): string {
-  const wasInTeam = person.until === 0 && !refuseNonMember(person);
+  const wasInTeam = person.state === 'active' && !refuseNonMember(person);
   if (wasInTeam) endJoinLinks(request.application, request.author, person, 'all');
   return remove(request, person, text);
 }

@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { JOIN_LINKS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
+import { counted } from '../../lib/format';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
 import { LinkEffect } from './invite';
@@ -87,10 +88,9 @@ export function KnownLinks({ keeps }: { keeps?: { current: boolean } }) {
   const rows = useRows('join-links', {}).rows?.filter(({ status }) => status === 'open') ?? [];
   useEffect(() => void (keeps && Object.assign(keeps, { current: false })), []);
   if (rows.length === 0) return null;
-  const numbers = rows.map(({ number }) => number).join(', ');
   return (
     <div class="affected">
-      <p>They could return with an open join link, so these will end too: {numbers}.</p>
+      <p>This also ends {counted(rows.length, 'open join link')}, with which they could return under another name.</p>
       {keeps && (
         <label class="entry setting">
           <Summary title="Keep the join links open" detail="Except those that they made" />

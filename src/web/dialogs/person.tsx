@@ -153,7 +153,7 @@ function AccountControls({ account }: { account: RowOf<'account'> }) {
   const keepsLinks = useRef(false);
   const beforeRemoval = (keeps?: typeof keepsLinks) => [
     affected,
-    isPerson && !isRemoved && <KnownLinks key="links" {...(keeps && { keeps })} />,
+    isPerson && state === 'active' && <KnownLinks key="links" {...(keeps && { keeps })} />,
   ];
   return (
     <>

@@ -103,6 +103,7 @@ describe('the chat input parser', () => {
     ['/people invite bob smith', problem('/people invite needs NICK')],
     ['/people recover @bob', { type: 'invite', invitation: { type: 'recover', nick: 'bob' } }],
     ['/people remove bob has left us', command({ type: 'remove-person', who: 'bob', text: 'has left us' })],
+    ['/people remove bob --keep-links left', command({ type: 'remove-keeping-links', who: 'bob', text: 'left' })],
     ['/people remove', problem('/people remove needs NICK')],
     ['/people role bob admin', command({ type: 'role', who: 'bob', role: 'admin' })],
     ['/people role bob king', problem('/people role needs NICK, and admin, member or guest')],

@@ -96,7 +96,10 @@ describe('a direct conversation', () => {
 
 test('/devices lists devices, adds and removes them', () => {
   const requested = (typed: string) => Story.online().enter(typed).effects();
-  expect(requested('/devices')).toMatchObject([{ query: { type: 'query', what: 'devices' } }]);
+  expect(requested('/devices')).toMatchObject([
+    { query: { type: 'query', what: 'devices' } },
+    { query: { what: 'additions' } },
+  ]);
   expect(requested('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
   expect(requested('/devices remove old laptop')).toMatchObject([
     { command: { type: 'remove-device', device: 'old laptop' } },
