@@ -30,6 +30,7 @@ import { executeTask, type FileTask } from '../store/journal/file-tasks';
 import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';
 import type { SearchIndex } from '../store/search/tasks';
 import { assignmentOf } from './clients/assigned';
+import { linkToBalancer } from './clients/balancer-link';
 import { BalancerOutbox } from './clients/balancer-outbox';
 import type { ServerEffect } from './context';
 import { ServerCore } from './core';
@@ -420,22 +421,20 @@ class ServerProcess implements RunningServer {
     }
   }
 
-  /** Connects to a balancer. It may be down for days, so frames are dropped while disconnected; `onBalancerBack` handles the loss. */
   private connectBalancer({ id, servers: address }: BalancerConfig, at: number): Dealer {
-    const { config, transport } = this.options;
+    const { config, transport, machine } = this.options;
     const name = balancerName(id, config.balancers.length);
-    let isUp = false;
-    const onConnectionChange: OnConnectionChange = (state) => {
-      isUp = state === 'up';
-      if (!isUp) return;
-      this.unreached.delete(name);
-      this.perform(this.core.onBalancerBack(at));
-    };
-    const onFrames = (all: Frames) =>
-      this.perform(unbundled(all).flatMap((frames) => this.onBalancer(at, name, frames)));
     this.unreached.set(name, address);
-    const dealer = transport.connectDealer(address, onFrames, onConnectionChange);
-    return { send: (frames) => isUp && dealer.send(frames), close: () => dealer.close() };
+    return linkToBalancer(address, {
+      transport,
+      timers: machine.timers,
+      timeoutMs: config.limits.transport.zmtpTimeoutMs,
+      onFrames: (all) => this.perform(unbundled(all).flatMap((frames) => this.onBalancer(at, name, frames))),
+      onUp: () => {
+        this.unreached.delete(name);
+        this.perform(this.core.onBalancerBack(at));
+      },
+    });
   }
 
   private onBalancer(at: number, name: string, frames: Frames): readonly ServerEffect[] {
