@@ -16,7 +16,7 @@ import { invariant } from '../lib/assert';
 import { DEFAULT_PAXOS_LIMITS, type PaxosLimits } from '../paxos/options';
 import type { TransportLimits } from '../protocol/transport/limits';
 import type { Intake } from '../protocol/transport/transport';
-import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../protocol/wire/limits';
+import { MAX_FAN_OUT, MAX_REQUEST_BYTES, MAX_SENT_BYTES } from '../protocol/wire/limits';
 import { type BalancerLimits, balancerLimits } from './balancer-limits';
 import { type ClientLimits, clientLimits } from './client-limits';
 import { type ServerLimits, serverLimits } from './server-limits';
@@ -180,6 +180,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   // closing the connection.
   const group = Math.max(client.groupBytes, MAX_STRING_BYTES + MAX_TAGS_BYTES);
   invariant(group + OVERHEAD_BYTES <= clientIntake.frameBytes, "a client's largest frame exceeds the balancer's limit");
+  invariant(MAX_SENT_BYTES + OVERHEAD_BYTES / 8 <= clientIntake.frameBytes, 'a relayed request exceeds a frame');
   invariant(clientIntake.frameBytes <= MAX_REQUEST_BYTES, 'the balancer accepts larger requests than a server does');
   invariant(paxos.batchBytes <= largest, 'paxos.batchBytes exceeds the largest network message');
   invariant(paxos.pageBytes <= largest, 'paxos.pageBytes exceeds the largest network message');

@@ -1,15 +1,13 @@
 /** What the components of the server core share: its options, its state, and the effects through which it does I/O. */
 
 import type { AccessRules, SignInRules } from '../chat/access/access';
-import type { ChatLimits } from '../chat/limits';
 import type { ChatMachine } from '../chat/machine';
-import type { ServerLimits } from '../config/server-limits';
+import type { Limits } from '../config/limits';
 import type { Clock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import type { Round } from '../paxos/ballot';
 import type { DurableWrite, Effect, RequestId } from '../paxos/effects';
 import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../paxos/messages';
-import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/view';
 import type { ServerMessage } from '../protocol/wire/client';
 import type { Addressee, Assignment, ServerFrame } from '../protocol/wire/frames';
@@ -54,7 +52,7 @@ export interface ServerCoreOptions {
   readonly access: AccessRules;
   readonly signIn?: SignInRules | undefined;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
-  readonly limits: { readonly paxos: PaxosLimits; readonly chat: ChatLimits; readonly server: ServerLimits };
+  readonly limits: Pick<Limits, 'paxos' | 'chat' | 'server' | 'transport'>;
 }
 
 export interface ServerContext {

@@ -1,10 +1,15 @@
 /** A gateway's multiplexer with real clients, on the simulator's cluster. Time is virtual. */
+import fc from 'fast-check';
 import type { Command, Entry } from '../../src/chat/commands';
 import { ChatSession } from '../../src/client/session/chat-session';
 import type { Client, ConnectOptions } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { defaultLimits, type Limits } from '../../src/config/limits';
+import type { Frames } from '../../src/protocol/transport/transport';
 import { type DecodedBatch, decodeBatch } from '../../src/protocol/wire/batch';
+import { createClientCodec, type ServerMessage } from '../../src/protocol/wire/client';
+import { decodeToClient, encodeClient, NO_PAYLOAD, OLDEST_VERSION } from '../../src/protocol/wire/frames';
+import { MAX_REQUEST_BYTES, MAX_SENT_BYTES } from '../../src/protocol/wire/limits';
 import { person } from '../people';
 import type { BalancerSlot, ServerSlot } from '../sim/cluster';
 import { VirtualGateway } from '../sim/gateways';
@@ -12,12 +17,41 @@ import { planOf } from '../sim/plan';
 import { PushRun } from '../sim/push-run';
 
 class Scene extends PushRun {
-  readonly gateway = new VirtualGateway(this.cluster, 'gateway');
+  readonly gateway: VirtualGateway;
+  /** What any process has logged about sizes. */
+  readonly warnings: string[] = [];
+  /** The largest payload that the gateway has sent to a balancer. */
+  largestFrameBytes = 0;
   private people = 0;
 
   constructor(limits: Limits = defaultLimits()) {
     super(1, { ...planOf(1, { servers: 3, kinds: [] }), balancers: 1 }, limits);
     this.cluster.conditions.fastReconnectUntilMs = Number.POSITIVE_INFINITY;
+    this.trace.line = (_atMs, _host, text) => void (text.includes('too large') && this.warnings.push(text));
+    this.gateway = new VirtualGateway(this.cluster, 'gateway');
+    const { codec } = this.upstream;
+    const { encodeRequest } = codec;
+    codec.encodeRequest = (request) => {
+      const payload = encodeRequest(request);
+      this.largestFrameBytes = Math.max(this.largestFrameBytes, payload.length);
+      return payload;
+    };
+  }
+
+  /** A channel whose client checks nothing, and has no session. */
+  channel() {
+    const { cluster } = this.cluster.config;
+    const heard: ServerMessage[] = [];
+    let assignment = 0;
+    const onFrames = ([route, payload]: Frames) => {
+      const frame = decodeToClient(route as Uint8Array);
+      if (frame?.type === 'assigned') assignment = frame.assignment;
+      if (frame?.type === 'data') heard.push(this.upstream.codec.decodeMessage(payload as Uint8Array) as ServerMessage);
+      return undefined;
+    };
+    const { send } = this.gateway.multiplexer.open(onFrames, () => {});
+    send([encodeClient({ type: 'hello', version: OLDEST_VERSION, cluster, previous: 0 }), NO_PAYLOAD]);
+    return { heard, send: (payload: Uint8Array) => send([encodeClient({ type: 'data', assignment }), payload]) };
   }
 
   get upstream() {
@@ -192,6 +226,7 @@ test("a session that has moved learns of a setting from its person's other devic
   scene.killItsServer();
   await scene.pass(3000);
   await scene.does(scene.enter('bob', 1), { type: 'ignore', nick: 'ann', on: true });
+  await scene.pass(100);
   expect(bob.session.settings.ignored).toHaveLength(1);
 });
 
@@ -300,6 +335,30 @@ describe('limits', () => {
     expect(slow.texts()).toEqual(bob.texts());
   });
 
+  test('the queries of a client that does not read stop reaching the server, but its posts do not', async () => {
+    const { scene, ann, bob } = await annAndBob();
+    let [stuck, readOn]: [Promise<void> | undefined, () => void] = [undefined, () => {}];
+    const slow = scene.hosted('slow', { ready: () => stuck });
+    await scene.does(slow.session, join('dev'));
+    for (const letter of 'abcdefgh') await scene.does(ann, say('dev', letter.repeat(60_000)));
+    stuck = new Promise((resolve) => {
+      readOn = resolve;
+    });
+    const pages = Array.from({ length: 8 }, () =>
+      slow.session.sendQuery({ type: 'history', room: 'dev', before: 0, limit: 8 }),
+    );
+    await scene.pass(10_000);
+    const send = jest.spyOn(scene.upstream, 'send');
+    await scene.pass(60_000);
+    expect(send).not.toHaveBeenCalled();
+    void slow.session.post(say('dev', 'unread'));
+    await scene.pass(1000);
+    expect(bob.texts().at(-1)).toBe('unread');
+    stuck = undefined;
+    readOn();
+    expect(typesOf((await scene.settled(Promise.all(pages))) ?? [])).toEqual(Array(8).fill('history'));
+  });
+
   test('a client that sends too fast is throttled, and no other client is', async () => {
     const { scene, bob } = await annAndBob();
     const greedy = scene.hosted('greedy');
@@ -315,6 +374,124 @@ describe('limits', () => {
     const scene = new Scene({ ...limits, balancer: { ...limits.balancer, clients: 2 } });
     const opened = await scene.settled(Promise.all(['a', 'b', 'c'].map((nick) => scene.hosted(nick).session.opened)));
     expect(typesOf(opened ?? [])).toEqual(['welcome', 'welcome', 'error']);
+  });
+});
+
+describe('requests and responses that are too large', () => {
+  const joinLink = (...rooms: string[]): Command => ({
+    type: 'add-join-link',
+    days: 1,
+    uses: 1,
+    rooms,
+    code: '0'.repeat(32),
+  });
+
+  test.each([
+    ['at a gateway', (scene: Scene) => scene.hosted('cy').session, [/request of cy,/]],
+    ['at a balancer', (scene: Scene) => scene.enter('cy', 1001), []],
+  ])('a client %s gets an error for a large command or query, and its session goes on', async (_, enter, logged) => {
+    const { scene, bob } = await annAndBob();
+    const cy = enter(scene);
+    await scene.does(cy, join('dev'));
+    const nicks = Array.from({ length: 100 }, () => '語'.repeat(250));
+    const refused = [
+      cy.post(joinLink('a'.repeat(40_000), 'b'.repeat(40_000))),
+      cy.post(joinLink('語'.repeat(13_000), '語'.repeat(13_000))),
+      cy.sendQuery({ type: 'query', what: 'profiles', args: { nicks } }),
+      cy.sendQuery({ type: 'search', text: 'x', room: '', before: 0, limit: 1, filters: { from: 'a'.repeat(80_000) } }),
+    ];
+    expect(await scene.settled(Promise.all(refused))).toMatchObject(refused.map(() => ({ code: 'too-large' })));
+    cy.watch(nicks);
+    await scene.does(cy, say('dev', 'still here'));
+    await scene.pass(10_000);
+    expect([bob.texts(), typesOf(bob.events).includes('outage')]).toEqual([['still here'], false]);
+    expect(scene.warnings).toEqual(logged.map((line) => expect.stringMatching(line)));
+  });
+
+  test('commands whose lists are too large only in total are sent in several groups', async () => {
+    const { scene, bob } = await annAndBob();
+    const outcomes = Array.from({ length: 20 }, () => bob.session.post(joinLink('a'.repeat(10_000))));
+    const codes = (await scene.settled(Promise.all(outcomes)))?.map((one) => one.type === 'error' && one.code);
+    expect(codes).toHaveLength(20);
+    expect(codes).not.toContain('too-large');
+  });
+
+  test('a session that was slowed for large commands is online again once they are refused', async () => {
+    const { scene, bob } = await annAndBob();
+    const refused = Array.from({ length: 4 }, () => bob.session.post(say('nowhere', '@ann '.repeat(12_000))));
+    await scene.settled(Promise.all(refused));
+    const states = bob.events.flatMap((event) => (event.type === 'status' ? event.state : []));
+    expect(states).toEqual(['slowed', 'online']);
+  });
+
+  test.each([
+    ['too long', 'a'.repeat(66_000)],
+    ['not valid Unicode', '\ud800'],
+  ])('a command with a list item that is %s is refused, and does not block later ones', async (_, room) => {
+    const { scene, bob } = await annAndBob();
+    expect(await scene.settled(bob.session.post(joinLink(room)))).toMatchObject({ code: 'bad-text' });
+    await scene.does(bob.session, say('dev', 'next'));
+  });
+
+  test('whatever channels send, the balancer gets no frame over its limit, and each refusal names its request', async () => {
+    const { scene, bob } = await annAndBob();
+    const channels = [scene.channel(), scene.channel(), scene.channel()];
+    const sizes = fc.oneof(fc.nat(200_000), fc.integer({ min: MAX_SENT_BYTES - 2, max: MAX_SENT_BYTES + 1100 }));
+    const sent = fc.array(fc.tuple(fc.constantFrom(...channels), sizes), { maxLength: 12 });
+    const { encodeRequest } = createClientCodec(scene.cluster.config.cluster);
+    const chunkOf = (id: number, bytes: number) => {
+      const chunk = (length: number) =>
+        encodeRequest({ type: 'chunk', id, file: '0'.repeat(32), index: 1, bytes: new Uint8Array(length) });
+      return chunk(Math.max(0, 2 * bytes - chunk(bytes).length));
+    };
+    const check = fc.asyncProperty(sent, async (requests) => {
+      const expected = requests.map(([channel, bytes], at) => {
+        const payload = chunkOf(at + 1, bytes);
+        channel.send(payload);
+        if (payload.length <= MAX_SENT_BYTES) return `${at + 1} not-open`;
+        return `${payload.length > MAX_REQUEST_BYTES ? 0 : at + 1} too-large`;
+      });
+      await scene.pass(500);
+      const errors = channels.flatMap(({ heard }) => heard.splice(0)).filter((one) => one.type === 'error');
+      expect(errors.map(({ id, code }) => `${id} ${code}`).sort()).toEqual(expected.sort());
+      expect(scene.largestFrameBytes).toBeLessThan(defaultLimits().clientIntake.frameBytes - 512);
+    });
+    await fc.assert(check, { seed: 1, numRuns: 40 });
+    expect(typesOf(bob.events)).toEqual([]);
+    expect(scene.warnings[0]).toMatch(/request of a client that has not signed in,/);
+  });
+
+  describe('from a server', () => {
+    test('a query with too large a response fails', async () => {
+      const limits = defaultLimits();
+      const { scene, ann, bob } = await annAndBob({
+        ...limits,
+        transport: { ...limits.transport, maxMessageBytes: 40_000 },
+      });
+      for (const letter of 'abc') await scene.does(ann, say('dev', letter.repeat(20_000)));
+      const page = (limit: number) =>
+        scene.settled(bob.session.sendQuery({ type: 'history', room: 'dev', before: 0, limit }));
+      expect([await page(3), await page(1)]).toMatchObject([{ code: 'too-large' }, { type: 'history' }]);
+      expect(scene.warnings[0]).toMatch(/message for bob,.*history/);
+    });
+
+    test('a reader of too large a delivery catches up in pages, and no other client notices', async () => {
+      const limits = defaultLimits();
+      const [transport, server] = [
+        { ...limits.transport, maxMessageBytes: 20_000 },
+        { ...limits.server, pageEvents: 1 },
+      ];
+      const { scene, ann, bob } = await annAndBob({ ...limits, transport, server });
+      const cy = scene.hosted('cy');
+      await scene.does(cy.session, join('other'));
+      await scene.pass(1000);
+      cy.events.length = 0;
+      const texts = [...'abc'].map((letter) => letter.repeat(10_000));
+      await scene.does(ann, ...texts.map((text) => say('dev', text)));
+      await scene.pass(5000);
+      expect([bob.texts(), cy.events]).toEqual([texts, []]);
+      expect(scene.warnings[0]).toMatch(/message for bob,.*deliver/);
+    });
   });
 });
 

@@ -225,7 +225,7 @@ export class TestGateway {
     );
     const protocols = {
       irc: ircService(options).open,
-      web: webService(fixed, view, 0),
+      web: webService(fixed, view),
     };
     this.connections = new Connections(protocols, machine.timers);
     this.kill = () => {

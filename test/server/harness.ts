@@ -52,7 +52,7 @@ export class ServerHarness {
     chat = { ...LIMITS.chat, invitationsPerMember: 5 },
   ) {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
-    const limits = { paxos: LIMITS.paxos, chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
+    const limits = { ...LIMITS, chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
     const options = {
       id: 1,
       cluster: 'test',

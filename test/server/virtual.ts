@@ -131,6 +131,7 @@ export class VirtualCluster {
       balancerKey: () => '',
       access: { ...OPEN_TO_ALL, firstAdmin: personKey(1) },
       limits: {
+        transport: LIMITS.transport,
         paxos: LIMITS.paxos,
         chat: { ...LIMITS.chat, ...this.options.chat?.(id) },
         server: { ...LIMITS.server, ...FAST, ...this.options.limits },

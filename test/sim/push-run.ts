@@ -16,6 +16,7 @@ import { Host, type VirtualProcess } from './process';
 import { Trace } from './trace';
 
 export class PushRun {
+  readonly trace = new Trace(false);
   readonly cluster: VirtualCluster;
   /** The pushes that the push services have accepted. */
   readonly pushed: string[] = [];
@@ -29,7 +30,7 @@ export class PushRun {
     readonly plan = planOf(seed, { servers: 3, kinds: FAULT_KINDS.filter((_, at) => (at + seed) % 3 === 0) }),
     limits?: Limits,
   ) {
-    this.cluster = new VirtualCluster({ ...plan, clients: 0, gateways: 0 }, new Trace(false));
+    this.cluster = new VirtualCluster({ ...plan, clients: 0, gateways: 0 }, this.trace);
     const config = { ...this.cluster.config, ...(limits && { limits }) };
     const signIn = { oidc: {} as OidcConfig, rules: { ...RULES, checkIntervalMs: 1000 } };
     this.cluster.config = { ...config, signIn };

@@ -62,7 +62,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     machine: thisMachine,
     log,
   });
-  const web = webService(connection, view, limits.clientIntake.frameBytes);
+  const web = webService(connection, view);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
   const sealingKey = sealingKeyOf(secret);

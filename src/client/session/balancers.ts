@@ -73,6 +73,8 @@ export interface AddressBook {
 export interface BalancerConnection extends Dealer {
   /** Reports that the cluster has confirmed nothing for some time, so that another endpoint is tried. */
   onStall?(): void;
+  /** Reports that the client has refused one of its own requests for its size, so that a gateway can log it. */
+  onTooLarge?(): void;
   /** Makes the endpoint answer, so that its loss is noticed although the client has nothing to send. */
   probe?(): void;
 }

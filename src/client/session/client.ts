@@ -8,7 +8,7 @@ import { Alarm, freshRandom } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
 import type { Frames } from '../../protocol/transport/transport';
-import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
+import { type ClientCodec, type ClientRequest, createClientCodec, TOO_LARGE } from '../../protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
 import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
@@ -245,6 +245,7 @@ export class Client {
   }
 
   private emit(event: ClientEvent): void {
+    if (event.type === 'error' && event.code === TOO_LARGE) this.dealer.onTooLarge?.();
     if (event.type === 'welcome') this.profiles?.onChange();
     if (event.type === 'answer' && event.what === 'profile' && event.isNews) return this.profiles?.onChange();
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));

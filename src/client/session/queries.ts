@@ -35,6 +35,7 @@ import {
 import { eventOf, withLater } from './log-events';
 import { NOT_UPGRADED } from './posts';
 import { Retry } from './retry';
+import { refuseRequest } from './sendable';
 
 /** The type of the server's reply to each type of query. */
 const REPLY_TYPES = {
@@ -310,7 +311,7 @@ export class Queries {
         message: `${MAX_QUERIES} queries are still waiting for a response; try again later`,
       };
     }
-    return refuseQuery(query);
+    return refuseQuery(query) ?? refuseRequest({ ...query, id: Number.MAX_SAFE_INTEGER } as SentQuery);
   }
 
   /** Converts an answer to a client event. */

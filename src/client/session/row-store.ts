@@ -3,6 +3,7 @@
 import { mayHaveMore, type QueryCall } from '../../chat/queries';
 import { BRANDING, keyOfCall, OWN_SETTINGS, type Subscription } from '../../chat/subscriptions';
 import { MAX_QUERIES } from '../../config/client-limits';
+import { TOO_LARGE } from '../../protocol/wire/client';
 import { MAX_SUBSCRIBED } from '../../protocol/wire/limits';
 import type { Update } from '../../protocol/wire/sync';
 import type { EffectQueue } from './effects';
@@ -97,6 +98,7 @@ export class RowStore {
     this.queries.queryQuietly({ type: 'sync', subscriptions }, (answer) => {
       this.isSyncing = false;
       if (answer.type === 'sync' && answer.more) this.onMissed();
+      if (answer.type === 'error' && answer.code === TOO_LARGE) this.out.emit(answer);
     });
   }
 }

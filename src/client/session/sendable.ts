@@ -1,6 +1,6 @@
-/** Checks that a command can be sent, and estimates its size. */
+/** Checks that a command or query can be sent, and measures commands. */
 
-import { Command, type CommandOf, carriedBy } from '../../chat/commands';
+import { Command, type CommandOf, carriedBy, type Group, toGroupCommands } from '../../chat/commands';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isLongerThan, utf8Length } from '../../chat/messages/text';
 import { isConversation, isService, nicksIn } from '../../chat/names';
@@ -8,15 +8,19 @@ import { isTimeZone } from '../../chat/notifications/quiet-hours';
 import { nameIn } from '../../chat/rooms/address';
 import { isSendableName } from '../../config/client-limits';
 import { fromRow, SchemaError, toRow } from '../../lib/schema';
+import { decodeGroup, encodeEntry } from '../../protocol/wire/batch';
+import { type ClientRequest, createClientCodec, refuseSize } from '../../protocol/wire/client';
+import { type Bad, pack } from '../../protocol/wire/msgpack';
 import type { Refusal } from './events';
 
 /** Bytes that a command takes on the wire in addition to its text. */
 const COMMAND_OVERHEAD_BYTES = 16;
 
-/** Bytes that a `once` or `advance` command takes in addition to the commands that it wraps. */
-const WRAPPER_BYTES = 96;
+/** Requests are measured with the longest header and cluster name, so that the result holds for every session. */
+const LARGEST_HEADER = { type: 'group', session: '0'.repeat(16), firstSeq: 2 ** 33, settled: 2 ** 32 } as const;
+const LARGEST_CODEC = createClientCodec('x'.repeat(64));
 
-/** Commands with nested fields. Their size is measured as JSON, because adding up their top-level strings would miss data. */
+/** Commands whose strings are neither names nor messages, so that the limits for those do not apply. */
 const NESTED_COMMANDS: readonly Command['type'][] = ['subscribe', 'add-notification', 'pushed'];
 
 const NO_SERVICES = {
@@ -56,25 +60,32 @@ function refusalOfWrapper(command: CommandOf<'once' | 'advance'>, textBytes: num
   return { code: 'text-too-long', message: `the responses to one event exceed ${MAX_STRING_BYTES} bytes in total` };
 }
 
-/** Validates a command against its schema, because a server would refuse the whole group for one malformed command. */
+/** Validates a command as a server decodes it, because a server would refuse the whole group for one malformed command. */
 function refuseMalformed(command: Command): Refusal | undefined {
   try {
     fromRow(Command, toRow(Command, command), 'command');
-    return undefined;
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error;
     return { code: 'bad-text', message: error.message };
   }
+  const group = encodeEntry({ ...LARGEST_HEADER, commands: toGroupCommands([command]) });
+  return refuseRequest({ type: 'submit', group }) ?? refuseBad(decodeGroup(group));
 }
 
+/** Refuses a request that no server would read. No response would name it, so it would be retried forever. */
+export function refuseRequest(request: ClientRequest): Refusal | undefined {
+  const payload = LARGEST_CODEC.encodeRequest(request);
+  return refuseSize(payload) ?? refuseBad(LARGEST_CODEC.decodeRequest(payload));
+}
+
+function refuseBad(decoded: ClientRequest | Group | Bad): Refusal | undefined {
+  return 'bad' in decoded ? { code: 'bad-text', message: `the request cannot be sent: ${decoded.bad}` } : undefined;
+}
+
+/** The size of a command on the wire. That of a plain message is estimated, which is faster. */
 export function bytesOf(command: Command): number {
-  if (NESTED_COMMANDS.includes(command.type)) return utf8Length(JSON.stringify(command));
-  if (command.type === 'once' || command.type === 'advance')
-    return carriedBy(command).reduce((sum, one) => sum + bytesOf(one), WRAPPER_BYTES);
-  return [...namesIn(command), ...textsIn(command)].reduce(
-    (sum, text) => sum + utf8Length(text),
-    COMMAND_OVERHEAD_BYTES,
-  );
+  if (!isPlainMessage(command)) return COMMAND_OVERHEAD_BYTES + pack(toRow(Command, command)).length;
+  return COMMAND_OVERHEAD_BYTES + utf8Length(nameIn(command.room)) + utf8Length(command.text);
 }
 
 function isPlainMessage(command: Command): command is CommandOf<'say'> {

@@ -12,12 +12,14 @@
  */
 
 import { type Command, toGroupCommands } from '../../chat/commands';
-import { MAX_WATCHED } from '../../chat/limits';
+import { MAX_STRING_BYTES, MAX_WATCHED } from '../../chat/limits';
 import { changesTarget } from '../../chat/messages/event-kinds';
+import { utf8Length } from '../../chat/messages/text';
 import type { QueryCall } from '../../chat/queries';
 import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import { withCounts } from '../../chat/rooms/sidebar-row';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
+import { inBatches } from '../../lib/batches';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
@@ -281,7 +283,7 @@ export class ClientSession {
   /** Subscribes to the presence of these people, even if they share no room with the user. */
   watch(nicks: readonly string[], nowMs: number): Effects {
     this.nowMs = nowMs;
-    this.watched = nicks.filter(isSendableName).slice(0, MAX_WATCHED);
+    [this.watched] = inBatches(nicks.filter(isSendableName).slice(0, MAX_WATCHED), MAX_STRING_BYTES, utf8Length);
     if (this.stage === 'reading') this.reader.catchUp(nowMs);
     return this.out.take();
   }
@@ -707,6 +709,10 @@ export class ClientSession {
     this.queries.onSettled(this.outstanding.settledThrough);
     this.outages.onProgress();
     this.reader.onAcknowledged(position, this.nowMs);
+    this.afterOutcome();
+  }
+
+  private afterOutcome(): void {
     // No posts are pending, so report `online` again, in case the status still says that posts are rate-limited.
     if (this.outstanding.size === 0 && this.reader.live) this.connection.emitOnline();
     this.sendPosts();
@@ -723,7 +729,7 @@ export class ClientSession {
     this.posts.onFailed(seq, code, message, this.nowMs);
     this.queries.onSettled(this.outstanding.settledThrough);
     this.outages.onProgress();
-    this.sendPosts();
+    this.afterOutcome();
   }
 
   /** Called when the client has caught up with the log. */

@@ -28,8 +28,6 @@ import type { Output } from '../output';
 /** The state shared by all web app connections. */
 export interface WebGateway extends ClusterConnection {
   readonly view: ClusterView;
-  /** The maximum payload size. A larger frame would make the balancer close the connection that all clients share. */
-  readonly frameBytes: number;
   readonly throttle: LoginThrottle;
   readonly codec: ClientCodec;
 }
@@ -42,15 +40,13 @@ const HEARTBEAT_TICKS = 15;
 const PONG_TICKS = 20;
 const HELLOS_PER_SECOND = 1;
 const HELLO_BURST = 8;
-/** The bytes reserved for the headers that the gateway adds when it forwards a payload to the balancer (wire/relay.ts). */
-const RELAY_BYTES = 128;
 const EMPTY = new Uint8Array(0);
 /** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
 const payloadText = memoizeLast(toBase64);
 
-export function webService(connection: ClusterConnection, view: ClusterView, frameBytes: number): OpenHandler {
+export function webService(connection: ClusterConnection, view: ClusterView): OpenHandler {
   const [throttle, codec] = [new LoginThrottle(), createClientCodec(connection.cluster)];
-  const gateway = { ...connection, view, frameBytes: frameBytes - RELAY_BYTES, throttle, codec };
+  const gateway = { ...connection, view, throttle, codec };
   return (address, output) => new WebConnection(gateway, address, output);
 }
 
@@ -118,7 +114,7 @@ export class WebConnection implements Handler {
   private toCluster(line: string): void {
     const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
     const frame = route && decodeClient(route);
-    if (!frame || frame.type === 'bye' || !payload || payload.length > this.gateway.frameBytes) return this.onClose();
+    if (!frame || frame.type === 'bye' || !payload) return this.onClose();
     if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
     // The addresses follow the login, because those of the balancers are not for strangers.
     if (frame.type === 'addresses-request') return;

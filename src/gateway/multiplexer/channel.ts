@@ -25,6 +25,10 @@ export class Channel {
   sent = 0;
   /** Whether the client has missed events. Its next payload skips a sequence number, which makes it read them. */
   hasGap = false;
+  /** Who has opened a session on the channel, for the log; undefined until somebody has. */
+  owner: string | undefined;
+  /** Whether messages for the client were dropped since it last read. */
+  isOverflowing = false;
   readonly rate: FrameRate;
   /** The messages queued while the client is not reading; undefined while it is reading. */
   private waiting: Message[] | undefined;
@@ -75,6 +79,7 @@ export class Channel {
       if (first === last && waiting.length <= MIN_WAITING) return;
       const oldest = first < last ? first : waiting.findIndex((one) => !hasPayload(one));
       this.count(waiting.splice(oldest, 1)[0] as Message, -1);
+      this.isOverflowing = true;
     }
   }
 
@@ -89,8 +94,10 @@ export class Channel {
     await busy;
     for (let message = waiting.shift(); message; message = waiting.shift()) {
       this.count(message, -1);
+      this.isOverflowing = false;
       await this.onFrames(message);
     }
     this.waiting = undefined;
+    this.isOverflowing = false;
   }
 }

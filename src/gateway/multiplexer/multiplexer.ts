@@ -5,9 +5,12 @@
 import type { BalancerConnection, OnFrames, SharedConnection } from '../../client/session/balancers';
 import type { BalancerLimits } from '../../config/balancer-limits';
 import { deferred } from '../../lib/deferred';
+import { warnEvery } from '../../lib/log';
 import { Alarm } from '../../lib/machine';
 import type { Frames, OnConnectionChange } from '../../protocol/transport/transport';
+import { type ClientRequest, refuseSize } from '../../protocol/wire/client';
 import { decodeClient, refuseHello } from '../../protocol/wire/frames';
+import type { Bad } from '../../protocol/wire/msgpack';
 import type { ToGateway } from '../../protocol/wire/relay';
 import { Channel } from './channel';
 import { Upstream, type UpstreamOptions } from './upstream';
@@ -29,6 +32,7 @@ export class Multiplexer implements SharedConnection {
   private awaitingMoveNotice = new Set<Channel>();
   private awaitingOutageNotice = new Set<Channel>();
   private readonly noticeAlarm: Alarm;
+  private readonly warn: (text: string) => void;
   private nextAttach = deferred();
   private readonly queues = { waitingBytes: 0 };
   /** The encoded message that reports the present outage; undefined if clients know of none. */
@@ -38,6 +42,7 @@ export class Multiplexer implements SharedConnection {
     private readonly options: UpstreamOptions,
     private readonly limits: BalancerLimits,
   ) {
+    this.warn = warnEvery(1000, options.log, options.machine.clock);
     this.noticeAlarm = new Alarm(options.machine, () => this.notify(NOTICES_AT_ONCE));
     this.upstream = new Upstream(options, {
       onItem: (item) => this.onItem(item),
@@ -64,6 +69,7 @@ export class Multiplexer implements SharedConnection {
     return {
       send: (frames) => isOpen && this.onClient(channel, frames),
       onStall: () => this.upstream.onStall(),
+      onTooLarge: () => this.logTooLarge(channel),
       close: () => {
         isOpen = false;
         this.unassign(channel);
@@ -75,13 +81,38 @@ export class Multiplexer implements SharedConnection {
     const { cluster, machine } = this.options;
     const frame = route && decodeClient(route);
     if (!frame || !payload || !channel.admits(payload.length, machine.clock.monotonicMs())) return;
-    if (frame.type === 'data' && this.byNumber.get(frame.assignment) === channel)
-      this.upstream.send({ type: 'data', channel: channel.number, payload });
+    if (frame.type === 'data' && this.byNumber.get(frame.assignment) === channel) this.relay(channel, payload);
     if (frame.type !== 'hello') return;
     this.unassign(channel);
     const reason = refuseHello(frame, cluster, this.byNumber.size, this.limits.clients);
     if (reason) channel.send({ type: 'refused', reason });
     else this.assign(channel);
+  }
+
+  /** For too large a payload, the balancer would close the connection that all channels share. */
+  private relay(channel: Channel, payload: Uint8Array): void {
+    const { codec } = this.upstream;
+    const refusal = refuseSize(payload);
+    if (refusal) {
+      const request = codec.decodeRequest(payload);
+      this.logTooLarge(channel);
+      return channel.deliver(
+        codec.encodeMessage({ type: 'error', id: 'id' in request ? request.id : 0, seq: 0, ...refusal }),
+      );
+    }
+    // The responses would delay all other channels, only to be dropped here. The client repeats its queries once it reads again.
+    if (channel.isOverflowing && isQuery(codec.decodeRequest(payload))) return;
+    this.upstream.send({ type: 'data', channel: channel.number, payload });
+  }
+
+  private logTooLarge({ owner = 'a client that has not signed in' }: Channel): void {
+    this.warn(`refused a request of ${owner}, because it or its response is too large`);
+  }
+
+  private deliver(channel: Channel, payload: Uint8Array): void {
+    const message = channel.owner === undefined && this.upstream.codec.decodeMessage(payload);
+    if (message && 'type' in message && message.type === 'welcome') channel.owner = message.nick || 'this gateway';
+    channel.deliver(payload);
   }
 
   private assign(channel: Channel): void {
@@ -120,7 +151,7 @@ export class Multiplexer implements SharedConnection {
       case 'data':
         for (const number of item.channels) {
           const channel = this.byNumber.get(number);
-          if (channel) channel.deliver(item.payload);
+          if (channel) this.deliver(channel, item.payload);
           else this.reportGone(number);
         }
         return;
@@ -171,4 +202,8 @@ export class Multiplexer implements SharedConnection {
       }
     }
   }
+}
+
+function isQuery(request: ClientRequest | Bad): boolean {
+  return 'id' in request || ('type' in request && request.type === 'read');
 }

@@ -45,7 +45,7 @@ import {
 import { KEY_BYTES, SIGNATURE_BYTES } from '../../lib/signer';
 import { Ballot, MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './events';
-import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
+import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES, MAX_SENT_BYTES } from './limits';
 import { packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
@@ -221,6 +221,13 @@ const REFUSAL = { code: text, message: text, hint: optional(text) };
 
 /** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
 export const TOO_MANY_QUERIES = 'too-many-queries';
+/** An error code: the request or its response exceeds the size of a message. Retrying does not help. */
+export const TOO_LARGE = 'too-large';
+
+export function refuseSize({ length }: Uint8Array) {
+  const message = `the request has ${length} bytes, at most ${MAX_SENT_BYTES} are allowed; send less at once`;
+  return length > MAX_SENT_BYTES ? { code: TOO_LARGE, message } : undefined;
+}
 
 /** Add new messages at the end, because a message's type is encoded as its index. */
 export const ServerMessage = union(

@@ -7,6 +7,11 @@
 export const MAX_PAYLOAD_BYTES = 8 * 1024 * 1024;
 /** The maximum size of a payload from a client: enough for a full group of commands or the longest text. */
 export const MAX_REQUEST_BYTES = 128 * 1024;
+/**
+ * The maximum size of a payload that a client sends, or that a gateway relays for one. With the headers of the relay and of the
+ * encryption it fits in `clientIntake.frameBytes`, above which a balancer closes the connection.
+ */
+export const MAX_SENT_BYTES = 71 * 1024;
 /** How deep arrays may nest. */
 export const MAX_DEPTH = 10;
 /** The maximum number of values in a payload, including those in nested arrays. */

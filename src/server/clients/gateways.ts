@@ -8,7 +8,8 @@ import type { Session } from '../../chat/sessions/sessions';
 import { BRANDING, OWN_SETTINGS } from '../../chat/subscriptions';
 import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
-import { type ClientCodec, createClientCodec, type ServerMessage } from '../../protocol/wire/client';
+import { Throttle } from '../../lib/rate';
+import { type ClientCodec, createClientCodec, type ServerMessage, TOO_LARGE } from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 import { type AttachRequest, bytesOfItem, type FromGateway } from '../../protocol/wire/relay';
 import type { ServerContext } from '../context';
@@ -19,6 +20,8 @@ import { replayTo } from './replay';
 import type { Sync } from './sync';
 
 const BATCH_BYTES = 256 * 1024;
+/** An allowance for everything in a relay message besides its items. */
+const HEADER_BYTES = 1024;
 /** How many resumed sessions get their standard subscriptions in one tick. All at once would delay the first posts after a move. */
 const SUBSCRIBED_PER_TICK = 64;
 
@@ -28,6 +31,7 @@ export class Gateways {
   /** The key is the client that has the gateway's own session. */
   private readonly attached = new Map<AssignedClient, AttachedGateway>();
   private readonly codec: ClientCodec;
+  private readonly tooLarge = new Throttle(1000);
   /** Hosted clients get negative numbers, which no balancer uses. */
   private lastAssignment: Assignment = 0;
 
@@ -99,7 +103,26 @@ export class Gateways {
     if (to.length > 0) this.context.send({ type: 'toClients', to, message });
     if (hosted.size === 0) return;
     const payload = this.codec.encodeMessage(message);
-    for (const [{ outbox }, channels] of hosted) outbox.push({ type: 'data', channels, payload });
+    const maxBytes = this.context.options.limits.transport.maxMessageBytes - HEADER_BYTES;
+    for (const [gateway, channels] of hosted) {
+      const item = { type: 'data', channels, payload } as const;
+      if (bytesOfItem(item) <= maxBytes) gateway.outbox.push(item);
+      else for (const client of clients) if (client.via?.gateway === gateway) this.refuseTooLarge(client, message);
+    }
+  }
+
+  /**
+   * The transport would drop this message, and the gap would make the whole gateway attach again. A query fails instead. Any other
+   * message ends the channel, whose client then resumes its session and catches up in pages.
+   */
+  private refuseTooLarge(client: AssignedClient, refused: ServerMessage): void {
+    const { chat, log, nowMs, unassign } = this.context;
+    const nick = chat.people.get(client.person)?.nick ?? 'a gateway';
+    if (this.tooLarge.pass(nowMs()) !== undefined)
+      log('warn', `dropped a message for ${nick}, because it is too large: ${refused.type}`);
+    const [id, message] = ['id' in refused ? refused.id : 0, 'the response is too large; ask for less at once'];
+    if (id === 0) unassign(client.assignment);
+    else this.route([client], { type: 'error', id, seq: 0, code: TOO_LARGE, message });
   }
 
   /** Call this only between rounds, because the cursor says that all applied rounds are delivered. */

@@ -50,7 +50,6 @@ function assigned() {
     view,
     cluster: 'test',
     limits: defaultLimits().client,
-    frameBytes: 200,
     baseLink: () => 'https://chat.example.org/#cluster=test/key=KEY',
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
@@ -134,12 +133,6 @@ test("a known device's code and passkey guesses are rate-limited, but its login 
   }
   send(codec.encodeRequest(OPEN));
   expect(requests()).toHaveLength(201);
-});
-
-test('an oversized payload disconnects the browser that sent it', () => {
-  const { connection, send } = assigned();
-  send(Buffer.alloc(201));
-  expect(connection.isGone).toBe(true);
 });
 
 test('a browser whose login was refused can neither send queries nor try another key', () => {
