@@ -25,7 +25,9 @@ const confirm = (ids: readonly number[], on = true): Command => ({ type: 'confir
 
 /** Alice is the admin. Bob's laptop has added his phone, which has made a token and, a day later, invited Eve. */
 function prepared(version?: number): World {
-  const world = World.withTwo({ sessions: 30, sessionsPerPerson: 4, people: 30 }, version).governedBy(ALICE, { mode: 'closed' });
+  const world = World.withTwo({ sessions: 30, sessionsPerPerson: 4, people: 30 }, version).governedBy(ALICE, {
+    mode: 'closed',
+  });
   world.does(BOB, { type: 'invite', code: code('phone') });
   world.open(PHONE, '', { code: code('phone'), device: 'phone' });
   world.does(PHONE, { type: 'add-token', name: 'script', code: code('token') });

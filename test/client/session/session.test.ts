@@ -27,7 +27,17 @@ describe('while connecting to a server,', () => {
     expect(open).toMatchObject({ nick: 'alice', resume: false, position: 0, logId: '' });
     const welcomed = script.welcome({ server: 2, position: 7 }).look();
     expect(eventsIn(welcomed, 'welcome')).toEqual([
-      { type: 'welcome', person: 1, session: SESSION, server: 2, nick: 'alice', position: 7, rooms: [], roomIds: [] },
+      {
+        type: 'welcome',
+        person: 1,
+        device: expect.any(String),
+        session: SESSION,
+        server: 2,
+        nick: 'alice',
+        position: 7,
+        rooms: [],
+        roomIds: [],
+      },
     ]);
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 7 }]);
     expect(statesIn(script.page({ after: 7, through: 9, live: false }).look())).toEqual([]);
