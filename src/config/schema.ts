@@ -310,6 +310,13 @@ export function addressesOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' 
   return { url: config.url, balancers: endpointsOf(config), gateways };
 }
 
+/** All URLs of the chat: the present one, the hosts' own, and the former one. */
+export function loginUrlsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url' | 'formerHost'>) {
+  const { url, formerHost: hostname } = config;
+  const former = url && hostname && Object.assign(new URL(url), { hostname }).href;
+  return [...new Set([url, ...addressesOf(config).gateways, former].flatMap((one) => (one ? baseUrlOf(one) : [])))];
+}
+
 /** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */
 export function isLoopbackHost(host: string): boolean {
   return /^(localhost|127\..*|\[::1\])$/.test(host);

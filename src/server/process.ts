@@ -65,6 +65,7 @@ export interface RunServerOptions {
   readonly log: Logger;
   /** The newest protocol version that the server supports. Defaults to this build's; the simulator overrides it to mix versions. */
   readonly maxVersion?: number;
+  readonly loginUrls?: readonly string[];
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<Checkup>;
   /** The latest measurements of this host, for the server's status. */
@@ -223,6 +224,7 @@ class ServerProcess implements RunningServer {
         balancerKey: () => this.options.transport.keyAt(config.balancers[0].servers),
         url: config.url,
         formerHost: config.formerHost,
+        loginUrls: this.options.loginUrls,
         access: config.access,
         signIn: config.signIn?.rules,
         limits: config.limits,

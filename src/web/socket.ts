@@ -73,6 +73,7 @@ export class GatewaySockets implements ClientTransport {
     this.early = undefined;
     return {
       send: (frames) => dealer.send(frames),
+      gateway: () => dealer.gateway(),
       close: () => {
         this.dealers.delete(dealer);
         dealer.close();

@@ -16,7 +16,7 @@ import {
 } from '../../config/keys/gateway-secret';
 import { serverHolder } from '../../config/keys/holders';
 import { ConfigError } from '../../config/problems';
-import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { type ClusterConfig, loginUrlsOf, type ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { type Logger, logOf } from '../../lib/log';
 import { freshRandom, thisMachine } from '../../lib/machine';
@@ -88,6 +88,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
     const storage = disk ? await openStorage(self.dataDir, identityOf(config, self)) : memoryStorage();
     const started = await runServer({
       config: { ...config, access },
+      loginUrls: loginUrlsOf(config),
       id: self.id,
       storage,
       index: indexInThread(disk && path.join(self.dataDir, SEARCH)),

@@ -14,6 +14,7 @@ import type {
   ClientTransport,
   ConnectionState,
   Dealer,
+  DialledGateway,
   Frames,
   OnConnectionChange,
 } from '../../protocol/transport/transport';
@@ -163,6 +164,10 @@ class Failover implements BalancerConnection {
     this.scheduleTick();
     if (this.reportedState === 'nothing') this.hello = frames;
     else sendIfUp(this.current, frames);
+  }
+
+  gateway(): DialledGateway | undefined {
+    return this.current.dealer.gateway?.();
   }
 
   probe(): void {

@@ -28,7 +28,10 @@ const messageOf = memoizeLast((payload: Uint8Array, codec: ClientCodec) => codec
 
 export interface ConnectOptions
   extends Balancers,
-    Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedConnection'> {
+    Omit<
+      SessionOptions,
+      'random' | 'newSalt' | 'balancerKey' | 'dialled' | 'outbox' | 'endpoint' | 'isOnSharedConnection'
+    > {
   readonly onEvent: (event: ClientEvent) => void;
   /** For a UI: receives the profiles once the session is open, and after each change. */
   readonly onProfiles?: ((profiles: ProfileLookup) => void) | undefined;
@@ -79,6 +82,7 @@ export class Client {
       random: freshRandom(machine),
       newSalt,
       balancerKey,
+      dialled: () => this.dealer.gateway?.(),
       isOnSharedConnection: !!options.sharedConnection,
     });
     this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.now(), this.listening)));

@@ -5,7 +5,7 @@
 import type { ClientLimits } from '../../config/client-limits';
 import { attempt } from '../../lib/attempt';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
-import type { Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
+import type { Dealer, DialledGateway, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import type { GatewayGreeting } from '../../protocol/wire/greeting';
 
 export type Greeting = GatewayGreeting<ClientLimits>;
@@ -42,6 +42,7 @@ export class GatewayDealer implements Dealer {
   /** Whether the gateway has greeted on the present socket. */
   isUp = false;
   private socket: TextSocket | undefined;
+  private greeting: Greeting | undefined;
   private pauseMs = FIRST_PAUSE_MS;
   private cancelTimer: Cancel = () => {};
   private onFrames: OnFrames = () => {};
@@ -66,6 +67,10 @@ export class GatewayDealer implements Dealer {
 
   send(frames: readonly Uint8Array[]): void {
     if (this.isUp) this.socket?.send(frames.map(toBase64).join(' '));
+  }
+
+  gateway(): DialledGateway | undefined {
+    return this.greeting?.bindsLogins ? { url: this.url, chatUrl: String(this.greeting.url) } : undefined;
   }
 
   close(): void {
@@ -130,6 +135,7 @@ export class GatewayDealer implements Dealer {
     if (this.isUp) this.onConnectionChange('down');
     this.cancelTimer();
     this.isUp = true;
+    this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;
     this.options.onGreeting?.(greeting, this.url);
     this.onConnectionChange('up');

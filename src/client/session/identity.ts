@@ -2,6 +2,7 @@
 import type { Visit } from '../../chat/commands';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { keyText, type Signer } from '../../lib/signer';
+import type { DialledGateway } from '../../protocol/transport/transport';
 import type { OpenRequest, PasskeyProof, ServerMessage } from '../../protocol/wire/client';
 import { proofOf, sessionOf } from '../../protocol/wire/proof';
 import type { SavedSession } from './saved-session';
@@ -37,6 +38,10 @@ export interface IdentityOptions {
   readonly newSalt: () => Uint8Array;
   /** The balancer's public key in Z85, which may change; '' on a transport without keys. */
   readonly balancerKey: () => string;
+  /** The gateway whose URL a login signs, if the present connection is to one. */
+  readonly dialled?: () => DialledGateway | undefined;
+  /** Whether only a link has named the gateway's URL, and this device has never logged in there. */
+  readonly isNewAddress?: boolean;
 }
 
 export class Identity {
@@ -57,6 +62,8 @@ export class Identity {
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
   private wasWelcomed = false;
+  /** Whether the present login has been refused with the gateway's URL, and so signs none. */
+  private omitsUrl = false;
 
   /**
    * @param nick the nick to ask for; if the device already belongs to a user, the server returns that user's nick instead
@@ -89,7 +96,8 @@ export class Identity {
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, logId, isOpened: resume } = this;
     const { device, code = '', named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
-    const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
+    const url = this.omitsUrl ? undefined : this.options.dialled?.()?.url;
+    const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session, url });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
       type: 'open',
@@ -120,10 +128,24 @@ export class Identity {
     this.isOpened = true;
     if (!this.wasWelcomed) this.options.onFirstWelcome?.();
     this.wasWelcomed = true;
+    this.omitsUrl = false;
     this.latestNick = nick;
     this.welcomePosition = position;
     if (!resumes) this.nick = nick;
     return resumes;
+  }
+
+  /** The gateway, if it has only a link's word for being the chat, and names another URL than the dialled one. */
+  get doubtfulGateway(): DialledGateway | undefined {
+    const gateway = this.options.isNewAddress && !this.wasWelcomed ? this.options.dialled?.() : undefined;
+    return gateway?.url === gateway?.chatUrl ? undefined : gateway;
+  }
+
+  /** Switches to the signature without a URL, for a server of 0.4.0 or an alias of the chat. @returns false if that is in use */
+  omitUrl(): boolean {
+    if (this.omitsUrl || !this.options.dialled?.()) return false;
+    this.omitsUrl = true;
+    return true;
   }
 
   /** Switches to another nick for the next open request, because the previous one is taken. */

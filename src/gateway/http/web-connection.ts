@@ -59,6 +59,8 @@ export class WebConnection implements Handler {
   private isOpening = false;
   /** How many repeats of the unanswered login have counted against the rate limit. Guesses at a code or passkey are not repeats. */
   private retries = 0;
+  /** After `bad-proof`, a client signs again without the URL. Once on each connection, a plain login is then not counted again. */
+  private freeRetry: 'unused' | 'due' | 'used' = 'unused';
   /** The client's login request (`open`), if the login rate limit has delayed it. */
   private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
   /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
@@ -91,6 +93,7 @@ export class WebConnection implements Handler {
       limits,
       // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
       url: url && baseUrlOf(baseLink?.() ?? url),
+      bindsLogins: url !== undefined,
     };
     this.output.send(JSON.stringify(greeting));
   }
@@ -138,7 +141,8 @@ export class WebConnection implements Handler {
     // Only a plain login is exempt for a known device. Otherwise a member could guess other people's codes without limit.
     const exempt = !request.passkey && request.code === '' ? this.key : '';
     this.takeThrottled();
-    if (!throttle.mayTry(exempt, this.address, machine.clock.monotonicMs())) {
+    if (exempt && this.freeRetry === 'due') this.freeRetry = 'used';
+    else if (!throttle.mayTry(exempt, this.address, machine.clock.monotonicMs())) {
       this.throttled = { line, dequeue: throttle.enqueue(this.address, () => this.retryThrottled()) };
       return undefined;
     }
@@ -185,6 +189,7 @@ export class WebConnection implements Handler {
     // because anybody who knows the device's public key can send one.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
       this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted, 1 + this.retries);
+    else if (this.freeRetry === 'unused') this.freeRetry = 'due';
   }
 
   /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */

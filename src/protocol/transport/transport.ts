@@ -50,6 +50,14 @@ export interface Requester extends Closable {
 export interface Dealer extends Closable {
   /** Queues a message, or drops it if the queue is full. Callers must retry important messages until they are answered. */
   send(frames: Frames): void;
+  /** Set while the other end is a gateway that asks for logins to sign its URL. */
+  gateway?(): DialledGateway | undefined;
+}
+
+export interface DialledGateway {
+  readonly url: string;
+  /** The chat's URL, as the gateway claims it. */
+  readonly chatUrl: string;
 }
 
 export interface Router extends Closable {

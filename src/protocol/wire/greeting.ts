@@ -5,6 +5,8 @@ export interface GatewayGreeting<Limits> {
   readonly limits: Limits;
   /** The chat's URL, if it has one. */
   readonly url?: string | undefined;
+  /** Whether a login should sign the URL that was dialled (proof.ts). Gateways of 0.4.0 leave it out. */
+  readonly bindsLogins?: boolean;
 }
 
 /** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */

@@ -1,8 +1,8 @@
 /**
  * Device authentication by challenge and response. Each device has an Ed25519 key (RFC 8032). Whenever a client is assigned to a
  * server, the server issues a nonce. The client signs it together with the balancer's public key, the cluster name and the
- * session ID, so the signature cannot be replayed. Including the balancer's key prevents a man-in-the-middle attack, in which a
- * fake cluster has the client sign the real cluster's nonce.
+ * session ID, so the signature cannot be replayed. A fake cluster could have the client sign the real cluster's nonce. Over CURVE,
+ * the balancer's key prevents that. A WebSocket only claims that key, so there the client also signs the URL (ADR 69).
  */
 
 import { sha256 } from '#crypto';
@@ -12,8 +12,8 @@ import { isSignature } from '../../lib/signer';
 export const SALT_BYTES = 16;
 export const NONCE_BYTES = 32;
 
-/** A domain separation prefix. Nothing else that the key signs begins with it, so no other signature is valid here. */
-const CONTEXT = 'synod open 1\0';
+/** Domain separation prefixes. Nothing else that the key signs begins with one of them, so no other signature is valid here. */
+const CONTEXTS = { withoutUrl: 'synod open 1\0', withUrl: 'synod open 2\0' };
 const ENCODER = new TextEncoder();
 
 /**
@@ -52,6 +52,8 @@ export interface Proven {
   readonly balancer: string;
   readonly cluster: string;
   readonly session: SessionId;
+  /** The URL of the gateway that the client has dialled, with a final slash. */
+  readonly url?: string | undefined;
 }
 
 /** The device's signature of these values. */
@@ -64,9 +66,11 @@ export function isProof(key: Uint8Array, signature: Uint8Array, proven: Proven):
   return isSignature(key, signedBytes(proven), signature);
 }
 
-/** Each part has a fixed length or is preceded by its length, so different values never give the same bytes. */
-function signedBytes({ nonce, balancer, cluster, session }: Proven): Uint8Array {
-  return Uint8Array.of(...ENCODER.encode(CONTEXT), ...nonce, ...[balancer, cluster, session].flatMap(withLength));
+/** Each part but the last has a fixed length or is preceded by its length, so different values never give the same bytes. */
+function signedBytes({ nonce, balancer, cluster, session, url }: Proven): Uint8Array {
+  const [context, address] = url === undefined ? [CONTEXTS.withoutUrl, ''] : [CONTEXTS.withUrl, new URL(url).href];
+  const texts = [balancer, cluster, session].flatMap(withLength);
+  return Uint8Array.of(...ENCODER.encode(context), ...nonce, ...texts, ...ENCODER.encode(address));
 }
 
 /** The text in UTF-8, at most 255 bytes, preceded by its length in one byte. */

@@ -172,13 +172,18 @@ export class Openings {
   /** Why this session cannot be opened; undefined if it can. */
   private refuse(
     { nonce }: AssignedClient,
-    { key, signature, logId }: OpenRequest,
+    { key, signature, logId, isRelayed }: OpenRequest,
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
     const { chat, options } = this.context;
-    this.budget -= 1;
-    const { cluster, balancerKey } = options;
-    if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
+    const { cluster, balancerKey, loginUrls = [] } = options;
+    const isSignedWith = (url: string | undefined) => {
+      this.budget -= 1;
+      return nonce && isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session, url });
+    };
+    // The request does not name the URL. Clients of 0.4.0 sign none, and neither does one at a balancer.
+    const urls = isRelayed ? [...loginUrls.slice(0, 1), undefined, ...loginUrls.slice(1)] : [undefined];
+    if (!urls.some(isSignedWith)) {
       return {
         code: 'bad-proof',
         message: 'authentication failed: the signature is not valid for this key and connection',

@@ -10,6 +10,7 @@ import { ClientSession } from '../../../src/client/session/session';
 import type { ClientLimits } from '../../../src/config/client-limits';
 import { seededRandom } from '../../../src/lib/prng';
 import type { Signer } from '../../../src/lib/signer';
+import type { DialledGateway } from '../../../src/protocol/transport/transport';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import type { ClientRequest, ServerMessage, WireEvent } from '../../../src/protocol/wire/client';
 import type { AssignReason, ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
@@ -75,6 +76,8 @@ export class Script {
       hidesHints?: () => boolean;
       after?: number;
       code?: string;
+      dialled?: DialledGateway;
+      isNewAddress?: boolean;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
       onlyJoined?: true;
@@ -96,6 +99,8 @@ export class Script {
       },
       device: 'laptop',
       balancerKey: () => '',
+      dialled: () => options.dialled,
+      isNewAddress: options.isNewAddress ?? false,
       random: seededRandom(1),
       limits: { ...LIMITS, ...options.limits },
       code: options.code ?? '',

@@ -123,6 +123,19 @@ test('an unauthenticated browser gets 200 login attempts, and is disconnected af
   expect(connection.isGone).toBe(true);
 });
 
+test('after bad-proof, one plain login is not counted, but a guess at a code is', () => {
+  const forwarded = ['', 'guess'].map((code) => {
+    const { send, receive, requests } = assigned();
+    const refused = codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-proof', message: '' });
+    for (let number = 1; number <= 300; number += 1) {
+      send(codec.encodeRequest({ ...OPEN, code }));
+      receive([encodeToClient({ type: 'data', assignment: 7, number }), refused]);
+    }
+    return requests().length;
+  });
+  expect(forwarded).toEqual([201, 200]);
+});
+
 test("a known device's code and passkey guesses are rate-limited, but its login by key is still forwarded", () => {
   const { throttle, send, requests } = assigned();
   throttle.onOutcome(keyText(OPEN.key), '', true);

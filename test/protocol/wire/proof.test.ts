@@ -31,6 +31,16 @@ test('a signature is valid only for its key, nonce, balancer, cluster and sessio
   }
 });
 
+test('a signature with a URL is valid only with that URL, and one without is valid with none', () => {
+  const urls = [undefined, 'https://chat/', 'https://chat/team/', 'https://chat:8443/', 'http://localhost:1/'];
+  for (const url of urls) {
+    const signed = proofOf(person(1), { ...proven, url });
+    expect(urls.filter((other) => isProof(key, signed, { ...proven, url: other }))).toEqual([url]);
+  }
+  const spelled = proofOf(person(1), { ...proven, url: 'https://CHAT:443/' });
+  expect(isProof(key, spelled, { ...proven, url: 'https://chat/' })).toBe(true);
+});
+
 test.each([
   ['64 identical bytes', new Uint8Array(64).fill(1)],
   ['one flipped bit', signature.map((byte, at) => (at === 5 ? byte ^ 1 : byte))],
