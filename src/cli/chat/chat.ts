@@ -11,9 +11,9 @@ import type { ConnectOptions } from '../../client/session/client';
 import type { SavedSession } from '../../client/session/saved-session';
 import type { Demo } from '../../client/terminal/window';
 import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../client/terminal/window-files';
-import { dropIdentityForLink } from '../../config/keys/identity';
-import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/keys/invitation-link';
-import { type KeyFile, writeKeyFile } from '../../config/keys/key-file';
+import { beside, dropIdentityForLink } from '../../config/keys/identity';
+import { type Invitation, joinedKeyFile, parseInvitation, readJoinedKey } from '../../config/keys/invitation-link';
+import { chatIdOf, type KeyFile, targetOfKey, writeKeyFile } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { changePreference, preferencesFile, readPreferences } from '../../config/preferences-file';
@@ -147,7 +147,8 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
 function openSavedState(target: Target, flags: ChatFlags, nick: string) {
   const files = identityFilesOf(flags);
   // The files' names must outlast an added balancer and a link, so they depend on the first endpoint and the key for all chats.
-  const owner = ownerOf(target.cluster, target.endpoints[0] ?? '', signerFor({ identity: files.at(-1) as string }).key);
+  const where = target.isUnconfirmed ? chatIdOf(target) : (target.endpoints[0] ?? '');
+  const owner = ownerOf(target.cluster, where, signerFor({ identity: files.at(-1) as string }).key);
   const devices = files.map((identity) => keyText(signerFor({ identity }, target).key));
   // People may share this device, so with --nick, resume a saved session and its unsent messages only if the nick matches.
   const isOwn = ({ nick: left }: SavedSession) => flags.nick === undefined || fold(left) === fold(nick);
@@ -161,7 +162,9 @@ async function resolveLink(
   const { link = '', join, anonymous } = flags;
   if (!/^https?:[^#]*$/.test(link)) {
     const invitation = invitationIn(flags);
-    return { flags: invitation ? withInvitation(flags, invitation) : flags, key: invitation?.key };
+    if (!invitation) return { flags, key: undefined };
+    const invited = withInvitation(flags, invitation);
+    return { flags: invited, key: await (await import('./confirm-link')).confirmLink(invitation.key, invited) };
   }
   if (anonymous || join !== undefined || process.env.SYNOD_TOKEN)
     throw usageError(`${link}: signing in does not go with --anonymous, --join or SYNOD_TOKEN`);
@@ -190,8 +193,13 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
   const file = joinedKeyFile();
   try {
     makeFolder(path.dirname(file));
+    // Anybody's link can replace the file, so the way back to the previous chat is kept.
+    const previous = readJoinedKey() ?? key;
+    const [before, now] = [previous, key].map((one) => chatIdOf(targetOfKey(file, one))) as [string, string];
+    if (before !== now) await writeKeyFile(beside(file, before), previous);
     await writeKeyFile(file, key);
-    return `next time: synod chat${joinedKey() ? '' : ` --key ${shellWord(file)}`}`;
+    const back = before === now ? '' : `; for your previous chat, add --key ${shellWord(beside(file, before))}`;
+    return `next time: synod chat${joinedKey() ? '' : ` --key ${shellWord(file)}`}${back}`;
   } catch (cause) {
     return `${fileProblem(file, 'cannot be written', cause)}; next time, use the link again`;
   }

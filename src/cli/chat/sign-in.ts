@@ -1,18 +1,18 @@
 /** Signs a terminal in: with a link, or with a short code that the user approves in a browser (chat/features/terminals.ts). */
-import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_TERMINAL_NAME } from '../../chat/limits';
 import { newCode } from '../../client/session/invitations';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { makeIdentityForLink } from '../../config/keys/identity';
-import { type Invitation, joinedKeyFile, parseInvitation, webAppAddress } from '../../config/keys/invitation-link';
-import { type KeyFile, readClientKey } from '../../config/keys/key-file';
+import { type Invitation, parseInvitation, readJoinedKey, webAppAddress } from '../../config/keys/invitation-link';
+import type { KeyFile } from '../../config/keys/key-file';
 import { isWebAppUrl } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { tell } from '../context';
 import { usageError } from '../errors';
+import { confirmLink, leadsTo } from './confirm-link';
 import { identityFilesOf } from './identity';
 import { type Target, targetOf } from './target';
 import { type SessionFlags, withUserSession } from './user-session';
@@ -37,11 +37,12 @@ export async function signIn(given: string, flags: SessionFlags): Promise<{ key:
   if (!isWebAppUrl(given))
     throw usageError(`${given}: the address of a chat begins with https://, except on localhost`);
   const url = webAppAddress(given);
-  const saved = existsSync(joinedKeyFile()) ? readClientKey(joinedKeyFile()) : undefined;
-  if (saved?.url === url && (await hasAccount(targetOf(flags, saved), flags).catch(() => false))) return { key: saved };
+  const saved = readJoinedKey();
+  if (saved && (await leadsTo(url, saved)) && (await hasAccount(targetOf(flags, saved), flags).catch(() => false)))
+    return { key: saved };
   const { code, key: linked, nick = '' } = await approval(url);
   // The address that has just answered is the way in if no balancer can be reached.
-  const key = linked && { ...linked, url };
+  const key = await confirmLink(linked && { ...linked, url }, { ...flags, nick });
   const target = targetOf(flags, key);
   await prepareKeys(target, { ...flags, nick }, code);
   await withUserSession(target, { ...flags, nick, join: code }, 'chat', async () => {});

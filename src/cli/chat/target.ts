@@ -5,7 +5,7 @@ import { explain } from '../../chat/refusals';
 import { createClientTransport } from '../../client/library/transport';
 import { CLIENT, keyFileOf, portsOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
-import { type KeyFile, type KeyTarget, readClientKey, targetOfKey } from '../../config/keys/key-file';
+import { chatIdOf, type KeyFile, type KeyTarget, readClientKey, targetOfKey } from '../../config/keys/key-file';
 import { addressesFile, KnownAddresses } from '../../config/keys/known-addresses';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';
@@ -69,6 +69,10 @@ export function chatTargetOf(
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy the whole output of synod bot add');
+  // A login sends the token's secret, and the last link that was opened may have been anybody's.
+  const { SYNOD_CONFIG, SYNOD_KEY } = process.env;
+  if (!(token.clientKey || flags.config || flags.key || SYNOD_CONFIG || SYNOD_KEY) && joinedKey())
+    throw new ExitError(EXIT.config, 'SYNOD_TOKEN: it lacks the address of its chat; copy all of it, or add --key');
   return { ...targetOf(flags, token.clientKey), byToken: identityOfToken(token.secret) };
 }
 
@@ -114,7 +118,11 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   }
   const security = clientSecurity(config, key);
   const clientKey = readClientKey(key ?? keyFileOf(config, CLIENT));
-  const addresses = knownAddresses(addressesOf(config), security);
+  const addresses = knownAddresses(addressesOf(config), {
+    endpoints: endpointsOf(config),
+    cluster: config.cluster,
+    security,
+  });
   const baseLink = () =>
     baseLinkOf(flags.url ?? config.url ?? addresses.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(config), clientKey);
   const hostConfig = flags.key === undefined && hasServerKey(config) ? config : undefined;
@@ -134,7 +142,7 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
 /** Builds the target from a client key file alone. @param from the key's origin, for error messages */
 function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
   const target = targetOfKey(from, key);
-  const addresses = knownAddresses({ url: key.url, balancers: target.endpoints, gateways: [] }, target.security);
+  const addresses = knownAddresses({ url: key.url, balancers: target.endpoints, gateways: [] }, target);
   return {
     ...target,
     endpoints: named ?? target.endpoints,
@@ -146,10 +154,10 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
   };
 }
 
-function knownAddresses(given: Addresses, security: Target['security']): KnownAddresses {
+function knownAddresses(given: Addresses, chat: KeyTarget): KnownAddresses {
   // With a token, commands touch no file. If all its balancers are gone, the chat's URL in it still leads to the new ones.
   if (process.env.SYNOD_TOKEN) return new KnownAddresses(given);
-  return new KnownAddresses(given, addressesFile(security.connecting(given.balancers[0] ?? '').theirs));
+  return new KnownAddresses(given, addressesFile(chatIdOf(chat)), chat.isUnconfirmed);
 }
 
 /** The options with which a client connects to the target. The caller closes the transport. */
@@ -159,7 +167,7 @@ export function connectionTo(target: Target, onName: OnName = () => {}) {
   const where = isPinned
     ? { endpoints: target.endpoints }
     : { endpoints: addresses.firstChoice, addressBook: addresses };
-  return { ...where, cluster, limits: limits.client, transport, machine: thisMachine };
+  return { ...where, isNewAddress: addresses.isNew, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
 /** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */

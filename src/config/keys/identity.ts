@@ -12,7 +12,7 @@ import { makeFolder } from '../../lib/directories';
 import { errorCode, fileName, xdgFolder } from '../../lib/files';
 import { type Signer, signerOf } from '../../lib/signer';
 import { ConfigError } from '../problems';
-import type { KeyTarget } from './key-file';
+import { chatIdOf, type KeyTarget } from './key-file';
 import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
 /** The advice in error messages about an unusable identity file. */
@@ -33,22 +33,35 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
 /**
  * The two paths of the key that takes the place of `file` in one chat. Chats may have the same name, so one path depends on
  * the balancers' key, and one on the chat's name and addresses. The key is then still found after either has changed.
+ * An unconfirmed chat has only the first path, because it may have copied its name and addresses.
  */
-export function chatKeyFiles(file: string, { cluster, endpoints, security }: KeyTarget): readonly string[] {
-  const balancerKey = security.connecting(endpoints[0] ?? '').theirs;
-  return [balancerKey, `${cluster} ${endpoints.toSorted().join()}`].map((one) => beside(file, one));
+export function chatKeyFiles(file: string, chat: KeyTarget): readonly string[] {
+  const byAddresses = chat.isUnconfirmed ? [] : [`${chat.cluster} ${chat.endpoints.toSorted().join()}`];
+  return [chatIdOf(chat), ...byAddresses].map((one) => beside(file, one));
 }
 
-function beside(file: string, purpose: string): string {
+/** The path of a variant of `file`. */
+export function beside(file: string, purpose: string): string {
   return `${file}.${createHash('sha256').update(purpose).digest('hex').slice(0, 16)}`;
 }
 
-/** The path of the key to use in a chat: the one made for its latest link, or else `file`. */
+/** The path of the key to use in a chat: the one made for its latest link, or else `file`, which no unconfirmed chat gets. */
 export function identityIn(chat: KeyTarget, file: string): string {
   const paths = chatKeyFiles(file, chat);
+  if (chat.isUnconfirmed) {
+    // Later links and windows find a person's keys by `file`.
+    readOrMakeIdentity(file);
+    return paths[0] as string;
+  }
   const found = paths.find((one) => existsSync(one));
   if (found) for (const other of paths) shareIdentity(found, other);
   return found ?? file;
+}
+
+/** Lets an unconfirmed chat that has no key yet use that of the chat which has given its URL. */
+export function lendIdentity(lender: KeyTarget, chat: KeyTarget, file: string): void {
+  const own = beside(file, chatIdOf(lender));
+  shareIdentity(lender.isUnconfirmed || existsSync(own) ? own : file, beside(file, chatIdOf(chat)));
 }
 
 /** Makes `file` the key to use in a new chat, if an earlier chat with the same name and addresses had one of its own. */
@@ -62,7 +75,8 @@ export function resetIdentityIn(chat: KeyTarget, file: string): void {
  * So a retry after a crash, or a second process, gets the same key, and no later link deletes it.
  */
 export function makeIdentityForLink(chat: KeyTarget, file: string, code: string): void {
-  const made = beside(file, `${chat.cluster} ${code}`);
+  // Others may know the code, as that of a join link. Their link must not lead to this key, nor to any other path of a chat.
+  const made = beside(file, `${chat.isUnconfirmed ? chatIdOf(chat) : chat.cluster} ${encodeURIComponent(code)}`);
   readOrMakeIdentity(made);
   dropIdentityForLink(chat, file);
   for (const other of chatKeyFiles(file, chat)) shareIdentity(made, other);

@@ -8,12 +8,13 @@
 
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import path from 'node:path';
+import { attempt } from '../../lib/attempt';
 import { xdgFolder } from '../../lib/files';
 import { linkParts } from '../../lib/format';
 import { z85, z85Decoded } from '../../lib/z85';
 import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT } from './holders';
-import type { KeyFile } from './key-file';
+import { type KeyFile, readClientKey } from './key-file';
 
 /** The URL at which `npm start` serves the web app. */
 export const DEFAULT_URL = 'http://localhost:6680';
@@ -75,4 +76,9 @@ function publicKeyOf(secret: Uint8Array): string {
 /** The file that stores the client key from the last invitation link that was used successfully. */
 export function joinedKeyFile(): string {
   return path.join(xdgFolder(process.env, 'XDG_DATA_HOME', '.local/share'), 'synod', `${CLIENT}.key`);
+}
+
+/** @returns undefined if the file is missing or unusable; the next link replaces it */
+export function readJoinedKey(): KeyFile | undefined {
+  return attempt(() => readClientKey(joinedKeyFile()));
 }

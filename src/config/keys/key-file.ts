@@ -2,6 +2,7 @@
 import path from 'node:path';
 import * as z from 'zod';
 import { InvariantError } from '../../lib/assert';
+import { baseUrlOf } from '../../lib/format';
 import { isZ85Key } from '../../lib/z85';
 import type { KeyPair, Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
@@ -21,6 +22,8 @@ const schema = z.strictObject({
   balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
   /** Only for clients: the public URL of the web app. */
   url: z.string().refine(isWebAppUrl).optional(),
+  /** Set if only a link says that the chat at `url` has this balancer key (ADR 69). */
+  isUnconfirmed: z.boolean().optional(),
 });
 
 /** The content of a key file: everything that its holder needs to connect. */
@@ -54,11 +57,18 @@ export interface KeyTarget {
   readonly url?: string | undefined;
   readonly cluster: string;
   readonly security: Security;
+  readonly isUnconfirmed?: boolean | undefined;
+}
+
+/** What a chat's files on this device are named after. An unconfirmed chat shares none with the chat whose balancer key it claims. */
+export function chatIdOf({ security, endpoints, url = '', isUnconfirmed }: KeyTarget): string {
+  const balancerKey = security.connecting(endpoints[0] ?? '').theirs;
+  return isUnconfirmed ? `${balancerKey} ${baseUrlOf(url)}` : balancerKey;
 }
 
 /** @throws ConfigError if the file is not a client's key, or does not say where the balancer is */
 export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget {
-  const { balancer, cluster } = key;
+  const { balancer, cluster, url, isUnconfirmed } = key;
   if (!balancer)
     throw new ConfigError([
       `${file}: does not say where the balancer is; create a new one with synod keygen --for ${key.holder}`,
@@ -71,7 +81,7 @@ export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget 
     admits: () => false,
     onChange: () => {},
   };
-  return { endpoints: [balancer.address, ...(balancer.others ?? [])], url: key.url, cluster, security };
+  return { endpoints: [balancer.address, ...(balancer.others ?? [])], url, cluster, security, isUnconfirmed };
 }
 
 /** @throws ConfigError if it is not the key of a client */

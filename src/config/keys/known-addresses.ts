@@ -12,7 +12,7 @@ import { replaceFile } from '../../lib/directories';
 import { xdgFolder } from '../../lib/files';
 import { baseUrlOf } from '../../lib/format';
 import type { Addresses } from '../../protocol/wire/frames';
-import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
+import { hostOf, isAddress, isLoopbackHost, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { DEFAULT_URL } from './invitation-link';
 
 const url = z.string().refine(isWebAppUrl);
@@ -26,12 +26,21 @@ export class KnownAddresses {
   /** What the cluster last reported; the given addresses until it has. */
   reported: Addresses;
 
-  /** @param file keeps the reported addresses for the next process */
+  /**
+   * @param file keeps the reported addresses for the next process
+   * @param isClaimed whether the given addresses are those of an unconfirmed chat
+   */
   constructor(
     private readonly given: Addresses,
     private readonly file?: string,
+    private readonly isClaimed = false,
   ) {
     this.reported = (file && attempt(() => schema.parse(JSON.parse(readFileSync(file, 'utf8'))))) || given;
+  }
+
+  /** Whether this is an unconfirmed chat that has never reported its addresses, as a gateway does after a login. */
+  get isNew(): boolean {
+    return this.isClaimed && this.reported === this.given;
   }
 
   get url(): string | undefined {
@@ -55,9 +64,15 @@ export class KnownAddresses {
     return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
   }
 
+  /** Whether the cluster has reported this balancer, or a URL on its host, under whose name links list it (`linkedEndpointsOf`). */
+  isReported(balancer: string): boolean {
+    const [{ url, balancers }, host] = [this.reported, hostOf(balancer)];
+    return balancers.includes(balancer) || (url !== undefined && host === hostOf(url) && !isLoopbackHost(host));
+  }
+
   learn(addresses: Addresses): void {
     const { data } = schema.safeParse(addresses);
-    if (!data || JSON.stringify(data) === JSON.stringify(this.reported)) return;
+    if (!data || (!this.isNew && JSON.stringify(data) === JSON.stringify(this.reported))) return;
     this.reported = data;
     const { file } = this;
     // With a read-only home folder, each process learns the addresses anew.
@@ -65,8 +80,8 @@ export class KnownAddresses {
   }
 }
 
-/** The file for the addresses of the cluster whose balancers have this public key. */
-export function addressesFile(balancerKey: string): string {
-  const name = `addresses-${createHash('sha256').update(balancerKey).digest('hex').slice(0, 16)}.json`;
+/** The file for the addresses of a chat. @param chatId see `chatIdOf` */
+export function addressesFile(chatId: string): string {
+  const name = `addresses-${createHash('sha256').update(chatId).digest('hex').slice(0, 16)}.json`;
   return path.join(xdgFolder(process.env, 'XDG_STATE_HOME', '.local/state'), 'synod', name);
 }

@@ -1,0 +1,104 @@
+/**
+ * Decides which chat a link leads to (ADR 69). Anybody can write a link with the balancer key of another chat, so its URL and its
+ * addresses count only as far as that chat confirms them.
+ */
+import { isGatewayUrl } from '../../client/session/balancers';
+import { sanitizeLine } from '../../client/text/sanitize';
+import { lendIdentity } from '../../config/keys/identity';
+import { joinedKeyFile, readJoinedKey, webAppAddress } from '../../config/keys/invitation-link';
+import type { KeyFile } from '../../config/keys/key-file';
+import { deferred } from '../../lib/deferred';
+import { EXIT, ExitError } from '../../lib/exit';
+import { settledWithin } from '../../lib/machine';
+import type { Frames } from '../../protocol/transport/transport';
+import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
+import { identityFilesOf } from './identity';
+import { connectionTo, type Target, targetOf } from './target';
+import { type SessionFlags, withUserSession } from './user-session';
+
+/** How long a balancer may take to prove its key, or a gateway to claim one. */
+const PROOF_MS = 3000;
+
+/** @returns the client key with which to use the link's code, and which to save afterwards @throws ConfigError, ExitError */
+export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags): Promise<KeyFile | undefined> {
+  if (!link?.balancer || flags.config !== undefined || flags.key !== undefined) return undefined;
+  const joined = readJoinedKey();
+  const saved = joined?.balancer?.publicKey === link.balancer.publicKey ? joined : undefined;
+  const known = saved?.isUnconfirmed ? undefined : saved;
+  const unconfirmed = { ...link, isUnconfirmed: true };
+  const claimed = targetOf(flags, unconfirmed);
+  // The account of an earlier link to this URL must not depend on whether a balancer can be reached today.
+  if (!known && !claimed.addresses.isNew) return saved?.url === link.url ? saved : unconfirmed;
+
+  const withoutUrl = { ...link, url: known?.url };
+  const target = targetOf(flags, withoutUrl);
+  const [address, ...others] = await confirmedEndpoints(target);
+  if (address) return { ...link, balancer: { ...link.balancer, address, others }, url: target.addresses.url };
+
+  const urls = claimed.addresses.all().filter(isGatewayUrl);
+  const hasGivenUrl = (key: KeyFile) => urls.every((url) => targetOf(flags, key).addresses.all().includes(url));
+  const isSavedCurrent = saved && (hasGivenUrl(saved) || (await answers(targetOf(flags, saved), flags)));
+  if (known && isSavedCurrent) return known;
+  const lender = [withoutUrl, saved].find((key) => key && hasGivenUrl(key));
+  if (!lender && isSavedCurrent) {
+    // Either of the two may be the stranger, so the saved one must not get this link's code.
+    const problem = `${link.url} claims to be your chat at ${saved.url}, which does not have that address`;
+    throw new ExitError(
+      EXIT.failure,
+      sanitizeLine(`${problem}; only if you trust the link, delete ${joinedKeyFile()}`),
+    );
+  }
+  if (lender) for (const file of identityFilesOf(flags)) lendIdentity(targetOf(flags, lender), claimed, file);
+  return unconfirmed;
+}
+
+/** Whether the URL is that of a saved chat, or claims the key of a confirmed one. A false claim only opens that chat at its own addresses. */
+export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
+  if (saved.url && webAppAddress(saved.url) === url) return true;
+  if (saved.isUnconfirmed) return false;
+  const { transport } = connectionTo(targetOf({}, saved));
+  const isUp = deferred<boolean>();
+  const dealer = transport.connectDealer(
+    url,
+    () => {},
+    (state) => isUp.resolve(state === 'up'),
+  );
+  await settledWithin(PROOF_MS, isUp.promise);
+  isUp.resolve(false);
+  dealer.close();
+  await transport.close(0);
+  return isUp.promise;
+}
+
+/**
+ * Asks the balancers for the chat's addresses, and stores these. A device names files after a chat's endpoints, so they must be
+ * neither copied from another chat, nor those of a stranger who forwards the connection.
+ * @returns the endpoints that the chat has as its own, beginning with one that has proved its key; none if there is no such one
+ */
+async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
+  const { endpoints, addresses } = target;
+  const { transport } = connectionTo(target);
+  const [proven, isDone] = [new Set<string>(), deferred()];
+  const own = () => endpoints.filter((endpoint) => addresses.isReported(endpoint));
+  for (const endpoint of endpoints) {
+    const onFrames = ([route]: Frames) => {
+      const frame = route && decodeToClient(route);
+      if (frame?.type !== 'addresses') return;
+      addresses.learn(frame.addresses);
+      proven.add(endpoint);
+      if (proven.has(own()[0] ?? endpoint)) isDone.resolve();
+    };
+    const dealer = transport.connectDealer(endpoint, onFrames, () => {}, 'tcp');
+    dealer.send([encodeClient({ type: 'addresses-request' }), NO_PAYLOAD]);
+  }
+  await settledWithin(PROOF_MS, isDone.promise);
+  await transport.close(0);
+  const first = own().find((endpoint) => proven.has(endpoint));
+  return first ? [...new Set([first, ...own()])] : [];
+}
+
+/** Whether the chat welcomes or refuses this device. With a welcome, the chat reports its present addresses. */
+function answers(target: Target, { identity, connectTimeout }: SessionFlags): Promise<boolean> {
+  const flags = { ...(identity !== undefined && { identity }), connectTimeout };
+  return withUserSession(target, flags, 'reading', async () => true).catch(({ cause }) => cause?.type === 'error');
+}
