@@ -1,7 +1,7 @@
 /** A real client reads a public room without joining it. */
 
 import type { Command } from '../../src/chat/commands';
-import { openItem } from '../../src/client/model/attention';
+import { inboxItems, openItem } from '../../src/client/model/attention';
 import { setDraft } from '../../src/client/model/drafts';
 import { messageAt } from '../../src/client/model/messages';
 import { isJoined } from '../../src/client/model/room';
@@ -64,6 +64,50 @@ test('a search result opens a preview, which stays current, closes when it is le
     bea.act((model) => enter(setDraft(model, 'hello', 5)));
     await until(() => isJoined(bea.model.current) && textAt(224) === 'hello');
     expect(bea.model.notices.map(({ text }) => text)).toEqual(['you can no longer read #studio']);
+  } finally {
+    for (const index of sim.cluster.indexes.values()) index.close();
+  }
+});
+
+test('an open inbox follows edits and deletions of saved messages in rooms that the user has left or never joined', async () => {
+  const sim = new PushRun(1, { ...planOf(1, { servers: 1, kinds: [] }), balancers: 1 }, LIMITS);
+  sim.cluster.checksRounds = false;
+  const [ann, phone] = [sim.enter('ann', FIRST_ADMIN.number), sim.enter('bea', FIRST_ADMIN.number + 1)];
+  const does = (who: typeof ann, ...commands: Command[]) =>
+    sim.settled(Promise.all(commands.map((one) => who.post(one))));
+  const edit = (room: string, text: string) => does(ann, { type: 'edit', room, index: 1, text });
+  for (const room of ['lab', 'ops']) await does(ann, { type: 'join', room }, say(room, room));
+  await does(phone, { type: 'join', room: 'dev' }, { type: 'join', room: 'ops' });
+  for (const room of ['lab', 'ops']) await does(phone, { type: 'later', room, index: 1, at: 0, on: true });
+  const bea = new Window(sim, FIRST_ADMIN.number + 1);
+  const shown = async () => {
+    for (let second = 0; second < 3; second += 1) {
+      await sim.until(() => false, 1000);
+      bea.tick();
+    }
+    return inboxItems(bea.model).map((one) => ('text' in one ? one.text : ''));
+  };
+  try {
+    await sim.until(() => bea.isIdle);
+    bea.showList('inbox');
+    expect(await shown()).toEqual(['lab', 'ops']);
+    await edit('lab', 'never joined');
+    expect(await shown()).toEqual(['never joined', 'ops']);
+    await does(phone, { type: 'leave', room: 'ops', text: '' });
+    await shown();
+    await edit('ops', 'left');
+    expect(await shown()).toEqual(['never joined', 'left']);
+
+    const fetchedAt = bea.model.inboxQuery?.time;
+    await does(ann, say('lab', 'news'), { type: 'react', room: 'lab', index: 2, emoji: '🎉', on: true });
+    await shown();
+    expect(bea.model.inboxQuery?.time).toBe(fetchedAt);
+
+    await does(ann, { type: 'delete', room: 'ops', index: 1 });
+    expect(await shown()).toEqual(['never joined']);
+    await does(ann, { type: 'set-room-option', room: 'lab', option: 'invite-only', on: true });
+    await edit('lab', 'secret');
+    expect(await shown()).toEqual([]);
   } finally {
     for (const index of sim.cluster.indexes.values()) index.close();
   }

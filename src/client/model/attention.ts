@@ -70,12 +70,15 @@ export function refreshInbox(before: ChatModel, model: ChatModel, cause?: Client
   const { list, time, inboxQuery } = model;
   if (list !== 'inbox') return noEffects(inboxQuery ? { ...model, inbox: undefined, inboxQuery: undefined } : model);
   // The terminal opens the list only when the answer to `/inbox` arrives, so that answer need not be fetched again.
-  const last = inboxQuery ?? { time: 0, isOutdated: cause?.type !== 'inbox', isPending: false };
-  const isOutdated = last.isOutdated || outdatesInbox(before, model, cause);
+  const last = inboxQuery ?? { time: 0, isOutdated: cause?.type !== 'inbox', isPending: false, lastRevision: 0 };
+  // Only members get a room's edits as events. For the other rooms, rows.ts subscribes to `revisions`.
+  const revisions = cause?.type === 'answer' && cause.what === 'revisions' ? cause.rows : [];
+  const lastRevision = Math.max(last.lastRevision, ...revisions.map(({ position }) => position));
+  const isOutdated = last.isOutdated || lastRevision > last.lastRevision || outdatesInbox(before, model, cause);
   if (!isOutdated || last.isPending || Math.abs(time - last.time) < INBOX_INTERVAL_MS)
-    return noEffects({ ...model, inboxQuery: { ...last, isOutdated } });
+    return noEffects({ ...model, inboxQuery: { ...last, isOutdated, lastRevision } });
   const effects = [queryFor({ type: 'inbox' }, { type: 'inbox' })];
-  return { model: { ...model, inboxQuery: { time, isOutdated: false, isPending: true } }, effects };
+  return { model: { ...model, inboxQuery: { time, isOutdated: false, isPending: true, lastRevision } }, effects };
 }
 
 function outdatesInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent): boolean {
@@ -84,7 +87,7 @@ function outdatesInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent)
   if (cause?.type === 'room-event' && cause.event === 'edit')
     return Boolean(cause.notifies || model.inbox?.messages.some(({ index }) => index === cause.target));
   const summaryOf = (one: ChatModel) =>
-    String(roomsOf(one).map((room) => [room.name, room.level, room.isKicked, countsOf(room).mentions]));
+    String(roomsOf(one).map((room) => [room.name, room.level, room.isKicked, !room.preview, countsOf(room).mentions]));
   if (model.reminders !== before.reminders) return true;
   if (cause?.type === 'status' || model.followed !== before.followed || model.settings !== before.settings) return true;
   return model.rooms !== before.rooms && summaryOf(model) !== summaryOf(before);

@@ -147,8 +147,10 @@ export interface ChatModel {
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads' | 'later'> | undefined;
-  /** The latest query for the open inbox, and whether anything has changed since. */
-  readonly inboxQuery?: Readonly<{ time: number; isOutdated: boolean; isPending: boolean }> | undefined;
+  /** The latest query for the open inbox, whether anything has changed since, and the last known edit in its unjoined rooms. */
+  readonly inboxQuery?:
+    | Readonly<{ time: number; isOutdated: boolean; isPending: boolean; lastRevision: number }>
+    | undefined;
   /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
   readonly typists: readonly { readonly room: number | undefined; readonly who: Author; readonly time: number }[];
   /** The room and time of the user's latest typing notification. */

@@ -13,7 +13,7 @@ import type { ChatModel } from './model';
 import { hasUnloadedMembers, isJoined } from './room';
 import type { RoomModel } from './room-model';
 import { changeRooms, idOrName, NO_ROOM, notice, replaceRoom, requestedRoom } from './rooms';
-import { onRevisions } from './search';
+import { onRevisions, unjoinedRoomsOf } from './search';
 import { onSettings } from './settings';
 
 /** How many rooms have their members loaded. */
@@ -53,8 +53,10 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
 
 /** What keeps the list and the preview on screen current. */
 function callsOfList(model: ChatModel): readonly QueryCall[] {
-  const { list, current, search } = model;
-  const found = (list === 'search' && search?.unjoinedRooms) || [];
+  const { list, current, search, inbox } = model;
+  // Leaving a room ends its mentions and threads, so only saved messages can be from other rooms.
+  const saved = list === 'inbox' && inbox ? unjoinedRoomsOf(model, inbox.later) : [];
+  const found = (list === 'search' && search?.unjoinedRooms) || saved;
   const ids = current.preview && current.id ? [current.id, ...found].slice(0, MAX_QUERIED_ROOMS) : found;
   return [
     ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),

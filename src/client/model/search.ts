@@ -70,10 +70,15 @@ export function onFound(model: ChatModel, { text, before }: PurposeOf<'search'>,
   const newer = search.messages.filter(({ position }) => position >= before);
   const older = search.messages.filter(({ position }) => position < event.before);
   const messages = [...newer, ...event.messages, ...older];
-  const unjoined = event.messages.filter((one) => !isConversation(one.room) && !isMember(model, one));
-  const ids = new Set([...search.unjoinedRooms, ...unjoined.flatMap(({ roomId }) => roomId ?? [])]);
+  const ids = new Set([...search.unjoinedRooms, ...unjoinedRoomsOf(model, event.messages)]);
   const unjoinedRooms = [...ids].slice(0, MAX_QUERIED_ROOMS);
   return { ...model, search: { ...search, ...event, messages, unjoinedRooms, isRequested: false } };
+}
+
+/** The IDs of those rooms of these messages whose events the user does not get. */
+export function unjoinedRoomsOf(model: ChatModel, messages: readonly ListedMessage[]): readonly number[] {
+  const unjoined = messages.filter((one) => !isConversation(one.room) && !isMember(model, one));
+  return [...new Set(unjoined.flatMap(({ roomId }) => roomId ?? []))];
 }
 
 function isMember(model: ChatModel, message: ListedMessage): boolean {
