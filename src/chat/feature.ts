@@ -232,8 +232,6 @@ export interface QueryDescription<What extends string, Args extends Fields, Row 
   readonly isForGateways?: true;
   /** @returns the result rows, or an error message */
   answer(context: QueryContext, args: ValuesOf<Args>): readonly ValuesOf<Row>[] | string;
-  /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
-  scans?(context: QueryContext, args: ValuesOf<Args>): number;
   /** Subscribers with the same arguments and scope share one answer, so this must check access as `answer` does (ADR 65). */
   scope?(context: QueryContext, args: ValuesOf<Args>): Scope | undefined;
   /** Formats the result as human-readable lines of text. */

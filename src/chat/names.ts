@@ -14,6 +14,7 @@
 import { counted } from '../lib/format';
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../lib/generated/name-data';
 import { memoizeLast } from '../lib/memoize';
+import { countSteps } from '../lib/steps';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import type { NameProblem } from './refusal-texts';
 import { type Refusal, refuse } from './refusals';
@@ -100,6 +101,7 @@ export function badNick(text: string, limits: ChatLimits): Refusal {
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
 export function fold(name: string): string {
   if (ASCII.test(name)) return name.toLowerCase();
+  countSteps(2 * name.length);
   if (!isComparable(name)) return name;
   const composed = compose(name);
   // Scripts without case, such as Chinese, skip the slow pass over each character.
@@ -136,6 +138,7 @@ export function maskOf(pattern: string): string {
 
 /** Whether a glob pattern with `*` and `?` matches the whole text. Takes O(mask length × text length) steps. */
 export function matches(mask: string, text: string): boolean {
+  countSteps(text.length / 4);
   let [at, from] = [0, 0];
   /** For backtracking: the index of the last `*` in the mask, and the offset in the text at which matching resumes after it. */
   let star = -1;

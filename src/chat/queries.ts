@@ -14,6 +14,7 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
+import { countScan, countSteps, measureSteps } from '../lib/steps';
 import { GUEST_QUERIES } from './access/guest-rights';
 import { type DateOf, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
@@ -71,6 +72,11 @@ function unionOf<Value extends { readonly what: QueryKind }>(fieldsOf: (query: A
 export const QueryCall = unionOf<QueryCall>(({ args }) => ({ args: record(args) }));
 export const QueryResult = unionOf<QueryResult>(({ row }) => ({ rows: listOf(record(row)) }));
 
+/** Building, measuring and encoding one row of a result takes about as long as this many lookups. */
+const ROW_STEPS = 12;
+/** An argument may name a hidden person or room, so it pays in advance like this many items of a scan. */
+const ARGUMENT_ITEMS = 4;
+
 /** Why a query has no result. */
 export interface QueryRefusal {
   readonly code: 'not-found' | 'too-many-rows';
@@ -79,27 +85,30 @@ export interface QueryRefusal {
 
 /**
  * Answers a query. Clients count and filter the rows, so a result that is too large is refused, and never truncated.
- * @returns the result or refusal, and how many items the query scanned in addition to the rows that it returns
+ * @returns the result or refusal, and the work that it took, in steps (lib/steps.ts)
  */
 export function answerQuery(
-  { what, args }: QueryCall,
+  call: QueryCall,
   context: QueryContext,
-): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
+): { readonly answer: QueryResult | QueryRefusal; readonly steps: number } {
+  const [answer, steps] = measureSteps(() => answerOf(call, context));
+  return { answer, steps };
+}
+
+function answerOf({ what, args }: QueryCall, context: QueryContext): QueryResult | QueryRefusal {
   if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
-    return { answer: { code: 'not-found', message: explain(refuse('not-for-guests')).message }, scanned: 0 };
-  const { answer, scans, abridged, advice } = QUERIES.get(what) as AnyQuery;
+    return { code: 'not-found', message: explain(refuse('not-for-guests')).message };
+  const { answer, abridged, advice } = QUERIES.get(what) as AnyQuery;
+  countScan(ARGUMENT_ITEMS * Object.values(args).flat().length);
   const all = answer(context, args);
-  const scanned = scans?.(context, args) ?? 0;
-  if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
-  if (fitsInResponse(all)) return { answer: { what, rows: all } as QueryResult, scanned };
+  if (typeof all === 'string') return { code: 'not-found', message: all };
+  countSteps(ROW_STEPS * all.length);
+  if (fitsInResponse(all)) return { what, rows: all } as QueryResult;
   const rows: typeof all | undefined = abridged
     ? all.map((row) => ({ ...row, [abridged]: row[abridged] && '…' }))
     : undefined;
   const message = `the list of ${what} has ${all.length} rows, too many to send${advice ? `; ${advice}` : ''}`;
-  return {
-    answer: rows && fitsInResponse(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message },
-    scanned: scanned + all.length,
-  };
+  return rows && fitsInResponse(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message };
 }
 
 function fitsInResponse(rows: readonly object[]): boolean {

@@ -94,7 +94,7 @@ describe('a guest', () => {
     expect([...GUEST_QUERIES].filter((what) => !QUERIES.has(what as QueryKind))).toEqual([]);
   });
 
-  test('gets identical responses from two chats that differ only in rooms and people hidden from them', () => {
+  test('gets identical responses, at the same charge, from two chats that differ only in rooms and people hidden from them', () => {
     const names = [
       '',
       'carol',
@@ -140,13 +140,13 @@ describe('a guest', () => {
       ...[...QUERIES.keys()].flatMap((what) =>
         [...names, ...'1234']
           .flatMap((name) => queriesWith(what, name))
-          .map((query) => answerQuery(query, { state, ...sender(gus, keyFor(GUS)) }).answer),
+          .map((query) => answerQuery(query, { state, ...sender(gus, keyFor(GUS)) })),
       ),
       resolveText(state, asPerson(gus), 'project', '@carol @bob'),
       roomsOf(world, 'gus'),
     ];
     const observed = observe(withGuest());
-    expect(observed).toEqual(observe(withGuest({ carol: 'xavier', board: 'finance' })));
+    expect(observed).toEqual(observe(withGuest({ carol: 'xenia', board: 'finance' })));
     expect(observed.at(-1)).toEqual(['project']);
   });
 

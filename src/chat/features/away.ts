@@ -51,7 +51,6 @@ const people = query('people', {
       .filter(({ key }) => maySee(state, viewer, key))
       .map(({ key }) => personRow(state, key));
   },
-  scans: ({ state }) => state.people.size,
   format: (rows) => listed('who is here', rows, formatPerson),
 });
 
@@ -106,7 +105,6 @@ const directory = query('directory', {
   maxRows: DIRECTORY_ROWS,
   answer: (context, { text, ...only }) =>
     findPeople(context, text, only).map(({ key, state }) => ({ ...personRow(context.state, key), state })),
-  scans: ({ state }) => state.people.size,
   format: (rows) => listed('people', rows, formatPerson),
 });
 
@@ -116,7 +114,6 @@ const findProfiles = query('find-profiles', {
   row: PROFILE_ROW,
   maxRows: DIRECTORY_ROWS,
   answer: (context, { text }) => findPeople(context, text).map((person) => profileRow(context.state, person)),
-  scans: ({ state }) => state.people.size,
   format: formatProfiles,
 });
 

@@ -206,7 +206,6 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
         .sort(byAge)
         .map((bot) => botRow(context, bot));
     },
-    scans: ({ state, actor }) => (state.actsAsAdmin(actor) ? state.people.size : 0),
     format: (rows, _, dateOf) =>
       listed(
         what,

@@ -167,7 +167,6 @@ const madeWithDevice = query('made-with', {
       return [{ id, name: nameFor(state, person, row), since, isPerson }];
     });
   },
-  scans: (context, selection) => select(context, selection).scanned,
   format: (rows, _, dateOf) =>
     listed('what would end', rows, ({ id, name, since, isPerson }) => {
       return `${id}: ${name}, added ${dateOf(since, true)}${isPerson ? '; suspended until an admin confirms it' : ''}`;
@@ -220,7 +219,6 @@ const ownDevices = query('devices', {
     const rows = removed ? state.revokedOf(person).filter(isParent) : listedOf(state, person);
     return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === actor.device }));
   },
-  scans: ({ state, person }, { removed }) => (removed ? state.table(Credentials).count('revoked', person) : 0),
   format: (rows, { removed }, dateOf) =>
     listed(removed ? 'your removed devices' : 'your devices', rows, (row) => {
       return `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}, ID ${row.id}`;
@@ -243,8 +241,6 @@ const additions = query('additions', {
       ended: row.isRevoked,
     }));
   },
-  scans: ({ state, person }) =>
-    state.everHeldBy(person).reduce((sum, { id }) => sum + 1 + state.table(Credentials).count('parent', id), 0),
   format: (rows, _, dateOf) =>
     listed('recently added', rows, ({ name, madeWith, since, ended }) => {
       return `${dateOf(since, true)}: ${name}, with your ${madeWith}${ended ? ' (ended)' : ''}`;

@@ -118,7 +118,6 @@ const list = query('guests', {
         rooms: Array.from(rooms.keys(), (room) => state.nameOf(room)),
       }));
   },
-  scans: ({ state }, { nick }) => (nick ? 0 : state.people.size),
   format: (rows, _, dateOf) =>
     listed('guests', rows, ({ name, until, rooms }) => {
       return `${name}: ${until ? `until ${dateOf(until)}` : 'no end date'}, in ${rooms.join(' ') || 'no room'}`;

@@ -378,7 +378,6 @@ const signOn = query('sign-on', {
     const person = nick === '' ? state.people.get(sender) : findPerson(state, nick);
     return person ? [signOnRow(state, person)] : explain(refuse('no-such-person', nick)).message;
   },
-  scans: ({ state, actor }, { nick }) => (nick === '*' && state.actsAsAdmin(actor) ? state.people.size : 0),
   format: (rows, _, dateOf) =>
     listed(
       'single sign-on',

@@ -307,7 +307,6 @@ const notifications = query('notifications', {
       .filter((item) => !hidden.has(item))
       .map((item) => ({ room: state.nameFor(key, item.room), index: item.index, unread: !read.has(item) }));
   },
-  scans: ({ state, person }) => MAX_INBOX + (state.people.get(person)?.rooms.size ?? 0),
   format: (rows) =>
     listed(
       'messages that notified you',

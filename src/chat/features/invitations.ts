@@ -125,7 +125,6 @@ const openLinks = query('invitations', {
         until: state.expiryOf(link),
       }));
   },
-  scans: ({ state, actor }) => (state.actsAsAdmin(actor) ? state.people.size : 0),
   format: (rows, _, dateOf) =>
     listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
 });
@@ -150,7 +149,6 @@ const effect = query('invitation-effect', {
       { role: known?.role ?? (guest ? 'guest' : 'member'), privateRooms: privateRooms.map(({ name }) => name).sort() },
     ];
   },
-  scans: ({ state }) => state.table(Rooms).count('option', 'invite-only'),
   format: (rows) => rows.map(formatEffect),
 });
 

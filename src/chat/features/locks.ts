@@ -389,10 +389,6 @@ const list = query('locks', {
         text: isSeen(claim) ? claim.why : '',
       }));
   },
-  scans: ({ state }, { name = '' }) => {
-    const scanned = name === '' ? state.table(Locks).rows() : [];
-    return scanned.reduce((sum, { claims }) => sum + claims.length, 0);
-  },
   format: (rows, _, dateOf) =>
     listed('locks', rows, ({ name, nick, holds, since, leaseMs, text }) => {
       const who = `${nick}${leaseMs > 0 ? ' (a program)' : ''}`;

@@ -57,7 +57,6 @@ const ownRooms = query('own-rooms', {
         };
       });
   },
-  scans: ({ state, person }) => state.people.get(person)?.rooms.size ?? 0,
   format: (rows) => listed('your rooms', rows, ({ name, id }) => `${name}: ${id}`),
 });
 
@@ -132,8 +131,6 @@ const users = query('users', {
       webhook: one.role === 'webhook',
     }));
   },
-  scans: ({ state }, { person }) =>
-    person === undefined ? [...state.people.values()].reduce((sum, one) => sum + 1 + one.rooms.size, 0) : 0,
   format: formatProfiles,
 });
 

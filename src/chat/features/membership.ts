@@ -160,7 +160,6 @@ const names = query('names', {
     // Each other spelling would be one more list to keep up to date, at nobody's expense.
     return room && !isConversation(room.key) && nameIn(name, room.name) === room.name ? `#${room.key}` : undefined;
   },
-  scans: (context, { room }) => readableRoom(context, room)?.members.length ?? 0,
   format: (rows, { room }) => listed(`in ${roomLabel(nameIn(room))}`, rows, formatPerson),
 });
 
@@ -195,7 +194,6 @@ const archived = query('archived', {
   summary: 'the archived rooms that you may read',
   ...ROOM_LIST,
   answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
-  scans: ({ state }) => state.roomsByKey.size,
   format: (rows) => listed('archived rooms', rows, formatRoom),
 });
 
@@ -222,7 +220,6 @@ const rooms = query('rooms', {
     const active = [...state.roomsByKey.values()].filter((room) => !isArchived(room));
     return roomRows(context, active);
   },
-  scans: ({ state }, { room, position }) => (room && position === undefined ? 0 : state.roomsByKey.size),
   format: (rows, { room: name = '' }) => {
     const [label, topic] = [roomLabel(name), rows[0]?.topic];
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
@@ -246,7 +243,6 @@ const roomDirectory = query('room-directory', {
     );
     return found.map((room) => ({ ...roomRow(room), archived: isArchived(room) }));
   },
-  scans: ({ state }) => state.roomsByKey.size,
   format: (rows) => listed('rooms', rows, formatRoom),
 });
 

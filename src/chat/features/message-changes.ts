@@ -116,7 +116,6 @@ const revisions = query('revisions', {
       .map(({ id, name, topic, lastRevision: position, lastPosition: latest, floor }) => {
         return { id, name, topic, position, latest, floor: floor.index };
       }),
-  scans: (_, { ids }) => ids.length,
   format: (rows) => listed('last revisions', rows, ({ name, position }) => `${name}: ${position}`),
 });
 

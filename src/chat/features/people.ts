@@ -418,7 +418,6 @@ const accounts = query('accounts', {
       accountRow(state, state.people.get(key) as Person),
     );
   },
-  scans: (context) => (maySee(context) ? context.state.people.size : 0),
   format: (rows, _, dateOf) => [
     ...listed('people', rows, (row) => formatAccount(row, dateOf)),
     ...(rows.length === PEOPLE_ROWS ? [`more: /people list ${rows.at(-1)?.name}`] : []),

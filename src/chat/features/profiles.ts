@@ -17,6 +17,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
+import { CountingMap } from '../../lib/steps';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../access/preconditions';
 import { visiblePerson } from '../access/visibility';
 import { command, feature, query, type Result } from '../feature';
@@ -74,7 +75,7 @@ export const Profiles = table('profiles', {
 
 /** Applying a round must not use this index, as it depends on the Unicode version. */
 class NameIndex {
-  readonly forms = new Map<PersonKey, NameForms>();
+  readonly forms = new CountingMap<PersonKey, NameForms>();
   /** People by their `simple` names without spaces, so that a typed mention can be looked up after each further word. */
   readonly byName = new Map<string, Set<PersonKey>>();
   readonly bySkeleton = new Map<string, Set<PersonKey>>();
@@ -252,7 +253,7 @@ const single = query('profile', {
   scope: ({ state, actor }, { nick }) => {
     const found = visiblePerson(state, actor, nick);
     // Nobody pays for a shared answer, so only two calls have one: by number, and by case-folded nick.
-    return found && [found.number, fold(found.nick)].includes(nick) ? found.number : undefined;
+    return found && (nick === found.number || nick === fold(found.nick)) ? found.number : undefined;
   },
   answer: ({ state, actor }, { nick }) =>
     [visiblePerson(state, actor, nick) ?? []].flat().map((one) => ({

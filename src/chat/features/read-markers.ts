@@ -149,7 +149,6 @@ const markers = query('markers', {
       const index = orDelivered ? receivedThrough(state, actor, room) : markerOn(state, actor, room);
       return index !== undefined && mayRead(state, actor, room) ? { room: state.nameFor(person, room), index } : [];
     }),
-  scans: ({ state, person }) => state.conversations(person).length,
   format: (rows) => listed('how far you have read', rows, ({ room, index }) => `${room}: message ${index}`),
 });
 

@@ -83,7 +83,6 @@ const similar = query('similar', {
     const best = [...rooms, ...people].sort((a, b) => isSame(b) - isSame(a));
     return best.slice(0, MAX_SUGGESTED).map((one) => ({ name: one }));
   },
-  scans: ({ state }) => state.people.size + state.roomsByKey.size,
   format: (rows, { room }) => {
     const matching = rows.map((row) => (isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`));
     const suggestion = matching.length > 0 ? `; did you mean ${matching.join(' or ')}?` : '';

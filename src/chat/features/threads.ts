@@ -2,6 +2,7 @@
 
 import { lowest } from '../../lib/binary-search';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
+import { countSteps } from '../../lib/steps';
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
 import { feature, listed, query, type Result, roomCommand } from '../feature';
@@ -162,6 +163,7 @@ function keepReplies(state: ChatState, threads: readonly Thread[], isKept: (repl
 export function unreadReplies(state: ChatState, reader: Reader, ignored: readonly number[] = []): number {
   if (!reader.on) return 0;
   const { replies } = state.table(Threads).of(threadKey(reader));
+  countSteps((replies.length + ignored.length) / 2);
   const skipped = new Set(ignored).add(reader.person);
   const unread = replies.filter(({ index, author }) => index > reader.read && !skipped.has(author));
   return new Set([...unread, ...markedBy(state, reader)].map(({ index }) => index)).size;

@@ -1,5 +1,7 @@
 /** An index of the people by their nicks. */
+
 import { addTo, removeFrom } from '../../lib/multimap';
+import { CountingMap } from '../../lib/steps';
 import { HOST_ADMIN, type PersonKey } from '../ids';
 import { fold, skeletonsOf } from '../names';
 
@@ -8,7 +10,7 @@ type Holder = { readonly nick: string; readonly key: PersonKey };
 /** Finds who has a nick, or one that looks like it. */
 export class Nicks {
   /** The people by case-folded nick. */
-  private readonly holders = new Map<string, Holder>();
+  private readonly holders = new CountingMap<string, Holder>();
   /** Sets of nicks that look alike, such as `bill` and `bi11`, by their Unicode confusable skeleton. */
   private readonly bySkeleton = new Map<string, Set<string>>();
 

@@ -4,6 +4,7 @@
  */
 
 import { invariant } from '../../lib/assert';
+import { measureSteps } from '../../lib/steps';
 import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from '../names';
 import { type Membership, ONGOING } from '../people/people';
@@ -185,8 +186,9 @@ export class ChatState extends PeopleState {
 
   /** Like `roomNamed`, but also finds a deleted private room that still reserves the name. */
   holderOfName(name: string): Room | undefined {
-    // Most clients send a name that needs no normalization.
-    return this.roomTable.first('name', name) ?? this.roomTable.first('name', fold(roomName(name, this.limits) ?? ''));
+    // Most clients send a name that needs no normalization. Counting the steps of that would reveal that no room has the name.
+    const normalize = () => fold(roomName(name, this.limits) ?? '');
+    return this.roomTable.first('name', name) ?? this.roomTable.first('name', measureSteps(normalize)[0]);
   }
 
   /** The rooms whose current name, or a former name that is still an alias, contains this case-folded text. Unordered. */

@@ -4,9 +4,11 @@
  *
  * A row that was committed is never changed in place, so a snapshot can share it, and need not encode it twice (ADR 54).
  */
+
 import { invariant } from '../../lib/assert';
 import { addCount } from '../../lib/multimap';
 import type { Schema } from '../../lib/schema';
+import { CountingMap } from '../../lib/steps';
 import type { ChatLimits } from '../limits';
 import { addHashes, hasherOf } from './digest';
 
@@ -114,7 +116,7 @@ const MAX_RECENT_HASHES = 256;
 
 /** The rows of one table, in the order of insertion. */
 export class Table<Row = unknown, Name extends string = string, Custom = unknown> {
-  private readonly stored = new Map<string, Row>();
+  private readonly stored = new CountingMap<string, Row>();
   private readonly indexes = new Map<string, Index<Row>>();
   private readonly usedByOwner = new Map<IndexValue, number>();
   /** The keys that were written since the last commit, each with the row that it had then. */
@@ -332,7 +334,7 @@ export function listOfValues(values: IndexValues): readonly IndexValue[] {
 
 class Index<Row> {
   /** Most values have one row, whose key is stored without a set to save memory. */
-  readonly keys = new Map<IndexValue, string | Set<string>>();
+  readonly keys = new CountingMap<IndexValue, string | Set<string>>();
 
   constructor(private readonly valuesOf: IndexOf<Row>) {}
 

@@ -20,6 +20,7 @@ import { payerOf } from '../../chat/quotas/budgets';
 import { nameIn, type WhichRoom } from '../../chat/rooms/address';
 import type { Room } from '../../chat/rooms/rooms';
 import { unreachable } from '../../lib/assert';
+import { measureSteps } from '../../lib/steps';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
 import {
@@ -47,7 +48,7 @@ import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import type { Gateways } from './gateways';
 import { MessageChecks } from './message-checks';
-import { MATCHING_COST, SCAN_BYTES } from './query-queue';
+import { MATCHING_COST, STEP_BYTES } from './query-queue';
 import { readAfterCursor } from './replay';
 import type { Openings } from './session-opening';
 import { SidebarPage } from './sidebar';
@@ -287,11 +288,14 @@ export class ClientRequests {
     const { files, options } = this.context;
     const isStarted = files.read(
       () => this.afterErasures(reading),
-      (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
-      () => {
+      (result, read, steps) => {
+        const [sent, answering] = measureSteps(() => (this.isOpen(client, session) ? answer(result) : 0));
+        done(read + sent + STEP_BYTES * (steps + answering));
+      },
+      (read, steps) => {
         const message = `a file with these messages is damaged on server ${options.id}; ask its operator to run synod verify`;
         if (this.isOpen(client, session)) this.sendError(client, id, 'damaged', message);
-        done(0);
+        done(read + STEP_BYTES * steps);
       },
     );
     if (!isStarted) done(0);
@@ -391,27 +395,26 @@ export class ClientRequests {
 
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
     const { id, room: name, ...query } = request;
-    const { person, session } = client;
-    const named = authorsNamed(this.context.chat, client, query.from);
+    const { session } = client;
+    const [named, naming] = measureSteps(() => authorsNamed(this.context.chat, client, query.from));
     const problem = named.length > MAX_NAMED ? 'from: matches too many people; give a username' : refuseQuery(request);
-    const scannedPeople = query.from === '' ? 0 : this.context.chat.people.size;
     if (problem) this.sendError(client, id, 'bad-text', problem);
     const room = name === '' || problem ? '' : this.readable(client, id, name);
-    if (room === undefined || problem) return done(SCAN_BYTES * scannedPeople);
-    const { position, namedRooms } = this.context.chat;
-    const scanned = scannedPeople + namedRooms.size + this.context.chat.conversations(person).length;
-    let requestedAtMs = 0;
+    if (room === undefined || problem) return done(STEP_BYTES * naming);
+    const { position } = this.context.chat;
+    let [requestedAtMs, steps] = [0, naming];
     const task = (): Find => {
       const { chat } = this.context;
       requestedAtMs = this.context.nowMs();
-      const rooms = room === '' ? searchedRooms(chat, client) : [room];
+      const [rooms, choosing] = measureSteps(() => (room === '' ? searchedRooms(chat, client) : [room]));
+      steps += choosing;
       const author = visiblePerson(chat, client, query.from)?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
       return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
       const cost =
-        SCAN_BYTES * scanned + INDEX_BYTES_PER_MS * Math.min(this.context.nowMs() - requestedAtMs, MAX_PAID_MS);
+        STEP_BYTES * steps + INDEX_BYTES_PER_MS * Math.min(this.context.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
@@ -494,7 +497,7 @@ export class ClientRequests {
     const reading = () => new SidebarPage(this.context, { person, device }).read(request);
     this.read(client, id, done, reading, (page) => {
       this.context.sendTo(client, { type: 'sidebar', id, rows: page.rows(), next: page.next });
-      return page.cost;
+      return page.bytes;
     });
   }
 
@@ -505,7 +508,7 @@ export class ClientRequests {
     this.read(client, id, done, reading, (work) => {
       const { answer, lookedAt } = this.pushes.answer(client, id, work, (runs) => this.shown(runs));
       this.context.sendTo(client, answer);
-      return SCAN_BYTES * lookedAt;
+      return STEP_BYTES * lookedAt;
     });
   }
 
@@ -545,10 +548,10 @@ export class ClientRequests {
   }
 
   private onQuery(client: AssignedClient, { id, ...query }: RequestOf<'query'>, done: Done): void {
-    const { answer, scanned } = answerQuery(query, { state: this.context.chat, person: client.person, actor: client });
+    const { answer, steps } = answerQuery(query, { state: this.context.chat, person: client.person, actor: client });
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });
-    done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
+    done(JSON.stringify(answer).length + STEP_BYTES * steps);
   }
 
   /** @param id the ID of the failed query, or 0 @param seq the sequence number of the first refused command, or 0 */

@@ -1,7 +1,7 @@
 /**
  * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each queue runs one query
  * at a time, and a few more may wait. A person's sessions and bots share a budget of bytes per second, which includes bytes read
- * from disk. Exceeding a budget delays only those who share it.
+ * from disk, and work. Exceeding a budget delays only those who share it.
  *
  * The server also has a budget per tick, for which people take turns. Without it, a burst from many people would block the thread
  * for seconds. The server would be taken for dead, and its clients would repeat the burst on the next server.
@@ -11,8 +11,8 @@ import type { QueryLimits, ServerLimits } from '../../config/server-limits';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
-/** Rate-limit cost, in bytes, of each item that a query scans. */
-export const SCAN_BYTES = 64;
+/** The cost, in bytes, of each step of a query's work (lib/steps.ts). A person's budget then buys less than a fifth of a core. */
+export const STEP_BYTES = 32;
 /** Parsing and matching text is slow, so each byte of it counts as this many. */
 export const MATCHING_COST = 64;
 /** The maximum number of queries of one person that run concurrently. */

@@ -43,8 +43,10 @@ export class SidebarPage {
   private readonly counted = new Map<string, Omit<SidebarRow, keyof ReturnType<typeof factsOf>>>();
   /** Where the next page begins; 0 if this is the last one. */
   next = 0;
-  /** The work done so far, in bytes, for the rate limit. */
-  cost = 0;
+  /** The approximate size of the rows. */
+  bytes = 0;
+  /** How much history was counted so far, in bytes. */
+  private cost = 0;
 
   constructor(
     private readonly context: ServerContext,
@@ -63,20 +65,18 @@ export class SidebarPage {
       .map((key) => ({ key, start: joined.get(key) ?? (chat.roomsByKey.get(key)?.since ?? 0) + 1 }))
       .filter(({ start }) => start >= from)
       .sort((a, b) => a.start - b.start);
-    let bytes = 0;
     for (const [at, { key, start }] of wanted.entries()) {
-      const isFull = at >= pageEvents || bytes >= pageBytes || this.cost >= MAX_COUNTED_BYTES;
+      const isFull = at >= pageEvents || this.bytes >= pageBytes || this.cost >= MAX_COUNTED_BYTES;
       if (isFull && start !== wanted[at - 1]?.start) {
         this.next = start;
         break;
       }
       const room = this.ownRoom(key);
       if (!room) continue;
-      bytes += ROW_BYTES + utf8Length(chat.nameFor(this.actor.person, key) + room.topic);
+      this.bytes += ROW_BYTES + utf8Length(chat.nameFor(this.actor.person, key) + room.topic);
       const { ranges, mentions } = yield* this.count(room);
-      bytes += INDEX_BYTES * (ranges.length + mentions.length);
+      this.bytes += INDEX_BYTES * (ranges.length + mentions.length);
     }
-    this.cost += bytes + ROW_BYTES * keys.length;
     return this;
   }
 

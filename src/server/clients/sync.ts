@@ -7,7 +7,7 @@ import { carriedBy, type Entry } from '../../chat/commands';
 import type { QueryContext, Scope } from '../../chat/feature';
 import { Profiles } from '../../chat/features/profiles';
 import { ThreadReaders, Threads } from '../../chat/features/threads';
-import type { PersonKey } from '../../chat/ids';
+import { isReader, type PersonKey } from '../../chat/ids';
 import type { Applied } from '../../chat/messages/events';
 import { People } from '../../chat/people/people';
 import { answerQuery, QUERIES, type QueryCall, type QueryResult } from '../../chat/queries';
@@ -15,11 +15,12 @@ import { payerOf } from '../../chat/quotas/budgets';
 import { Rooms } from '../../chat/rooms/rooms';
 import type { ChatState } from '../../chat/state/state';
 import { digestOf, keyOfCall, type Subscription } from '../../chat/subscriptions';
-import { addCount } from '../../lib/multimap';
+import { addCount, pushTo } from '../../lib/multimap';
+import { measureSteps } from '../../lib/steps';
 import type { SyncRequest, Update } from '../../protocol/wire/sync';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-import { MATCHING_COST, SCAN_BYTES, type Start } from './query-queue';
+import { MATCHING_COST, STEP_BYTES, type Start } from './query-queue';
 
 const BATCH_INTERVAL_MS = 100;
 /** The minimum time between the starts of two sweeps. */
@@ -27,7 +28,12 @@ const SWEEP_INTERVAL_MS = 400;
 /** How often each session's own feeds are answered again while rounds are applied. Their rows may count posts, or expire. */
 const OWN_FEEDS_INTERVAL_MS = 5000;
 /** The work in one response, in one batch of touched feeds, and in one step of a sweep. A larger query delays the next batches. */
-const BATCH_BYTES = 256 * 1024;
+const BATCH_BYTES = 2 * 1024 * 1024;
+/** A batch has this many shares, and one payer gets one at most. A feed with as many payers is nobody's in particular. */
+const SHARES = 16;
+const SHARE_BYTES = BATCH_BYTES / SHARES;
+/** The size of one response, and the work of one turn in the query queue. */
+const TURN_BYTES = 256 * 1024;
 /** The fixed cost of answering a query. */
 const FEED_BYTES = 512;
 /** The work that one payer's commands may cause between two batches. */
@@ -44,6 +50,19 @@ interface Feed {
   digest: number;
   /** The rows last sent, as JSON. A session's own feed keeps none, because nothing would bound their memory. */
   rows: readonly string[];
+  /** The size of the last answer, and the work that it took. */
+  bytes: number;
+  cost: number;
+  /** Whether it waits in query queues. Only the first of them to reach it answers it. */
+  isQueued: boolean;
+}
+
+const UNANSWERED = { digest: 0, rows: [], bytes: 0, cost: 0, isQueued: false };
+
+/** How much of their shares the payers have used in one batch, and the feeds that exceed them. */
+class Batch {
+  readonly spent = new Map<PersonKey, number>();
+  readonly excess = new Map<AssignedClient, Feed[]>();
 }
 
 /** Scopes whose feeds wait to be answered again. */
@@ -57,7 +76,7 @@ export class Sync {
   private readonly feeds = new Map<Scope, Map<string, Feed>>();
   private readonly touched = new Backlog();
   private readonly sweep = new Backlog();
-  /** Each session's own feeds that wait in the query queue. */
+  /** The feeds that wait in each session's query queue. */
   private readonly queued = new Map<Scope, Set<Feed>>();
   /** How much of `SENDER_BYTES` each payer has used. */
   private readonly spent = new Map<PersonKey, number>();
@@ -81,8 +100,7 @@ export class Sync {
     client.lastSyncId = id;
     const wanted = new Set(subscriptions.map(({ call }) => keyOfCall(call)));
     for (const key of client.scopes.keys()) if (!wanted.has(key)) this.leave(client, key);
-    if (this.reserve(client, wanted))
-      return this.subscribe(client, subscriptions, id) + SCAN_BYTES * subscriptions.length;
+    if (this.reserve(client, wanted)) return this.subscribe(client, subscriptions, id);
     const updates = subscriptions.filter(({ call }) => !client.scopes.has(keyOfCall(call))).map(overLimit);
     const existing = subscriptions.filter(({ call }) => client.scopes.has(keyOfCall(call)));
     const cost = this.subscribe(client, existing, id);
@@ -107,11 +125,14 @@ export class Sync {
   /** Adds subscriptions, and sends the rows that the client lacks. @returns the cost in bytes */
   subscribe(client: AssignedClient, subscriptions: readonly Subscription[], id?: number): number {
     const start = this.cost;
-    const isFull = () => id !== undefined && this.cost - start > BATCH_BYTES;
+    let bytes = 0;
+    const isFull = () => id !== undefined && (bytes > TURN_BYTES || this.cost - start > BATCH_BYTES);
     const updates = subscriptions.flatMap(({ call, digest }) => {
       if (isFull() || QUERIES.get(call.what)?.isForGateways) return [];
       const feed = this.join(client, call);
-      const update = digest > 0 && digest === feed.digest ? undefined : this.publish(feed, client, true);
+      const update =
+        digest > 0 && digest === feed.digest && !feed.isQueued ? undefined : this.publish(feed, client, true);
+      if (update) bytes += feed.key.length + feed.bytes;
       return update && update.digest !== digest ? update : [];
     });
     if (id || updates.length > 0) this.context.sendTo(client, { type: 'sync', id: id ?? 0, updates, more: isFull() });
@@ -158,39 +179,72 @@ export class Sync {
       this.ownFeedsDueMs = nowMs + OWN_FEEDS_INTERVAL_MS;
     }
     for (const backlog of [this.touched, this.sweep]) {
-      const limit = this.cost + BATCH_BYTES - backlog.debt;
+      const [batch, limit] = [new Batch(), this.cost + BATCH_BYTES - backlog.debt];
       for (const scope of backlog.scopes) {
         if (this.cost >= limit) break;
-        this.refreshScope(scope);
+        this.refreshScope(scope, (feed) => this.refreshInBatch(feed, batch));
       }
       backlog.debt = Math.max(0, this.cost - limit);
+      for (const [client, feeds] of batch.excess) this.enqueue(client, feeds);
     }
   }
 
-  private refreshScope(scope: Scope): void {
+  private refreshScope(scope: Scope, refresh = (feed: Feed) => this.refresh(feed)): void {
     for (const { scopes } of [this.touched, this.sweep]) scopes.delete(scope);
     const feeds = [...(this.feeds.get(scope)?.values() ?? [])];
     const owner = this.context.clients.ofSession(String(scope));
-    if (!owner) for (const feed of feeds) this.refresh(feed);
-    else if (feeds.length > 0) this.enqueue(owner, feeds);
+    if (!owner) for (const feed of feeds) refresh(feed);
+    else if (feeds.length > 0) {
+      // A session's own feeds may be any queries, so no batch answers them.
+      this.cost += FEED_BYTES;
+      for (const feed of feeds) feed.isQueued = true;
+      this.enqueue(owner, feeds);
+    }
   }
 
-  /** A session's own feeds may be any queries, so they are answered from its person's budget, and not from that of a batch. */
-  private enqueue(owner: AssignedClient, feeds: readonly Feed[]): void {
-    const [{ chat, queries }, { session, person }] = [this.context, owner];
-    this.cost += FEED_BYTES;
+  /** Splits a shared feed's cost among its payers. If it exceeds the shares of all of them, it is left to their own budgets. */
+  private refreshInBatch(feed: Feed, { spent, excess }: Batch): void {
+    const payers = new Map<PersonKey, AssignedClient>();
+    for (const client of feed.clients) {
+      this.cost += 2 * STEP_BYTES;
+      payers.set(this.payerFor(client, feed.scope), client);
+      if (payers.size === SHARES) return this.refresh(feed);
+    }
+    const part = feed.cost / payers.size;
+    const unused = [...payers.keys()].map((payer) => Math.max(0, SHARE_BYTES - (spent.get(payer) ?? 0)));
+    for (const payer of payers.keys()) addCount(spent, payer, part);
+    if (unused.some((bytes) => bytes >= part)) return this.refresh(feed);
+    // The shares are used up all the same, or a sweep would hand thousands of feeds to the query queue at once.
+    this.cost += unused.reduce((sum, bytes) => sum + bytes, 0);
+    feed.isQueued = true;
+    for (const client of payers.values()) pushTo(excess, client, feed);
+  }
+
+  /** Anybody can be many anonymous users or readers, so they are one payer, except for the few feeds about themselves. */
+  private payerFor({ person }: AssignedClient, scope?: Scope): PersonKey {
+    const { chat } = this.context;
+    const isVisitor = isReader(person) || chat.people.get(person)?.role === 'anonymous';
+    return isVisitor && scope !== person ? 'visitors' : payerOf(chat, person);
+  }
+
+  /** Answers feeds from the query budget of a subscriber's payer. */
+  private enqueue(client: AssignedClient, feeds: readonly Feed[]): void {
+    const [{ session }, payer] = [client, this.payerFor(client)];
     const waiting = this.queued.get(session) ?? new Set();
     for (const feed of feeds) waiting.add(feed);
     if (this.queued.has(session)) return;
     this.queued.set(session, waiting);
-    const next = () => queries.enqueue(`sync ${session}`, run, payerOf(chat, person));
+    const next = () => this.context.queries.enqueue(`sync ${session}`, run, payer);
     const run: Start = (done) => {
       const start = this.cost;
       for (const feed of waiting) {
         waiting.delete(feed);
+        if (!feed.isQueued) continue;
         this.refresh(feed);
-        this.cost += MATCHING_COST * feed.key.length;
-        if (this.cost - start > BATCH_BYTES) break;
+        // A client causes this work without asking, and for ever, so it counts twice.
+        this.cost += feed.cost;
+        if (feed.scope === session) this.cost += MATCHING_COST * feed.key.length;
+        if (this.cost - start > TURN_BYTES) break;
       }
       const bytes = this.cost - start;
       this.cost = start;
@@ -201,6 +255,7 @@ export class Sync {
   }
 
   private refresh(feed: Feed): void {
+    feed.isQueued = false;
     const [reader] = this.readersOf(feed);
     if (reader) this.publish(feed, reader);
   }
@@ -208,14 +263,16 @@ export class Sync {
   /** Answers a feed's query as `reader`, and sends any change to its subscribers. @returns all rows, for a new subscriber */
   private publish(feed: Feed, reader: AssignedClient, isNew = false): Update {
     const { call, digest: base, rows: before } = feed;
-    const { answer, scanned } = answerQuery(call, this.viewerOf(reader));
+    const { answer, steps } = answerQuery(call, this.viewerOf(reader));
     const [rows, refusal] = 'code' in answer ? [[], answer.message] : [answer.rows, ''];
     const texts = rows.map((row) => JSON.stringify(row));
     const digest = digestOf(texts, refusal);
     const updateOf = (kept: Update['kept'], added: readonly unknown[]) => {
       return { call, digest, refusal, base, kept, added: { what: call.what, rows: added } as QueryResult };
     };
-    this.cost += texts.reduce((sum, { length }) => sum + length, FEED_BYTES + SCAN_BYTES * scanned);
+    feed.bytes = texts.reduce((sum, { length }) => sum + length, FEED_BYTES);
+    feed.cost = feed.bytes + STEP_BYTES * steps;
+    this.cost += feed.cost;
     if (digest !== base) {
       const { kept, added } = difference(before, texts);
       const newRows = added.map((at) => rows[at]);
@@ -229,11 +286,11 @@ export class Sync {
 
   /** The subscribers who may read a feed now. Whoever has lost or gained access moves to another feed, and gets its rows. */
   private readersOf({ call, scope, clients, digest }: Feed): readonly AssignedClient[] {
-    this.cost += SCAN_BYTES * clients.size;
     for (const client of clients) {
       const current = this.scopeOf(client, call);
       if (current === scope) continue;
-      if (current === client.session) this.enqueue(client, [this.join(client, call)]);
+      if (current === client.session)
+        this.enqueue(client, [Object.assign(this.join(client, call), { isQueued: true })]);
       else this.subscribe(client, [{ call, digest }]);
     }
     return [...clients];
@@ -243,7 +300,7 @@ export class Sync {
     const [key, scope] = [keyOfCall(call), this.scopeOf(client, call)];
     if (client.scopes.get(key) !== scope) this.leave(client, key);
     const feeds = this.feeds.get(scope) ?? new Map<string, Feed>();
-    const feed: Feed = feeds.get(key) ?? { call, key, scope, clients: new Set(), digest: 0, rows: [] };
+    const feed: Feed = feeds.get(key) ?? { call, key, scope, clients: new Set(), ...UNANSWERED };
     this.feeds.set(scope, feeds.set(key, feed));
     client.scopes.set(key, scope);
     feed.clients.add(client);
@@ -261,7 +318,9 @@ export class Sync {
   }
 
   private scopeOf(client: AssignedClient, { what, args }: QueryCall): Scope {
-    return QUERIES.get(what)?.scope?.(this.viewerOf(client), args) ?? client.session;
+    const [scope, steps] = measureSteps(() => QUERIES.get(what)?.scope?.(this.viewerOf(client), args));
+    this.cost += STEP_BYTES * (steps + 2);
+    return scope ?? client.session;
   }
 
   private viewerOf(client: AssignedClient): QueryContext {

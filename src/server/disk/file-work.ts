@@ -6,12 +6,16 @@
  */
 
 import type { ServerLimits } from '../../config/server-limits';
+import { measureSteps } from '../../lib/steps';
 import type { FileTask, Work } from '../../store/journal/file-tasks';
 import { isDamagedFile, type StorageError } from '../../store/journal/storage';
 import type { ServerEffect } from '../context';
 
 /** Restarts work that waits for a file. */
 type Restart = () => void;
+
+/** What a piece of work has taken: the bytes that it read, and its steps (lib/steps.ts). */
+export type Spent = [bytes: number, steps: number];
 
 interface Held {
   readonly restart: Restart;
@@ -47,11 +51,15 @@ export class FileWork {
   /**
    * Runs a read for a client. Only a few reads run concurrently, because each keeps a page or more in memory.
    * @param begin creates the work; called again after a damaged file, when the chat state and history may have been replaced
-   * @param then gets the result and the number of bytes read; it may be called before this returns
+   * @param then gets the result and what it took; it may be called before this returns
    * @param refuse is called instead if a file is lost
    * @returns false if too many reads are waiting; this one is then dropped, and the caller has to retry
    */
-  read<Result>(begin: () => Work<Result>, then: (result: Result, bytes: number) => void, refuse: () => void): boolean {
+  read<Result>(
+    begin: () => Work<Result>,
+    then: (result: Result, ...spent: Spent) => void,
+    refuse: (...spent: Spent) => void,
+  ): boolean {
     const { readings, readingsAtOnce } = this.limits;
     if (this.unfinished >= readings) return false;
     this.unfinished += 1;
@@ -68,8 +76,8 @@ export class FileWork {
       };
       this.drive(
         begin(),
-        (result, bytes) => end(() => finish(() => then(result, bytes))),
-        () => end(() => finish(refuse)),
+        (result, ...spent) => end(() => finish(() => then(result, ...spent))),
+        (...spent) => end(() => finish(() => refuse(...spent))),
         (file) => end(() => this.hold(file, { restart: enter, isBackground: false })),
       );
     };
@@ -150,20 +158,22 @@ export class FileWork {
 
   private drive<Result>(
     work: Work<Result>,
-    then: (result: Result, bytes: number) => void,
-    refuse: () => void,
+    then: (result: Result, ...spent: Spent) => void,
+    refuse: (...spent: Spent) => void,
     wait: (file: string) => void,
   ): void {
-    let bytes = 0;
+    let [bytes, steps] = [0, 0];
     const step = (resume: () => IteratorResult<FileTask, Result>): void => {
       let yielded: IteratorResult<FileTask, Result>;
       try {
-        yielded = resume();
+        const [result, taken] = measureSteps(resume);
+        yielded = result;
+        steps += taken;
       } catch (error) {
-        if (isDamagedFile(error)) return refuse();
+        if (isDamagedFile(error)) return refuse(bytes, steps);
         throw error;
       }
-      if (yielded.done) return then(yielded.value, bytes);
+      if (yielded.done) return then(yielded.value, bytes, steps);
       const next = (result: unknown) => {
         bytes += sizeOf(result);
         step(() => work.next(result));

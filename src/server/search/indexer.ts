@@ -199,7 +199,7 @@ export class Indexer {
     // Look the segment up on each attempt: it may have been replaced by the time a read of a damaged file is retried.
     const reading = () => readRooms(this.context.history.segments.filter(({ name }) => name === info.name));
     this.isReading = true;
-    if (!this.context.files.read(reading, onRead, onRead)) this.isReading = false;
+    if (!this.context.files.read(reading, onRead, () => onRead())) this.isReading = false;
     return undefined;
   }
 

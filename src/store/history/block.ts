@@ -13,6 +13,7 @@ import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../cha
 import type { EventRun } from '../../chat/messages/events';
 import { Texts } from '../../chat/messages/text';
 import { invariant } from '../../lib/assert';
+import { countSteps } from '../../lib/steps';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 
 /** The event count at which a block is full. Larger blocks save space, but slow down history queries, which read whole blocks. */
@@ -202,6 +203,9 @@ export function readBlock(reader: ByteReader): Block {
   return { room, messagesBefore, messages, position, last, buffers: [reader.raw(bytes)], bytes };
 }
 
+/** Decoding a run takes about as long as this many lookups, and one more for each of its events. */
+const RUN_STEPS = 3;
+
 /** Decodes a block's runs. Their texts are views of the block's bytes. @throws HistoryError */
 export function runsOf(block: Block): readonly EventRun[] {
   const { room, buffers } = block;
@@ -238,6 +242,7 @@ export function runsOf(block: Block): readonly EventRun[] {
   }
   if (position !== block.last + 1 || messages !== block.messages)
     throw new HistoryError('the header of a history block does not match the events in it');
+  countSteps(RUN_STEPS * runs.length + position - block.position);
   return runs;
 }
 

@@ -2,10 +2,12 @@
  * All chat events, by position and by room. Events up to the last segment boundary are in segment files, and newer ones are in
  * memory. Both are read through the same interface (reading.ts).
  */
+
 import { Erasure, type StoredErasure } from '../../chat/messages/erasure';
 import type { Applied, EventRun } from '../../chat/messages/events';
 import { invariant } from '../../lib/assert';
 import { setBounded } from '../../lib/bounded-map';
+import { CountingMap } from '../../lib/steps';
 import type { Work } from '../journal/file-tasks';
 import type { Block } from './block';
 import type { Rewritten } from './erasing';
@@ -18,11 +20,11 @@ const MAX_FRAGMENT_BYTES = 2048;
 
 export class History {
   /** A cache of the segments whose directories are loaded, by name. See also server/disk/preload.ts. */
-  private readonly opened = new Map<string, Segment>();
+  private readonly opened = new CountingMap<string, Segment>();
   /** A cache of which segments hold a room or index, by the hash of its key. It is valid for one list of segments. */
   private located = { segments: [] as readonly SegmentInfo[], byHash: new Map<number, readonly SegmentInfo[]>() };
   /** A cache of recently read blocks. A page of a quiet room or a slow thread takes a few bytes from each of many files. */
-  private readonly fragments = new Map<string, readonly Block[]>();
+  private readonly fragments = new CountingMap<string, readonly Block[]>();
   /** Events in memory: the batches waiting to be written as segments, and last the batch that receives new events. */
   private unwritten: readonly Events[];
   /** Deletions whose data has yet to be purged from the segment files, oldest first. The array is replaced, never mutated. */

@@ -1,0 +1,60 @@
+/**
+ * Measures work without a clock, so that pure code can charge for it. A step is about one lookup in a map. Tables and history blocks
+ * count their own steps. Only a loop that reads neither has to call `countSteps`.
+ *
+ * Clients can observe their rate limit, and a hidden person takes more lookups than one who does not exist. So the first lookups
+ * are free, and each item of a scan pays in advance for the lookups that decide whether it is shown.
+ */
+
+const FREE_LOOKUPS = 32;
+const [STEPS_PER_ITEM, LOOKUPS_PER_ITEM] = [2, 8];
+
+let counter = { steps: 0, lookups: 0 };
+
+export function countSteps(steps: number): void {
+  counter.steps += steps;
+}
+
+export function countScan(items: number): void {
+  counter.steps += STEPS_PER_ITEM * items;
+  counter.lookups -= LOOKUPS_PER_ITEM * items;
+}
+
+/** Runs synchronous work. @returns its result and its steps, without those that a nested `measureSteps` has reported */
+export function measureSteps<Result>(work: () => Result): readonly [result: Result, steps: number] {
+  const outer = counter;
+  counter = { steps: 0, lookups: -FREE_LOOKUPS };
+  try {
+    return [work(), counter.steps + Math.max(0, counter.lookups)];
+  } finally {
+    counter = outer;
+  }
+}
+
+/** A map that counts its lookups. An iteration counts as a scan of all entries. */
+export class CountingMap<Key, Value> extends Map<Key, Value> {
+  override get(key: Key): Value | undefined {
+    counter.lookups += 1;
+    return super.get(key);
+  }
+
+  override has(key: Key): boolean {
+    counter.lookups += 1;
+    return super.has(key);
+  }
+
+  override keys(): MapIterator<Key> {
+    countScan(this.size);
+    return super.keys();
+  }
+
+  override values(): MapIterator<Value> {
+    countScan(this.size);
+    return super.values();
+  }
+
+  override [Symbol.iterator](): MapIterator<[Key, Value]> {
+    countScan(this.size);
+    return super.entries();
+  }
+}
