@@ -10,9 +10,10 @@ import type { PersonKey } from '../../src/chat/ids';
 import { type ChatLimits, MIN_LEASE_MS } from '../../src/chat/limits';
 import { idOfSecret } from '../../src/chat/messages/attachments';
 import type { Person } from '../../src/chat/people/people';
+import { PUBLIC_QUERIES, problemIn, type QueryCall } from '../../src/chat/queries';
 import type { ChatState } from '../../src/chat/state/state';
 import { type Random, randomInt } from '../../src/lib/prng';
-import type { Schema } from '../../src/lib/schema';
+import { record, type Schema } from '../../src/lib/schema';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { runOf, WORST_PIECES, worstKeyword } from './contents';
 
@@ -35,6 +36,14 @@ const PERSON_FIELD = /nick|who|^to$|device/i;
 const WIDE = '語';
 /** The size limit of a burst in characters. Without it, the longest commands would use up the rate limit. */
 const BURST_UNITS = 200_000;
+
+/** The longest text and list in a subscription, so that the most subscriptions fit into one request. */
+const [ARGUMENT_UNITS, ARGUMENT_ITEMS] = [40, 2];
+
+/** The nth spelling of a name in upper and lower case. Each is another subscription to the same rows. */
+export function spellingOf(name: string, nth: number): string {
+  return [...name].map((letter, at) => ((nth >> at) & 1 ? letter.toUpperCase() : letter)).join('');
+}
 
 /** The rooms that it is in, its own nick and those of the people whom it has invited, and its consumers. */
 export interface Holdings {
@@ -83,6 +92,24 @@ export class Greed {
       units += JSON.stringify(command).length;
     }
     return commands;
+  }
+
+  /** Up to `count` subscriptions to one query, with arguments that differ as far as possible. */
+  subscriptions(count: number, holdings: Holdings, query = this.pick(PUBLIC_QUERIES)): readonly QueryCall[] {
+    this.holdings = holdings;
+    const make = this.makerOf(
+      record(query.args),
+      '',
+      Array.from({ length: count }, () => this.newName()),
+    );
+    const shortened = (value: unknown, nth: number): unknown => {
+      if (Array.isArray(value)) return value.slice(0, ARGUMENT_ITEMS).map((one) => shortened(one, nth));
+      return typeof value === 'string' ? spellingOf(value.slice(0, ARGUMENT_UNITS), nth) : value;
+    };
+    return Array.from({ length: count }, (_, nth) => {
+      const args = Object.entries(make(nth) as object).map(([name, value]) => [name, shortened(value, nth)]);
+      return { what: query.what, args: Object.fromEntries(args) } as QueryCall;
+    }).filter((call) => !problemIn(call));
   }
 
   /** Only a consumer that is where the command says posts its answers. */

@@ -13,6 +13,7 @@ import { EXIT } from '../../src/lib/exit';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
+import { MAX_SUBSCRIBED } from '../../src/protocol/wire/limits';
 import { Cluster, synod } from '../e2e/cluster';
 import { endWith } from '../harness/command';
 import { person } from '../people';
@@ -121,7 +122,13 @@ async function problemsOfFiles(cluster: Cluster): Promise<readonly string[]> {
 }
 
 function beGreedy(file: string): void {
-  const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 256, maxBytes: 60_000 };
+  const appetite = {
+    random: seededRandom(flags.seed),
+    sessions: flags.sessions,
+    burst: 256,
+    subscriptions: MAX_SUBSCRIBED,
+    maxBytes: 60_000,
+  };
   const member = new GreedyMember(seatsAt(file)('greedy', 0), { ...appetite, accounts: flags, others: CALM });
   setInterval(() => member.act(), BURST_MS);
   process.on('disconnect', () => process.exit());

@@ -19,6 +19,8 @@ const KEPT_NICKS = 100;
 const HOME = 'greed';
 /** The first key number of the accounts that it makes. */
 const FIRST_ACCOUNT = 20_000;
+/** How likely a session replaces its subscriptions when it acts. */
+const RESUBSCRIBING = 0.2;
 const CALM_FILE_BYTES = 2000;
 /** Ends the id of a calm member's post that has an idempotency key. */
 const KEYED = ' keyed';
@@ -53,6 +55,8 @@ export interface Appetite {
   readonly accounts: { readonly bots: number; readonly invitees: number };
   /** Commands in one burst, at most. */
   readonly burst: number;
+  /** How many queries each session subscribes to. */
+  readonly subscriptions: number;
   /** The longest text, bytes. */
   readonly maxBytes: number;
   /** The nicks of those whom it bothers. */
@@ -86,7 +90,7 @@ export class GreedyMember {
     this.clients = Array.from({ length: sessions }, (_, at) => this.connect(at));
   }
 
-  /** Each session that waits for nothing sends a burst and a file, and asks for much. */
+  /** Each session that waits for nothing sends a burst and a file, asks for much, and now and then subscribes anew. */
   act(): void {
     const { random, burst } = this.appetite;
     this.wanted ??= this.queryAccounts();
@@ -103,6 +107,8 @@ export class GreedyMember {
         client.sendQuery({ type: 'search', room: '', text: worst.slice(0, 32), before: 0, limit: 500 });
         client.sendQuery({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
       }
+      if (random.next() < RESUBSCRIBING)
+        client.subscribe(this, this.greed.subscriptions(this.appetite.subscriptions, holdings));
       if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {
         const bytes = this.appetite.files?.bytes ?? this.seat.config.limits.chat.fileBytes;
         const read = async (_: number, length: number) => new Uint8Array(length).fill(0xff).fill(0xd8, 1, 2);

@@ -31,6 +31,7 @@ export class Greedy {
       sessions: 1,
       accounts: { bots: 1, invitees: 1 },
       burst: 16,
+      subscriptions: 8,
       files: { chance: 0.05, bytes: 3000 },
       maxBytes: 1500,
       others: ['calm'],
