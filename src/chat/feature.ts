@@ -214,6 +214,11 @@ export type DateOf = (time: number, withClock?: boolean) => string;
 /** What a subscribed query is about: `#` and a room's key, a person's number, the sender's own key, or '' for nothing. */
 export type Scope = string | number;
 
+/** The scope of a query about the sender's rooms. A credential with fewer rights than its person must not share their rows. */
+export function personalScope({ state, person, actor }: QueryContext): Scope | undefined {
+  return state.actsAsAdmin(actor) === state.isAdmin(person) ? person : undefined;
+}
+
 export interface QueryDescription<What extends string, Args extends Fields, Row extends Fields> {
   readonly what: What;
   /** What the query returns, for the API reference. */

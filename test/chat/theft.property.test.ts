@@ -10,6 +10,7 @@ import { conversationKey } from '../../src/chat/rooms/rooms';
 import { personOnDevice } from '../../src/server/clients/downloads';
 import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
+import { acceptsLoginAt } from '../server/clients/relayed-login';
 import { fullDigest } from './full-digest';
 import { runQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';
@@ -111,12 +112,21 @@ const OTHER_STEPS = [
   'report',
   'resume',
   'hide',
+  'relay',
   'abuse',
   'restart',
   'outage',
   'month',
 ] as const;
 const NOTICES = conversationKey(keyFor(BOB), keyFor(BOB));
+/** The URLs at which the thief relays a login of Bob's laptop. test/cli/chat/links.property.test.ts has terminals that follow such links. */
+const RELAYS = [
+  'https://stranger/',
+  'https://chat.example.org/',
+  'http://chat.example.org/team/',
+  'https://chat.example.org:444/team/',
+];
+const RELAYABLE = new Set(RELAYS.filter(acceptsLoginAt));
 /** What only an admin may do. Alice is not in Bob's private room. */
 const ABUSES: readonly Command[] = [
   { type: 'join', room: 'private' },
@@ -168,6 +178,8 @@ test('after one step of the owner or an admin, the thief is out and unrelated cr
         else if (what === 'remove' || what === 'report')
           chat.sends(device, { type: 'remove-device', device: String(target || '*'), stolen: what === 'report' });
         else if (what === 'resume') chat.sends(device, { type: 'resume-device', device: String(target) });
+        else if (what === 'relay')
+          devices.push(...(RELAYABLE.has(RELAYS[target % RELAYS.length] as string) ? [BOB] : []));
         else if (what === 'hide') chat.hideNotices(device);
         else if (what === 'abuse') expect(chat.sends(ofAdmin, ABUSES[target % ABUSES.length] as Command)).toBe(false);
         else if (what === 'restart') chat.restart();

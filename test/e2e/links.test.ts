@@ -105,15 +105,16 @@ test("a stranger's link gets no login from a known chat's key, and leaves no tra
   expect(bot.stderr).toContain('lacks the address');
 });
 
-test("a newcomer's login that is relayed from another address is refused, and the link still works at the chat's", async () => {
+test("a newcomer whose link has a former URL, or a relay's, logs in only at the chat's own", async () => {
   await create();
   await serve(0);
-  await relay();
+  let namesItself = false;
+  const opens = await relay((line) => (namesItself ? line.replace(urlAt(0), urlAt(STRANGER)) : line));
   const [bob, link] = [terminal(), withoutBalancer(await invite('bob'))];
-  const refusal = `${urlAt(STRANGER)}: not an address of the chat at ${urlAt(0)}`;
-  expect(await bob.chat(atStranger(link))).toMatchObject({ status: 1, output: expect.stringContaining(refusal) });
-  expect((await bob.chat(link)).nick).toBe('bob');
+  for (const one of [atStranger(link), link]) expect((await bob.chat(one)).nick).toBe('bob');
+  namesItself = true;
   expect((await bob.chat(atStranger(link))).output).toContain(`claims to be your chat at ${urlAt(0)}`);
+  expect(opens).toEqual([]);
   // The account is found again when a balancer can be reached.
   expect((await bob.chat(link.replace(/at=[^/]+/, /at=[^/]+/.exec(await invite('cy'))?.[0] ?? ''))).nick).toBe('bob');
 });

@@ -148,7 +148,7 @@ test('account recovery restores access on the same device, and a copy of the old
   // A wrong code leaves the new key in place.
   await run('chat', '--join', 'WRONG234', '--room', 'board', ...device('bob'));
   const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
-  expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann', '@bob'] });
+  expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann'] });
   const historyOf = async (room: string) => {
     fresh.write(JSON.stringify({ type: 'history', room, id: room }));
     return JSON.stringify(await fresh.until(({ id }) => id === room, `the history of ${room}`));
@@ -197,7 +197,7 @@ test('a removed person has no access until the removal is undone', async () => {
 
   const back = cluster.client('alice', await run('people', 'recover', 'alice'), ...device('alice'));
   expect(await back.until(({ type }) => type === 'welcome', 'a welcome')).toMatchObject({
-    rooms: ['lobby', '@alice', '@ann'],
+    rooms: ['lobby', '@ann'],
   });
   expect((await audited('alice')).slice(2)).toEqual([
     'ann: gave alice 1 invitation',

@@ -1,13 +1,11 @@
 /** Makes credentials within their limits. Signing in is one case of that: it adds a device (ADR 55). */
 
 import type { Application } from '../application';
-import { markerOf, setMarker } from '../features/read-markers';
-import { type PersonKey, withoutCommand } from '../ids';
+import { HOST_ADMIN, type PersonKey, withoutCommand } from '../ids';
 import { VERSION_0_5 } from '../log/cluster';
 import { type EditablePerson, isBot, type Person } from '../people/people';
 import { leaksToInviter } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
-import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { Alarms, getsAlarm } from './alarms';
 import {
@@ -23,7 +21,7 @@ import {
 } from './credential-table';
 import { Identities, issuerOfLinks } from './identity-state';
 import { JoinLinks, roomsOfLink } from './join-link-table';
-import { tell } from './notices';
+import { tell, tellQuietly } from './notices';
 import { revoke } from './revocation';
 
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
@@ -51,17 +49,13 @@ function raiseAlarm(application: Application, added: Credential): void {
   const [{ state }, { id, owner }] = [application, added];
   const maker = state.table(Credentials).get(String(added.parent));
   const others = state.credentialsOf(owner).filter((row) => row.id !== id && row !== maker && opensSessions(row));
-  if (!maker || others.length === 0) return;
-  const room = conversationKey(owner, owner);
-  const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
+  if (!maker || others.length === 0 || owner === HOST_ADMIN) return;
   const knownTo = [maker.key, added.key].filter(Boolean);
-  tell(application, owner, formatAddition(state, added, maker), 'sign-in', { knownTo });
-  if ((markerOf(state, owner, room) ?? 0) === index - 1) setMarker(state, owner, room, index);
+  const { room, index } = tellQuietly(application, owner, formatAddition(state, added, maker), knownTo);
   if (others.some((row) => getsAlarm(row, added))) state.table(Alarms).put({ id, owner, index });
   // 0.4.0 allowed muting this conversation.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);
-  application.onAttentionChanged(owner, room);
 }
 
 /** Such as "invitation for bob". A name is formatted as code, so that a thief cannot put a link or a mention into a notice. */

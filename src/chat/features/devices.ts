@@ -6,7 +6,7 @@ import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../..
 import { type Credential, CredentialKind, Credentials, SCOPES } from '../access/credential-table';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from '../access/device-links';
 import { Identities, signInRules } from '../access/identity-state';
-import { tell, tellAdmins } from '../access/notices';
+import { tell, tellAdmins, tellQuietly } from '../access/notices';
 import { refuseCode } from '../access/preconditions';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
@@ -115,7 +115,8 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   if (given.stolen && ended.length > 0) {
     const report = `reported a device as lost or stolen, which ended ${counted(ended.length, 'credential')}`;
     application.audit(author, report);
-    tell(application, person.key, `You have ${report}.`);
+    if (state.isEnabled(VERSION_0_5)) tellQuietly(application, person.key, `You have ${report}.`, [credential.key]);
+    else tell(application, person.key, `You have ${report}.`);
   }
   suspendInvitees(application, person, ended);
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));

@@ -91,7 +91,7 @@ export const messages = feature({
   events: [
     messageKind('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
     messageKind('action', 'posted', DETAILS),
-    // `knownTo`: in a notice about a new credential, its key and that of its maker. It is not news on those devices.
+    // `knownTo`: in a notice about credentials, the keys of the devices that caused it. It is not news on them.
     messageKind('notice', 'posted', { ...DETAILS, knownTo: optional(listOf(PersonKey, 2)) }),
     // A placeholder in the history for a message lost to disk corruption, so that its index is not reused. Never in the log.
     messageKind('lost', 'written', {}),

@@ -5,9 +5,10 @@
 
 import { count, flag, nameOrId, type Of, record, text, withDefault } from '../../lib/schema';
 import { checkedMessage, notInRoom, readableRoom } from '../access/preconditions';
+import { asPerson } from '../access/scopes';
 import { mayRead } from '../access/visibility';
 import type { Application } from '../application';
-import { aboutMessage, command, feature, listed, query, type Result } from '../feature';
+import { aboutMessage, command, feature, listed, personalScope, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
 import { DAY_MS } from '../limits';
 import { roomLabel } from '../names';
@@ -52,7 +53,7 @@ const later = command(
   'later',
   { room: nameOrId, index: count, at: withDefault(count, 0), on: withDefault(flag, true) },
   (request, { room: name, index, at, on }): Result => {
-    const { application, state, person, actor } = request;
+    const { application, state, person } = request;
     if (isBot(person)) return refuse('bot-settings');
     const room = readableRoom(request, name);
     if (!room) return notInRoom(name);
@@ -64,7 +65,7 @@ const later = command(
     const own = reminders.find('person', person.key);
     application.work.chargeScan(person.key, own.length);
     // The person cannot see or remove a reminder in a room that they have lost, so it must not fill their list.
-    reminders.deleteAll(own.filter((one) => !mayRead(state, actor, one.room)));
+    reminders.deleteAll(own.filter((one) => !mayRead(state, asPerson(person.key), one.room)));
     if (!reminders.has(key) && reminders.count('person', person.key) >= MAX_REMINDERS)
       return refuse('own-list-full', MAX_REMINDERS, 'reminders');
     const { position, author } = message;
@@ -96,7 +97,7 @@ export function fireReminders(application: Application): void {
 const list = query('reminders', {
   summary: 'the messages that you keep for later, the earliest first; those that are due are in your inbox',
   row: { room: text, index: count, at: count, due: flag },
-  scope: ({ person }) => person,
+  scope: personalScope,
   answer: ({ state, person, actor }) =>
     state
       .table(Reminders)

@@ -5,7 +5,7 @@ import { count, flag, listOf, type Of, record, text, withDefault } from '../../l
 import { countSteps } from '../../lib/steps';
 import { noSuchMessage } from '../access/preconditions';
 import { mayRead } from '../access/visibility';
-import { feature, listed, query, type Result, roomCommand } from '../feature';
+import { feature, listed, personalScope, query, type Result, roomCommand } from '../feature';
 import { DAY_MS } from '../limits';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../messages/replies';
 import { roomLabel } from '../names';
@@ -198,7 +198,7 @@ const readThread = roomCommand('read-thread', { root: count, index: count }, (re
 const followed = query('threads', {
   summary: 'the threads that you follow, the most recently active first; `read` is the last reply that you read',
   row: { room: text, root: count, read: count, unread: count, muted: flag },
-  scope: ({ person }) => person,
+  scope: personalScope,
   answer: ({ state, person, actor }) => {
     const number = state.people.get(person)?.number ?? 0;
     return threadsOf(state, number)

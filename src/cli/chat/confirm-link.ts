@@ -2,11 +2,13 @@
  * Decides which chat a link leads to (ADR 69). Anybody can write a link with the balancer key of another chat, so its URL and its
  * addresses count only as far as that chat confirms them.
  */
+
 import { isGatewayUrl } from '../../client/session/balancers';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { lendIdentity } from '../../config/keys/identity';
 import { joinedKeyFile, readJoinedKey, webAppAddress } from '../../config/keys/invitation-link';
 import type { KeyFile } from '../../config/keys/key-file';
+import { isWebAppUrl } from '../../config/schema';
 import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin } from '../../lib/machine';
@@ -25,16 +27,17 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const joined = readJoinedKey();
   const saved = joined?.balancer?.publicKey === link.balancer.publicKey ? joined : undefined;
   const known = saved?.isUnconfirmed ? undefined : saved;
-  const unconfirmed = { ...link, isUnconfirmed: true };
-  const claimed = targetOf(flags, unconfirmed);
+  const linked = { ...link, isUnconfirmed: true };
   // The account of an earlier link to this URL must not depend on whether a balancer can be reached today.
-  if (!known && !claimed.addresses.isNew) return saved?.url === link.url ? saved : unconfirmed;
+  if (!known && !targetOf(flags, linked).addresses.isNew) return saved?.url === link.url ? saved : linked;
 
   const withoutUrl = { ...link, url: known?.url };
   const target = targetOf(flags, withoutUrl);
   const [address, ...others] = await confirmedEndpoints(target);
   if (address) return { ...link, balancer: { ...link.balancer, address, others }, url: target.addresses.url };
 
+  const unconfirmed = { ...linked, url: await presentUrlOf(link) };
+  const claimed = targetOf(flags, unconfirmed);
   const urls = claimed.addresses.all().filter(isGatewayUrl);
   const hasGivenUrl = (key: KeyFile) => urls.every((url) => targetOf(flags, key).addresses.all().includes(url));
   const isSavedCurrent = saved && (hasGivenUrl(saved) || (await answers(targetOf(flags, saved), flags)));
@@ -42,7 +45,7 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const lender = [withoutUrl, saved].find((key) => key && hasGivenUrl(key));
   if (!lender && isSavedCurrent) {
     // Either of the two may be the stranger, so the saved one must not get this link's code.
-    const problem = `${link.url} claims to be your chat at ${saved.url}, which does not have that address`;
+    const problem = `${unconfirmed.url} claims to be your chat at ${saved.url}, which does not have that address`;
     throw new ExitError(
       EXIT.failure,
       sanitizeLine(`${problem}; only if you trust the link, delete ${joinedKeyFile()}`),
@@ -55,19 +58,30 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
 /** Whether the URL is that of a saved chat, or claims the key of a confirmed one. A false claim only opens that chat at its own addresses. */
 export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
   if (saved.url && webAppAddress(saved.url) === url) return true;
-  if (saved.isUnconfirmed) return false;
-  const { transport } = connectionTo(targetOf({}, saved));
-  const isUp = deferred<boolean>();
+  return !saved.isUnconfirmed && (await chatUrlAt(url, saved)) !== undefined;
+}
+
+/** The URL that the link's gateway gives as its chat's, if a gateway answers there too. The link may have a former one, or a relay's. */
+async function presentUrlOf(link: KeyFile): Promise<string | undefined> {
+  const named = link.url && (await chatUrlAt(link.url, link));
+  const isOther = named && isWebAppUrl(named) && webAppAddress(named) !== webAppAddress(link.url ?? named);
+  return isOther && (await chatUrlAt(named, link)) ? named : link.url;
+}
+
+/** The chat's URL as the gateway at `url` claims it; undefined unless that claims this balancer key. */
+async function chatUrlAt(url: string, key: KeyFile): Promise<string | undefined> {
+  const { transport } = connectionTo(targetOf({}, key));
+  const claim = deferred<string | undefined>();
   const dealer = transport.connectDealer(
     url,
     () => {},
-    (state) => isUp.resolve(state === 'up'),
+    (state) => claim.resolve(state === 'up' ? (dealer.gateway?.()?.chatUrl ?? url) : undefined),
   );
-  await settledWithin(PROOF_MS, isUp.promise);
-  isUp.resolve(false);
+  await settledWithin(PROOF_MS, claim.promise);
+  claim.resolve(undefined);
   dealer.close();
   await transport.close(0);
-  return isUp.promise;
+  return claim.promise;
 }
 
 /**

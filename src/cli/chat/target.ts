@@ -167,7 +167,7 @@ export function connectionTo(target: Target, onName: OnName = () => {}) {
   const where = isPinned
     ? { endpoints: target.endpoints }
     : { endpoints: addresses.firstChoice, addressBook: addresses };
-  return { ...where, isNewAddress: addresses.isNew, cluster, limits: limits.client, transport, machine: thisMachine };
+  return { ...where, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
 /** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */

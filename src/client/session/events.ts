@@ -74,7 +74,7 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly root?: number;
   /** Whether this reply is shown only in its thread, and not in the room. */
   readonly threadOnly?: boolean;
-  /** In a notice about a new credential: its public key, and that of the one that made it. */
+  /** In a notice about credentials: the public keys of the devices that caused it. */
   readonly knownTo?: readonly string[];
   /** The attached file. If the sender wrote no text, `text` is the file's name. */
   readonly file?: Attachment | undefined;

@@ -40,8 +40,6 @@ export interface IdentityOptions {
   readonly balancerKey: () => string;
   /** The gateway whose URL a login signs, if the present connection is to one. */
   readonly dialled?: () => DialledGateway | undefined;
-  /** Whether only a link has named the gateway's URL, and this device has never logged in there. */
-  readonly isNewAddress?: boolean;
 }
 
 export class Identity {
@@ -133,12 +131,6 @@ export class Identity {
     this.welcomePosition = position;
     if (!resumes) this.nick = nick;
     return resumes;
-  }
-
-  /** The gateway, if it has only a link's word for being the chat, and names another URL than the dialled one. */
-  get doubtfulGateway(): DialledGateway | undefined {
-    const gateway = this.options.isNewAddress && !this.wasWelcomed ? this.options.dialled?.() : undefined;
-    return gateway?.url === gateway?.chatUrl ? undefined : gateway;
   }
 
   /** Switches to the signature without a URL, for a server of 0.4.0 or an alias of the chat. @returns false if that is in use */

@@ -566,19 +566,13 @@ export class ClientSession {
         `${this.defaultKeyError}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
-    if (code === 'bad-proof') return this.onBadProof(message);
+    if (code === 'bad-proof' && this.stage === 'opening' && this.identity.omitUrl()) return this.open();
+    // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
+    if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
     if (!isGone) return this.fail(code, message);
     // The server may report the end of a session twice. The second report must not replace the new, unopened session too.
     const { isOpened, logId } = this.identity;
     if (isOpened || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
-  }
-
-  private onBadProof(message: string): void {
-    const { url, chatUrl } = this.identity.doubtfulGateway ?? {};
-    if (url) this.fail('other-address', `${url}: not an address of the chat at ${chatUrl}; ask its admin for a link`);
-    else if (this.stage === 'opening' && this.identity.omitUrl()) this.open();
-    // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
-    else this.out.emitStatus('waiting', this.server, message);
   }
 
   private onNickInUse(code: string, message: string): void {

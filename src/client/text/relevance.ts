@@ -19,7 +19,7 @@ export interface Viewer {
   readonly ignored: Ignored;
 }
 
-/** Whether the viewer posted the message, or it is the notice of a credential that this device has made. */
+/** Whether the viewer posted the message, or it is a notice that this device has caused. */
 export function isOwn({ session, person, device = '' }: Omit<Viewer, 'ignored'>, message: MessageEvent): boolean {
   return message.session === session || message.author === person || message.knownTo?.includes(device) === true;
 }

@@ -50,6 +50,8 @@ const Step = fc.oneof(
       /** The stranger may know a code that has been used. One that looks like an address may lead to another key's path. */
       code: oneOf('CODE1', 'GUESS', OUR_BALANCER),
       claim: oneOf('0.4.0', '0.5.0', '0.5.0, then bad-proof'),
+      /** The URL that the stranger's gateway gives as its chat's. */
+      chatUrl: oneOf(...THEIR_URLS, ...OUR_URLS),
       answer: oneOf('welcome', 'not-invited'),
       ...network,
     }),
@@ -66,7 +68,7 @@ class World {
   /** The chat's URLs, the present one first. */
   urls: readonly string[] = [OUR_URLS[0]];
   network = { reachesBalancer: true, reachesGateway: true };
-  stranger = { claim: '0.4.0', answer: 'welcome' };
+  stranger = { claim: '0.4.0', answer: 'welcome', chatUrl: '' };
   /** The keys that are devices of the person, and the codes that add one. */
   readonly devices = new Set<string>();
   readonly codes = new Set<string>();
@@ -164,10 +166,15 @@ class World {
 let world: World;
 jest.mocked(withUserSession).mockImplementation(async (target) => world.login(target).then(() => true as never));
 jest.mocked(createClientTransport).mockImplementation(({ security }) => ({
-  connectDealer: (address, onFrames) => {
+  connectDealer: (address, onFrames, onConnectionChange) => {
     const owner = world.ownerOf(address, (security as Target['security']).connecting(address).theirs);
     const addresses = owner && world.addressesOf(owner);
-    return { send: () => addresses && onFrames([encodeToClient({ type: 'addresses', addresses })]), close() {} };
+    if (owner) void Promise.resolve().then(() => onConnectionChange?.('up'));
+    return {
+      send: () => addresses && onFrames([encodeToClient({ type: 'addresses', addresses })]),
+      gateway: () => ({ url: address, chatUrl: owner === 'chat' ? (world.urls[0] ?? '') : world.stranger.chatUrl }),
+      close() {},
+    };
   },
   keyAt: () => '',
   close: async () => {},

@@ -175,7 +175,7 @@ describe('when a client posts,', () => {
 
   test('a new query that an older server cannot decode fails with a hint to upgrade, and is not repeated', () => {
     const script = new Script().online();
-    script.session.sendQuery(queryOf('additions'), script.nowMs, { id: 'new' });
+    script.session.sendQuery(queryOf('additions'), script.nowMs, { id: 'new', line: 0 });
     script.look();
     const told = script.says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown kind' }).look();
     expect(eventsIn(told, 'error')).toMatchObject([{ id: 'new', message: expect.stringContaining('upgraded') }]);

@@ -77,7 +77,6 @@ export class Script {
       after?: number;
       code?: string;
       dialled?: DialledGateway;
-      isNewAddress?: boolean;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
       onlyJoined?: true;
@@ -100,7 +99,6 @@ export class Script {
       device: 'laptop',
       balancerKey: () => '',
       dialled: () => options.dialled,
-      isNewAddress: options.isNewAddress ?? false,
       random: seededRandom(1),
       limits: { ...LIMITS, ...options.limits },
       code: options.code ?? '',

@@ -3,6 +3,7 @@
 import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import type { Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/messages/events';
+import { queryOf } from '../../../src/chat/queries';
 import { withCounts } from '../../../src/chat/rooms/sidebar-row';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
@@ -153,6 +154,18 @@ describe("of an admin's credentials, one that only chats", () => {
       return eventsOf(runs).some(({ text }) => wanted.test(text));
     };
     expect([LAPTOP, TOKEN].filter(isShownTo)).toEqual([LAPTOP]);
+  });
+
+  test('shares no subscription with a device, and does not drop what that has saved from the audit room', () => {
+    ann.does(LAPTOP, { type: 'later', room: '!audit', index: 1, at: 0, on: true });
+    for (const who of [LAPTOP, TOKEN])
+      server.request(who, { type: 'sync', id: 1, subscriptions: [{ call: queryOf('reminders'), digest: 0 }] });
+    ann.does(LAPTOP, { type: 'later', room: '!audit', index: 1, at: 2e12, on: true });
+    ann.does(TOKEN, { type: 'later', room, index: 1, at: 0, on: true });
+    const hasSeen = (who: number) => JSON.stringify(server.toldTo(who, 'sync')).includes('!audit');
+    expect([LAPTOP, TOKEN].filter(hasSeen)).toEqual([LAPTOP]);
+    server.request(LAPTOP, { ...queryOf('reminders'), id: 1 });
+    expect(server.toldTo(LAPTOP, 'answer').at(-1)?.rows).toHaveLength(2);
   });
 
   test('gets no alert live, in its sidebar or as a push', () => {
