@@ -202,6 +202,8 @@ describe('in JSON Lines exports and imports,', () => {
       { type: 'retain', room: 'secret', ageMs: 10, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
       { type: 'invite-person', nick: 'carol', code: code('x') },
+      { type: 'add-token', name: 'first', code: code('first') },
+      { type: 'add-token', name: 'second', code: code('second') },
     );
     world.say(ALICE, 'secret', 'deleted');
     world.timeMs += 10;
@@ -224,7 +226,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',
-      expect.stringMatching(/^alice,alice notice sign-in: New invitation for carol/),
+      expect.stringMatching(/^alice,alice notice sign-in: New token `second`/),
       'Secret message alice: kept',
       'lobby message robert:  two\nlines ✓',
       'alice,robert action robert: waves',
