@@ -53,8 +53,12 @@ export class CountingMap<Key, Value> extends Map<Key, Value> {
     return super.values();
   }
 
-  override [Symbol.iterator](): MapIterator<[Key, Value]> {
+  override entries(): MapIterator<[Key, Value]> {
     countScan(this.size);
     return super.entries();
+  }
+
+  override [Symbol.iterator](): MapIterator<[Key, Value]> {
+    return this.entries();
   }
 }

@@ -301,7 +301,7 @@ test("taking over a suspended person's bot does not revive the token that they k
   expect(chat.knock(BOT, '', { code: code('renewed') })).toBe('in');
 });
 
-test('a person who was linked long ago, and is both recovered and suspended, is told to have their identity unlinked', () => {
+test('recovering a suspended person whose link is older than 30 days keeps the suspension', () => {
   const [chat, consent] = [new Chat(), code('consent')];
   chat.ok(BOB, { type: 'invite', code: consent });
   chat.signIn('robert', BOB, { consent });

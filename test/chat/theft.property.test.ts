@@ -79,6 +79,7 @@ class Chat extends World {
   hideNotices(device: string): void {
     const [room, index] = ['@bob', this.state.roomsByKey.get(NOTICES)?.messages ?? 0];
     for (const type of ['read', 'close-conversation'] as const) this.sends(device, { type, room, index });
+    this.sends(device, { type: 'read', room, index, onlyDelivered: true });
     this.sends(device, { type: 'level', room, level: 'muted' });
   }
 

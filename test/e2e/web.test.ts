@@ -810,7 +810,7 @@ testPage(
     await lost.reload();
     await sees(lost, /was removed from the account of bob/, 'main');
     const page = await enter(`http://127.0.0.1:${ports.web}/${new URL(String(link)).hash}`);
-    expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@bob.*\n@ann/);
+    expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@ann/);
 
     const json = cluster.client('bob', await addDevice(page), '--identity', path.join(cluster.folder, 'bob.pem'));
     await openSettings(page, 'Devices');

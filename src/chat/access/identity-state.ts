@@ -92,7 +92,7 @@ export function stopChecks(state: ChatState, { key: person }: Person): void {
   if (state.table(Identities).has(person)) state.table(Identities).merge({ person, ...UNCHECKED });
 }
 
-/** A recovery lifts no suspension. It resumes the checks of somebody who was removed. */
+/** Resumes the checks of somebody who was removed, and whose recovery keeps their link. A suspension stays. */
 export function recoverIdentity(state: ChatState, person: PersonKey): void {
   const [identities, now] = [state.table(Identities), state.monotonicTime];
   const row = identities.get(person);

@@ -7,7 +7,7 @@ import { type EditablePerson, isBot, type Person } from '../people/people';
 import { leaksToInviter } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
-import { Alarms, getsAlarm } from './alarms';
+import { Alarms, isUnreadOn } from './alarms';
 import {
   type Credential,
   Credentials,
@@ -44,7 +44,7 @@ function formatAddition(state: ChatState, added: Credential, source: Credential)
   return `New ${what}, added with your ${how}. If that was not you, check Devices in your settings (/devices).`;
 }
 
-/** Posts a notice that is unread only on those that get the alarm. IRC clients and programs get it as it is posted. */
+/** Posts a notice about a new credential. It is unread only on the older credentials that did not make it. */
 function raiseAlarm(application: Application, added: Credential): void {
   const [{ state }, { id, owner }] = [application, added];
   const maker = state.table(Credentials).get(String(added.parent));
@@ -52,7 +52,12 @@ function raiseAlarm(application: Application, added: Credential): void {
   if (!maker || others.length === 0 || owner === HOST_ADMIN) return;
   const knownTo = [maker.key, added.key].filter(Boolean);
   const { room, index } = tellQuietly(application, owner, formatAddition(state, added, maker), knownTo);
-  if (others.some((row) => getsAlarm(row, added))) state.table(Alarms).put({ id, owner, index });
+  const alarms = state.table(Alarms);
+  alarms.put({ id, owner, index, seenBy: [] });
+  const all = alarms.find('owner', owner);
+  application.work.chargeScan(owner, all.length);
+  // An alarm is over once each credential that had it has read it or ended.
+  alarms.deleteAll(all.filter((alarm) => ![maker, ...others].some((row) => isUnreadOn(state, row, alarm))));
   // 0.4.0 allowed muting this conversation.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);

@@ -2,6 +2,7 @@
  * Read permissions. Whatever a server reads for a client passes `mayRead` at the moment when it is sent: history, threads, search,
  * queries, replay, pushes and files. An earlier membership gives no right, because a stored message has its latest text. People
  * pass `maySee` if the client named them, and `mayList` if it did not. Gateways read in the session of each user.
+ * An admin's additional rights belong to the session's credential, not to the person.
  */
 
 import { ALERT_SENDER, type PersonKey, type PersonRef } from '../ids';

@@ -229,18 +229,21 @@ const ownDevices = query('devices', {
 /** Invitations, bots and webhooks raise no alarm, so this list is where their owner sees one that a thief has made. */
 const additions = query('additions', {
   since: VERSION_0_5,
-  summary: 'the latest credentials, links, bots and accounts that were made with your credentials, newest first',
+  summary:
+    'the latest credentials, links, bots and accounts that were made with your credentials, newest first; ended ones come last',
   row: { id: count, name: text, madeWith: text, since: count, ended: flag },
   maxRows: LISTED_ADDITIONS,
   answer: ({ state, person }) => {
     const made = state.everHeldBy(person).flatMap(({ id }) => state.table(Credentials).find('parent', id));
-    return firstOf(made, LISTED_ADDITIONS, (a, b) => b.id - a.id).map((row) => ({
-      id: row.id,
-      name: nameFor(state, person, row),
-      madeWith: nameFor(state, person, state.table(Credentials).of(String(row.parent))),
-      since: row.since,
-      ended: row.isRevoked,
-    }));
+    return firstOf(made, LISTED_ADDITIONS, (a, b) => Number(a.isRevoked) - Number(b.isRevoked) || b.id - a.id).map(
+      (row) => ({
+        id: row.id,
+        name: nameFor(state, person, row),
+        madeWith: nameFor(state, person, state.table(Credentials).of(String(row.parent))),
+        since: row.since,
+        ended: row.isRevoked,
+      }),
+    );
   },
   format: (rows, _, dateOf) =>
     listed('recently added', rows, ({ name, madeWith, since, ended }) => {

@@ -99,6 +99,7 @@ export function removeEndedGuests(application: Application): void {
     state.table(GuestEndDates).delete(key);
     if (guest.state === 'removed') continue;
     application.audit(author, `removed the guest ${guest.nick}`);
+    endJoinLinks(application, author, guest, 'used');
     expel(application, guest, 'their guest access has ended', refuse('own-guest-access-ended'));
   }
 }

@@ -111,25 +111,25 @@ const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request
 });
 
 /** The account of an anonymous user, or of an invitee who never joined, is deleted. */
-function removal<const Type extends string>(type: Type, perform: typeof remove) {
-  return adminCommand(type, { who: nameOrId, text: reason }, (request, { who, text }): AdminResult => {
-    const { state } = request;
-    const found = findPresent(state, who);
-    if (!('key' in found)) return found;
-    return refuseLastAdmin(state, found) ?? perform(request, state.editPerson(found.key), text);
-  });
-}
+const REMOVAL = { who: nameOrId, text: reason };
 
-const removePerson = removal('remove-person', removeWithLinks).publish(
-  'remove somebody from the chat, and end the open join links; their messages and username stay; for admins',
-);
+const removePerson = adminCommand('remove-person', REMOVAL, (request, { who, text }) =>
+  removeNamed(request, who, text, removeWithLinks),
+).publish('remove somebody from the chat, and end the open join links; their messages and username stay; for admins');
 
 const removeKeepingLinks = {
-  ...removal('remove-keeping-links', remove).publish(
-    'like remove-person, but the join links of other admins stay open',
-  ),
+  ...adminCommand('remove-keeping-links', REMOVAL, (request, { who, text }) =>
+    removeNamed(request, who, text, remove),
+  ).publish('like remove-person, but the join links of other admins stay open'),
   since: VERSION_0_5,
 };
+
+function removeNamed(request: Request, who: string, text: string, perform: typeof remove): AdminResult {
+  const { state } = request;
+  const found = findPresent(state, who);
+  if (!('key' in found)) return found;
+  return refuseLastAdmin(state, found) ?? perform(request, state.editPerson(found.key), text);
+}
 
 /** Whoever was in the team may have been given any join link, and could return with it under another name. */
 function removeWithLinks(request: Request, person: EditablePerson, text: string): string {

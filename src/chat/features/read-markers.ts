@@ -2,7 +2,7 @@
 
 import { mapOfPairs, valueInPairs, withPair } from '../../lib/compact';
 import { count, flag, flatListOf, optional, record, SchemaError, text } from '../../lib/schema';
-import { Alarms, alarmsOn } from '../access/alarms';
+import { Alarms, acknowledgeAlarms, alarmsOn } from '../access/alarms';
 import { noSuchMessage } from '../access/preconditions';
 import type { Actor } from '../access/scopes';
 import { mayRead } from '../access/visibility';
@@ -71,8 +71,8 @@ export function markerOf(
 }
 
 /** The marker as a device sees it: before the first of its alarms. */
-export function markerOn(state: ChatState, actor: Actor, room: string): number | undefined {
-  const marker = markerOf(state, actor.person, room);
+export function markerOn(state: ChatState, actor: Actor, room: string, kind?: MarkerKind): number | undefined {
+  const marker = markerOf(state, actor.person, room, kind);
   return marker && Math.min(marker, ...alarmsOn(state, actor, room).map(({ index }) => index - 1));
 }
 
@@ -102,13 +102,13 @@ export function advanceMarker(state: ChatState, key: PersonKey, { room, index }:
 }
 
 function receivedThrough(state: ChatState, actor: Actor, room: string): number {
-  return Math.max(markerOn(state, actor, room) ?? 0, markerOf(state, actor.person, room, 'delivered') ?? 0);
+  return Math.max(markerOn(state, actor, room) ?? 0, markerOn(state, actor, room, 'delivered') ?? 0);
 }
 
-/** Moves the sender's marker forward, and dismisses the alarms up to it that their device has. */
-function markRead({ state, actor }: Request, marker: MessageId): void {
-  advanceMarker(state, actor.person, marker);
-  state.table(Alarms).deleteAll(alarmsOn(state, actor, marker.room).filter(({ index }) => index <= marker.index));
+/** Moves the sender's marker forward, past the alarms of their device too. */
+function markRead(request: Request, marker: MessageId, kind: MarkerKind = 'read'): void {
+  advanceMarker(request.state, request.actor.person, marker, kind);
+  acknowledgeAlarms(request, marker, kind === 'read');
 }
 
 /** Checks that a command names a message of the room, applies `change`, and tells the sender's devices. */
@@ -121,9 +121,8 @@ export function changeMarker(request: Request, room: Room, index: number, change
 const read = roomCommand('read', { index: count, onlyDelivered: optional(flag) }, (request, sent, room): Result => {
   const { state, person } = request;
   return changeMarker(request, room, sent.index, (marker) => {
-    if (sent.onlyDelivered) return advanceMarker(state, person.key, marker, 'delivered');
-    markRead(request, marker);
-    state.trigger('roomRead', person, marker);
+    markRead(request, marker, sent.onlyDelivered ? 'delivered' : 'read');
+    if (!sent.onlyDelivered) state.trigger('roomRead', person, marker);
   });
 }).publish(
   'mark a room as read up to a message, unless you have already read farther; onlyDelivered just ends its replay over IRC',

@@ -39,6 +39,7 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const unconfirmed = { ...linked, url: await presentUrlOf(link) };
   const claimed = targetOf(flags, unconfirmed);
   const urls = claimed.addresses.all().filter(isGatewayUrl);
+  // A link without a gateway's URL passes, because CURVE proves the balancer's key.
   const hasGivenUrl = (key: KeyFile) => urls.every((url) => targetOf(flags, key).addresses.all().includes(url));
   const isSavedCurrent = saved && (hasGivenUrl(saved) || (await answers(targetOf(flags, saved), flags)));
   if (known && isSavedCurrent) return known;

@@ -148,8 +148,10 @@ async function reportingLinks(
   const before = (await openLinks()) ?? [];
   await removal();
   const after = before.length > 0 ? await openLinks() : [];
+  // Admins who have removed themselves get no answer.
+  if (!after) return;
   for (const { number } of before) {
-    const outcome = after?.some((one) => one.number === number)
+    const outcome = after.some((one) => one.number === number)
       ? `is still open; synod join-link revoke ${number} ends it`
       : 'has ended; synod join-link add makes a new one';
     tell(`join link ${number}, which ${nick} may know, ${outcome}`);

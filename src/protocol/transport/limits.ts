@@ -30,6 +30,6 @@ export interface TransportLimits {
   readonly unreadMs: number;
   /** The interval of ZeroMQ's own (ZMTP) heartbeats, which detect a host that vanished without closing its connections. */
   readonly zmtpHeartbeatMs: number;
-  /** A connection is closed if the peer does not answer a ZeroMQ heartbeat within this time. */
+  /** A connection is closed if the peer does not answer a ZeroMQ heartbeat within this time, or if a balancer is silent for as long. */
   readonly zmtpTimeoutMs: number;
 }

@@ -29,7 +29,7 @@ const SWEEP_INTERVAL_MS = 400;
 const OWN_FEEDS_INTERVAL_MS = 5000;
 /** The work in one response, in one batch of touched feeds, and in one step of a sweep. A larger query delays the next batches. */
 const BATCH_BYTES = 2 * 1024 * 1024;
-/** A batch has this many shares, and one payer gets one at most. A feed with as many payers is nobody's in particular. */
+/** A batch is divided into this many shares, at most one for each payer. A feed with this many payers is charged to none of them. */
 const SHARES = 16;
 const SHARE_BYTES = BATCH_BYTES / SHARES;
 /** The size of one response, and the work of one turn in the query queue. */
@@ -78,7 +78,7 @@ export class Sync {
   private readonly sweep = new Backlog();
   /** The feeds that wait in each session's query queue. */
   private readonly queued = new Map<Scope, Set<Feed>>();
-  /** How much of `SENDER_BYTES` each payer has used. */
+  /** How much of `SENDER_BYTES` each payer has used. An excess carries over to later batches. */
   private readonly spent = new Map<PersonKey, number>();
   /** How much of `PAYER_BYTES` each client and each payer holds. */
   private readonly reserved = new Map<AssignedClient, { readonly payer: PersonKey; readonly bytes: number }>();
@@ -167,7 +167,7 @@ export class Sync {
   tick(nowMs: number): void {
     if (nowMs < this.dueMs) return;
     this.dueMs = nowMs + BATCH_INTERVAL_MS;
-    this.spent.clear();
+    for (const [payer, bytes] of this.spent) addCount(this.spent, payer, -Math.min(bytes, SENDER_BYTES));
     if (this.needsSweep && this.sweep.scopes.size === 0 && nowMs >= this.sweepDueMs) {
       this.sweep.scopes = new Set(this.feeds.keys());
       this.needsSweep = this.hasNewRounds = false;
@@ -180,7 +180,7 @@ export class Sync {
     }
     for (const backlog of [this.touched, this.sweep]) {
       const [batch, limit] = [new Batch(), this.cost + BATCH_BYTES - backlog.debt];
-      for (const scope of backlog.scopes) {
+      for (const scope of [...backlog.scopes]) {
         if (this.cost >= limit) break;
         this.refreshScope(scope, (feed) => this.refreshInBatch(feed, batch));
       }
@@ -234,7 +234,12 @@ export class Sync {
     for (const feed of feeds) waiting.add(feed);
     if (this.queued.has(session)) return;
     this.queued.set(session, waiting);
-    const next = () => this.context.queries.enqueue(`sync ${session}`, run, payer);
+    const next = () => {
+      if (waiting.size > 0 && this.context.queries.enqueue(`sync ${session}`, run, payer)) return;
+      // If the queue is full, a later batch tries again.
+      for (const { scope } of waiting) this.touched.scopes.add(scope);
+      this.queued.delete(session);
+    };
     const run: Start = (done) => {
       const start = this.cost;
       for (const feed of waiting) {
@@ -248,10 +253,10 @@ export class Sync {
       }
       const bytes = this.cost - start;
       this.cost = start;
-      if (waiting.size === 0 || !next()) this.queued.delete(session);
+      next();
       done(bytes);
     };
-    if (!next()) this.queued.delete(session);
+    next();
   }
 
   private refresh(feed: Feed): void {

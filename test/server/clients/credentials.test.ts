@@ -115,6 +115,25 @@ describe('the alarm about a new way into an account', () => {
     expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
   });
 
+  test('stays when the thief makes it with a token of the stolen device, and reads it on that device', () => {
+    const ann = new Ann().adds(PHONE, TOKEN, 'full token').readsAll(LAPTOP).adds(TOKEN, LATER).readsAll(PHONE);
+    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test('is replayed to an older IRC client until that has received it, whatever the thief marks as delivered', () => {
+    const ann = new Ann().adds(LAPTOP, TOKEN, 'token').readsAll(TABLET).adds(PHONE, LATER);
+    const delivered = { type: 'read', room, index: 3, onlyDelivered: true } as const;
+    const markers = () => {
+      ann.server.request(TOKEN, { type: 'query', id: 1, what: 'markers', args: { orDelivered: true } });
+      return ann.server.toldTo(TOKEN, 'answer').at(-1)?.rows;
+    };
+    ann.does(PHONE, delivered);
+    expect(markers()).toContainEqual({ room, index: 2 });
+    ann.does(TOKEN, delivered).does(TABLET, delivered);
+    expect(markers()).toContainEqual({ room, index: 3 });
+    expect(ann.alarmed(LAPTOP)).toEqual([LAPTOP]);
+  });
+
   test('ends on all devices when one of them reads it', () => {
     const ann = robbed().readsAll(TABLET);
     expect(ann.alarmed(...ALL)).toEqual([]);
