@@ -38,7 +38,7 @@ export function tellQuietly(
 ): MessageId {
   const [{ state }, room] = [application, conversationKey(person, person)];
   const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
-  tell(application, person, text, 'sign-in', { knownTo });
+  tell(application, person, text, ALERT_SENDER_NICK, { knownTo });
   if ((markerOf(state, person, room) ?? 0) === index - 1) setMarker(state, person, room, index);
   application.onAttentionChanged(person, room);
   return { room, index };

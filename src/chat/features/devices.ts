@@ -11,7 +11,7 @@ import { refuseCode } from '../access/preconditions';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
 import type { Request } from '../application';
-import { command, feature, listed, query, type Result } from '../feature';
+import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { Name, type PersonKey } from '../ids';
 import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../limits';
 import { VERSION_0_5 } from '../log/cluster';
@@ -152,12 +152,19 @@ function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
 }
 
 /** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
+/** What a person has made includes their invitees and join links, which a credential that only chats has no need to know. */
+function onlyChats({ state, actor }: QueryContext): boolean {
+  return state.credentialWithKey(actor.device)?.scope === 'chat';
+}
+const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made';
+
 const madeWithDevice = query('made-with', {
   summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',
   args: SELECTION,
   row: { id: count, name: text, since: count, isPerson: flag },
   advice: 'say since when the device has been missing',
   answer: (context, selection) => {
+    if (onlyChats(context)) return NEEDS_FULL_SCOPE;
     const [{ state, person }, { roots, tree, affected }] = [context, select(context, selection)];
     if (roots.length === 0) return explain(refuse('no-such-device')).message;
     const unlisted = new Set(affected.map((row) => holderOf(state, row)));
@@ -232,8 +239,11 @@ const additions = query('additions', {
   summary:
     'the latest credentials, links, bots and accounts that were made with your credentials, newest first; ended ones come last',
   row: { id: count, name: text, madeWith: text, since: count, ended: flag },
+  advice: 'use a device',
   maxRows: LISTED_ADDITIONS,
-  answer: ({ state, person }) => {
+  answer: (context) => {
+    if (onlyChats(context)) return NEEDS_FULL_SCOPE;
+    const { state, person } = context;
     const made = state.everHeldBy(person).flatMap(({ id }) => state.table(Credentials).find('parent', id));
     return firstOf(made, LISTED_ADDITIONS, (a, b) => Number(a.isRevoked) - Number(b.isRevoked) || b.id - a.id).map(
       (row) => ({

@@ -124,7 +124,7 @@ const removeKeepingLinks = {
   since: VERSION_0_5,
 };
 
-function removeNamed(request: Request, who: string, text: string, perform: typeof remove): AdminResult {
+function removeNamed(request: Request, who: string | number, text: string, perform: typeof remove): AdminResult {
   const { state } = request;
   const found = findPresent(state, who);
   if (!('key' in found)) return found;

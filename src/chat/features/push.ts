@@ -5,11 +5,14 @@
  */
 
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../lib/schema';
-import type { Application } from '../application';
+import { alarmsOn, isAlarmOn } from '../access/alarms';
+import type { Application, Request } from '../application';
 import { command, feature, gatewayCommand, isGatewaySession, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
+import { VERSION_0_5 } from '../log/cluster';
 import { isBot, People } from '../people/people';
 import { refuse } from '../refusals';
+import { conversationKey } from '../rooms/rooms';
 import type { ChatState } from '../state/state';
 import { singleRow, table } from '../state/table';
 import { Settings } from './settings';
@@ -39,7 +42,7 @@ export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: list
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
-/** How many subscriptions a person may have. A further one evicts the oldest. */
+/** How many subscriptions a person may have. A further one evicts another (`evictedBy`). */
 export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
 /** The maximum number of subscriptions in the cluster. Admins may exceed it. */
 export const MAX_SUBSCRIPTIONS = 10_000;
@@ -145,7 +148,9 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
   const { active = NEVER_ACTIVE, subscriptions: before = [] } = pushes.get(person.key) ?? {};
   const same = before.find((one) => one.endpoint === endpoint);
   const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
-  const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
+  const staying = before.filter((one) => one !== same && !isReplaced(one));
+  const evicted = staying.length < MAX_SUBSCRIPTIONS_OF_ONE ? undefined : evictedBy(request, staying);
+  const others = staying.filter((one) => one !== evicted);
   if (others.length === before.length && pushes.used >= MAX_SUBSCRIPTIONS && !state.actsAsAdmin(actor))
     return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
   if (pushes.used === 0) sender.merge({ position: state.position });
@@ -159,6 +164,14 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
   const subscription = { ...kept, device, endpoint, p256dh, auth, form };
   pushes.put({ person: person.key, active, subscriptions: [...others, subscription] });
 });
+
+/** The sender's own oldest subscription, or else the oldest of a device without an alarm, so that a thief cannot silence one. */
+function evictedBy({ state, actor }: Request, all: readonly Subscription[]): Subscription | undefined {
+  if (!state.isEnabled(VERSION_0_5)) return all[0];
+  const room = conversationKey(actor.person, actor.person);
+  const hasNoAlarm = ({ device }: Subscription) => alarmsOn(state, { ...actor, device }, room).length === 0;
+  return all.find(({ device }) => device === actor.device) ?? all.find(hasNoAlarm) ?? all.at(-1);
+}
 
 const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, ({ state, person }, one): Result => {
   return updateSubscriptions(state, person.key, (known) => (known.endpoint === one.endpoint ? undefined : known));
@@ -187,7 +200,7 @@ const addNotification = gatewayCommand(
   ({ state, work }, added, session): Result => {
     if (presentSender(state) !== session) return refuse('not-push-sender');
     work.addOutcomes(added.to.length);
-    for (const number of added.to) updateSubscription(state, number, (one) => withNotification(one, added));
+    for (const number of added.to) updateSubscription(state, number, (one) => withNotification(state, one, added));
   },
 );
 
@@ -252,7 +265,11 @@ export function presentSender(state: ChatState): SessionId {
   return state.sessions.get(session)?.online && isGatewaySession(state, session) ? session : '';
 }
 
-function withNotification(subscription: Subscription, added: ValuesOf<typeof NEW_NOTIFICATION>): Subscription {
+function withNotification(
+  state: ChatState,
+  subscription: Subscription,
+  added: ValuesOf<typeof NEW_NOTIFICATION>,
+): Subscription {
   const { room, index, position, time, isDeleted } = added;
   const { notifications: before, through } = subscription;
   if (isDeleted)
@@ -261,21 +278,28 @@ function withNotification(subscription: Subscription, added: ValuesOf<typeof NEW
       notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)),
     };
   if (position <= through) return subscription;
-  return { ...enqueued(subscription, { room, index, position, time }, false), through: position };
+  return { ...enqueued(state, subscription, { room, index, position, time }, false), through: position };
 }
 
 /** @param message its `time` is that of the reminder */
 export function pushReminder(state: ChatState, person: PersonKey, message: NotifiedMessage): void {
-  updateSubscriptions(state, person, (one) => enqueued(one, message, true));
+  updateSubscriptions(state, person, (one) => enqueued(state, one, message, true));
 }
 
-function enqueued(subscription: Subscription, message: NotifiedMessage, isReminder: boolean): Subscription {
+function enqueued(
+  state: ChatState,
+  subscription: Subscription,
+  message: NotifiedMessage,
+  isReminder: boolean,
+): Subscription {
   const { room, position } = message;
   const before = subscription.notifications.filter((one) => one.position !== position);
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
   const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
-  const dropped = crowd.find(({ isShown }) => isShown) ?? crowd[0];
+  const { person = '' } = state.table(Pushes).first('subscription', subscription.number) ?? {};
+  const isNoAlarm = (one: PushNotification) => !isAlarmOn(state, { person, device: subscription.device }, one);
+  const dropped = crowd.find(({ isShown }) => isShown) ?? crowd.find(isNoAlarm) ?? crowd.at(-1);
   const notification = { ...message, isShown: false, isDeleted: false, isReminder };
   return { ...subscription, notifications: [...before.filter((one) => one !== dropped), notification] };
 }

@@ -42,7 +42,7 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   // A link without a gateway's URL passes, because CURVE proves the balancer's key.
   const hasGivenUrl = (key: KeyFile) => urls.every((url) => targetOf(flags, key).addresses.all().includes(url));
   const isSavedCurrent = saved && (hasGivenUrl(saved) || (await answers(targetOf(flags, saved), flags)));
-  if (known && isSavedCurrent) return known;
+  if (isSavedCurrent && (known || saved.url === unconfirmed.url)) return saved;
   const lender = [withoutUrl, saved].find((key) => key && hasGivenUrl(key));
   if (!lender && isSavedCurrent) {
     // Either of the two may be the stranger, so the saved one must not get this link's code.
@@ -56,30 +56,42 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   return unconfirmed;
 }
 
-/** Whether the URL is that of a saved chat, or claims the key of a confirmed one. A false claim only opens that chat at its own addresses. */
+/**
+ * Whether the URL is that of a saved chat, or claims the key of a confirmed one. A false claim only opens that chat at its own addresses.
+ * A stranger's chat can call any URL its own, so a gateway with another key overrules the saved one.
+ */
 export async function leadsTo(url: string, saved: KeyFile): Promise<boolean> {
-  if (saved.url && webAppAddress(saved.url) === url) return true;
-  return !saved.isUnconfirmed && (await chatUrlAt(url, saved)) !== undefined;
+  const { chatUrl, hasOtherKey } = await claimAt(url, saved);
+  if (saved.url && webAppAddress(saved.url) === url) return !hasOtherKey;
+  return !saved.isUnconfirmed && chatUrl !== undefined;
 }
 
 /** The URL that the link's gateway gives as its chat's, if a gateway answers there too. The link may have a former one, or a relay's. */
 async function presentUrlOf(link: KeyFile): Promise<string | undefined> {
-  const named = link.url && (await chatUrlAt(link.url, link));
+  const named = link.url && (await claimAt(link.url, link)).chatUrl;
   const isOther = named && isWebAppUrl(named) && webAppAddress(named) !== webAppAddress(link.url ?? named);
-  return isOther && (await chatUrlAt(named, link)) ? named : link.url;
+  return isOther && (await claimAt(named, link)).chatUrl ? named : link.url;
 }
 
-/** The chat's URL as the gateway at `url` claims it; undefined unless that claims this balancer key. */
-async function chatUrlAt(url: string, key: KeyFile): Promise<string | undefined> {
+/** What a gateway claims: the chat's URL if it has the expected balancer key. Both fields are missing if none answers. */
+interface Claim {
+  readonly chatUrl?: string;
+  readonly hasOtherKey?: boolean;
+}
+
+async function claimAt(url: string, key: KeyFile): Promise<Claim> {
   const { transport } = connectionTo(targetOf({}, key));
-  const claim = deferred<string | undefined>();
+  const claim = deferred<Claim>();
   const dealer = transport.connectDealer(
     url,
     () => {},
-    (state) => claim.resolve(state === 'up' ? (dealer.gateway?.()?.chatUrl ?? url) : undefined),
+    (state, reason) =>
+      claim.resolve(
+        state === 'up' ? { chatUrl: dealer.gateway?.()?.chatUrl ?? url } : { hasOtherKey: reason === 'other key' },
+      ),
   );
   await settledWithin(PROOF_MS, claim.promise);
-  claim.resolve(undefined);
+  claim.resolve({});
   dealer.close();
   await transport.close(0);
   return claim.promise;

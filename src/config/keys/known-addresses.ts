@@ -1,6 +1,7 @@
 /**
  * The addresses at which a client can reach its cluster (ADR 60): those that it was given in a key file, link, token or
- * configuration, and those that the cluster last reported. The given ones are kept, as they may be the only way through a NAT.
+ * configuration, and those that the cluster last reported. The given ones are kept, as they may be the only way through a NAT,
+ * except for a URL that the cluster has given up: its next owner could relay logins.
  */
 
 import { createHash } from 'node:crypto';
@@ -21,10 +22,14 @@ const schema = z.object({
   balancers: z.array(z.string().refine(isAddress)).min(1).max(MAX_BALANCERS),
   gateways: z.array(url).max(MAX_BALANCERS),
 });
+const MAX_FORMER_URLS = 32;
+const fileSchema = schema.extend({ former: z.array(url).max(MAX_FORMER_URLS).default([]) });
 
 export class KnownAddresses {
   /** What the cluster last reported; the given addresses until it has. */
   reported: Addresses;
+  /** The URLs that the cluster has reported earlier, but no longer does. */
+  private former: readonly string[];
 
   /**
    * @param file keeps the reported addresses for the next process
@@ -35,7 +40,9 @@ export class KnownAddresses {
     private readonly file?: string,
     private readonly isClaimed = false,
   ) {
-    this.reported = (file && attempt(() => schema.parse(JSON.parse(readFileSync(file, 'utf8'))))) || given;
+    const stored = file && attempt(() => fileSchema.parse(JSON.parse(readFileSync(file, 'utf8'))));
+    this.reported = stored ? schema.parse(stored) : given;
+    this.former = stored ? stored.former : [];
   }
 
   /** Whether this is an unconfirmed chat that has never reported its addresses, as a gateway does after a login. */
@@ -61,7 +68,8 @@ export class KnownAddresses {
   all(): readonly string[] {
     const urls = [this.url, this.given.url, ...this.reported.gateways].flatMap((one) => one ?? []);
     // Links of a chat without a URL have the default one, at which anything may listen on this machine.
-    return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
+    const unsafe = [baseUrlOf(DEFAULT_URL), ...this.former];
+    return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => !unsafe.includes(one)))];
   }
 
   /** Whether the cluster has reported this balancer, or a URL on its host, under whose name links list it (`linkedEndpointsOf`). */
@@ -73,11 +81,17 @@ export class KnownAddresses {
   learn(addresses: Addresses): void {
     const { data } = schema.safeParse(addresses);
     if (!data || (!this.isNew && JSON.stringify(data) === JSON.stringify(this.reported))) return;
+    const earlier = [...this.former, ...(this.reported === this.given ? [] : urlsOf(this.reported))];
+    this.former = earlier.filter((one) => !urlsOf(data).includes(one)).slice(0, MAX_FORMER_URLS);
     this.reported = data;
     const { file } = this;
     // With a read-only home folder, each process learns the addresses anew.
-    if (file) attempt(() => replaceFile(file, JSON.stringify(data)));
+    if (file) attempt(() => replaceFile(file, JSON.stringify({ ...data, former: this.former })));
   }
+}
+
+function urlsOf({ url, gateways }: Addresses): readonly string[] {
+  return [...new Set([url ?? [], gateways].flat().map(baseUrlOf))];
 }
 
 /** The file for the addresses of a chat. @param chatId see `chatIdOf` */

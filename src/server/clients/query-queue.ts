@@ -11,7 +11,7 @@ import type { QueryLimits, ServerLimits } from '../../config/server-limits';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
-/** The cost, in bytes, of each step of a query's work (lib/steps.ts). A person's budget then buys less than a fifth of a core. */
+/** The cost, in bytes, of each step of a query's work (lib/steps.ts). */
 export const STEP_BYTES = 32;
 /** Parsing and matching text is slow, so each byte of it counts as this many. */
 export const MATCHING_COST = 64;

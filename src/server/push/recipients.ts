@@ -95,12 +95,13 @@ function audienceOf(chat: ChatState, room: Room): Audience {
 }
 
 function notifiedBy(event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
-  const { notified, everyone, threadOnly } = storedDetails(event);
+  const { notified, everyone, threadOnly, knownTo } = storedDetails(event);
   const listenersIn = (people: readonly number[]) => people.flatMap((one) => audience.byNumber.get(one) ?? []);
   if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
   const people = [...reasonsOf(notified).keys()];
-  // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once.
-  const ofAll = !threadOnly && room.messages - event.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
+  // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once. None evicts an alarm.
+  const isEvicted = room.messages - event.index >= MAX_NOTIFICATIONS && !knownTo;
+  const ofAll = !threadOnly && !isEvicted ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...(everyone === 'channel' ? audience.byNumber.values() : listenersIn(people))])];
 }
 

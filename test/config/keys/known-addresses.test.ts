@@ -33,3 +33,13 @@ test('the cache of balancer addresses tolerates a damaged file, an unwritable fo
 test('the placeholder localhost URL of a chat without a public URL is never dialled', () => {
   expect(new KnownAddresses({ ...GIVEN, url: 'http://localhost:6680/' }).all()).toEqual(GIVEN.balancers);
 });
+
+test.each([
+  ['no longer dialled once the chat has given it up', 'https://old/', []],
+  ['still dialled if it is an alias that the chat has never reported', 'https://tunnel/', ['https://tunnel/']],
+])('the URL of a link is %s', (_, url, kept) => {
+  const restarted = () => new KnownAddresses({ ...GIVEN, url }, path.join(folder, `${kept.length}.json`));
+  for (const reported of ['https://old', 'https://new', 'https://chat'])
+    restarted().learn({ ...REPORTED, url: reported });
+  expect(restarted().all().slice(3)).toEqual(['https://chat/', ...kept, 'https://c/']);
+});

@@ -2,6 +2,11 @@
 
 import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import type { Command } from '../../../src/chat/commands';
+import {
+  MAX_NOTIFICATIONS,
+  MAX_NOTIFICATIONS_OF_ROOM,
+  MAX_SUBSCRIPTIONS_OF_ONE,
+} from '../../../src/chat/features/push';
 import { eventsOf } from '../../../src/chat/messages/events';
 import { queryOf } from '../../../src/chat/queries';
 import { withCounts } from '../../../src/chat/rooms/sidebar-row';
@@ -146,6 +151,34 @@ describe('the alarm about a new way into an account', () => {
     ann.server.pass(20);
     expect(ann.pushed()).toEqual(['tablet']);
   });
+
+  test('is pushed although the thief writes many notes after it', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, TOKEN, 'token');
+    for (let note = 0; note <= MAX_NOTIFICATIONS; note++)
+      ann.does(PHONE, { type: 'say', room, text: 'note', kind: 'message' });
+    ann.does(PHONE, { type: 'remove-device', device: 'token', stolen: false });
+    expect(ann.pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although the thief raises later ones, and dismisses those on their own new device', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, LATER);
+    for (let token = 10; token < 10 + MAX_NOTIFICATIONS_OF_ROOM; token++) ann.adds(PHONE, token, 'token');
+    ann.pushed();
+    expect(ann.readsAll(LATER).pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although the thief has filled the push subscriptions', () => {
+    const many = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => subscribing(`thief${at}`));
+    const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, ...many);
+    expect(ann.adds(PHONE, TOKEN, 'token').pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although each new token of the thief subscribes', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet'));
+    for (let token = 10; token < 10 + MAX_SUBSCRIPTIONS_OF_ONE; token++)
+      ann.adds(PHONE, token, 'token').does(token, subscribing(`thief${token}`));
+    expect(ann.pushed()).toContain('tablet');
+  });
 });
 
 describe("of an admin's credentials, one that only chats", () => {
@@ -193,4 +226,13 @@ describe("of an admin's credentials, one that only chats", () => {
     expect([LAPTOP, TOKEN].filter((who) => ann.row(who, '@_synod'))).toEqual([LAPTOP]);
     expect(ann.pushed()).toEqual(['laptop']);
   });
+});
+
+test.each([
+  ['additions', {}],
+  ['made-with', { device: '*' }],
+] as const)('a token that only chats is refused the query %s, which names invited people', (what, args) => {
+  const { server } = new Ann().adds(LAPTOP, TOKEN, 'token');
+  for (const who of [LAPTOP, TOKEN]) server.request(who, { type: 'query', id: 1, what, args } as ClientRequest);
+  expect([LAPTOP, TOKEN].map((who) => server.toldTo(who, 'answer').length)).toEqual([1, 0]);
 });
