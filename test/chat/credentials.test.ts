@@ -61,15 +61,15 @@ test('a person is told only of a new way into their account, and only if another
   expect(firstSentences(world)).toEqual(['New token `script`, added with your device `phone`']);
 });
 
-test("all that was made with a person's credentials is listed for them, newest first", () => {
+test("all that was made with a person's credentials is listed for them, newest first and ended ones last", () => {
   const world = prepared();
   world.does(PHONE, { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('pager') });
   world.does(BOB, remove('script', { stolen: false }));
   expect(runQuery(world.state, keyFor(BOB), 'additions')).toMatchObject([
     { name: 'token of the webhook pager', madeWith: 'device "phone"', ended: false },
     { name: 'account of eve', madeWith: 'device "phone"' },
-    { name: 'token "script"', ended: true },
     { name: 'device "phone"', madeWith: 'device "laptop"' },
+    { name: 'token "script"', ended: true },
   ]);
 });
 

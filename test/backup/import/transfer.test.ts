@@ -226,7 +226,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',
-      expect.stringMatching(/^alice,alice notice sign-in: New token `second`/),
+      expect.stringMatching(/^alice,alice notice _synod: New token `second`/),
       'Secret message alice: kept',
       'lobby message robert:  two\nlines ✓',
       'alice,robert action robert: waves',

@@ -163,7 +163,7 @@ describe('the alarm about a new way into an account', () => {
   test('is pushed although the thief raises later ones, and dismisses those on their own new device', () => {
     const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, LATER);
     for (let token = 10; token < 10 + MAX_NOTIFICATIONS_OF_ROOM; token++) ann.adds(PHONE, token, 'token');
-    ann.pushed();
+    ann.does(PHONE, { type: 'pause', minutes: 60 }).pushed();
     expect(ann.readsAll(LATER).pushed()).toEqual(['tablet']);
   });
 
