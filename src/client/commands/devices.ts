@@ -19,6 +19,7 @@ export function devices(typed: string): Action {
   if (name === '') {
     if (verb === '') return queryRows('devices');
     if (verb === 'removed') return queryRows('devices', { removed: true });
+    if (verb === 'recent') return queryRows('additions');
     if (verb === 'add') return invite({ type: 'invite' });
     if (verb === 'recovery') return invite({ type: 'add-recovery-code' });
   } else {
@@ -28,7 +29,7 @@ export function devices(typed: string): Action {
     if (verb === 'resume') return post({ type: 'resume-device', device: name });
   }
   return problem(
-    '/devices takes add, recovery, removed, password or token [--full], or remove, unused, stolen or resume NAME',
+    '/devices takes add, recovery, recent, removed, password or token [--full], or remove, unused, stolen or resume NAME',
   );
 }
 

@@ -72,7 +72,7 @@ export type Purpose =
   | { readonly type: 'message'; readonly draftId: number; readonly index: number }
   | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
   | { readonly type: 'recipient'; readonly key: number; readonly at: number }
-  | { readonly type: 'inbox' | 'recipient-notes' | 'additions' }
+  | { readonly type: 'inbox' | 'recipient-notes' }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
   | { readonly type: 'reminder'; readonly at: number }
   | { readonly type: 'review'; readonly typed: string; readonly advice: string }

@@ -144,9 +144,6 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       if (model.confirmation?.typed !== purpose.typed) return noEffects(listed);
       return noEffects(notice({ ...listed, confirmation: { ...model.confirmation, isWarned: true } }, purpose.advice));
     }
-    case 'additions':
-      // Servers of 0.4.0 refuse this query, which the user has not asked for.
-      return noEffects(event.type === 'answer' ? onAnswer(model, event) : model);
     case 'jump':
       return onJumpResponse(model, purpose, event);
     case 'inbox':

@@ -362,8 +362,6 @@ function switchTo(model: ChatModel, room: string): Updated {
 function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
-  if (query.type === 'query' && query.what === 'devices' && !query.args.removed)
-    return { model, effects: [sendQuery(query), queryFor({ type: 'additions' }, queryOf('additions'))] };
   if (query.type !== 'query' || query.what !== 'pins') return { model, effects: [sendQuery(query)] };
   const room = requestedRoom(model, query.args.room);
   // Only members learn of deletions, so the pins of another room would outlive their messages on the screen.

@@ -96,10 +96,8 @@ describe('a direct conversation', () => {
 
 test('/devices lists devices, adds and removes them', () => {
   const requested = (typed: string) => Story.online().enter(typed).effects();
-  expect(requested('/devices')).toMatchObject([
-    { query: { type: 'query', what: 'devices' } },
-    { query: { what: 'additions' } },
-  ]);
+  expect(requested('/devices')).toMatchObject([{ query: { type: 'query', what: 'devices' } }]);
+  expect(requested('/devices recent')).toMatchObject([{ query: { what: 'additions' } }]);
   expect(requested('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
   expect(requested('/devices remove old laptop')).toMatchObject([
     { command: { type: 'remove-device', device: 'old laptop' } },
@@ -128,9 +126,10 @@ test('/devices lists devices, adds and removes them', () => {
     args: {},
     rows: devices,
   });
-  expect(rows(story).slice(-2)).toEqual([
+  expect(rows(story).slice(-3)).toEqual([
     ' Your devices: Up and Down select, Enter opens, Esc closes',
     '> laptop: last used 2026-11-24, added 2026-11-23, ID 1',
+    expect.stringMatching(/^ {2}Recently added.*\/devices recent/),
   ]);
   expect(story.press('return').effects()).toEqual([]);
   expect(inputRows(story)).toContain('   /devices remove 1 signs it out');

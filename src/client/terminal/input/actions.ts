@@ -64,7 +64,7 @@ export function generalActions(chat: ChatModel): readonly Choice[] {
   ];
 }
 
-function choiceToRun(label: string, action: Action, note = ''): Choice {
+export function choiceToRun(label: string, action: Action, note = ''): Choice {
   return { label, note, act: (chat) => run(chat, action) };
 }
 

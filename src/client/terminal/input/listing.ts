@@ -3,12 +3,13 @@
 import type { Profile } from '../../../chat/features/profiles';
 import { roomLabel } from '../../../chat/names';
 import { counted } from '../../../lib/format';
+import { queryRows } from '../../commands/actions';
 import { noEffects } from '../../model/effects';
 import type { ChatModel } from '../../model/model';
 import { findRoom, notice } from '../../model/rooms';
 import type { AnswerEvent } from '../../session/events';
 import { answerLines, botMark } from '../../text/events';
-import { type Choice, switchTo } from './actions';
+import { type Choice, choiceToRun, switchTo } from './actions';
 
 const noteOf = (...parts: readonly unknown[]) => parts.filter(Boolean).join(' · ');
 
@@ -37,7 +38,7 @@ export function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readon
   }
   if (answer.what !== 'devices') return [];
   const [, ...lines] = answerLines(answer).map((line) => line.trim());
-  return answer.rows.map(({ id, suspended }, at) => {
+  const devices = answer.rows.map(({ id, suspended }, at) => {
     const details = [
       lines[at],
       !answer.args.removed && suspended && `/devices resume ${id} lets it back in`,
@@ -47,4 +48,6 @@ export function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readon
     const act = (now: ChatModel) => noEffects(notice(now, details.filter(Boolean).join('\n')));
     return { label: lines[at] ?? '', note: '', act };
   });
+  const recent = choiceToRun('Recently added, with invitations and bots', queryRows('additions'), '/devices recent');
+  return answer.args.removed ? devices : [...devices, recent];
 }

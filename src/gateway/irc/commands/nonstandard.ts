@@ -13,7 +13,7 @@ import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './handle
 
 export const NONSTANDARD_COMMANDS: Commands = {
   DEVICES: {
-    help: 'DEVICES [add|recovery|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
+    help: 'DEVICES [add|recovery|recent|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
     run: devices,
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
@@ -65,6 +65,7 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
     const invited = await connection.session.invite(action.invitation);
     return connection.notice(...(invited.type === 'error' ? [invited.message] : invitationLines(invited)));
   }
+  if (params[0] === 'recent') return showQuery(connection, 'additions');
   if (action.type !== 'command') return showQuery(connection, 'devices', { removed: params.length > 0 });
   if (!['remove', 'unused'].includes(params[0] ?? ''))
     return connection.notice('do that in the terminal or the web app');
