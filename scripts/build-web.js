@@ -31,6 +31,8 @@ const UNUSED_RULES =
   /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|image|autolink|html_inline|entity)",\s*)[\w$.]+/g;
 /** The parser's HTML renderer. The web app draws the tokens itself. */
 const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
+/** The patterns by which the parser would recognize HTML. A bundler cannot tell that making them has no side effects. */
+const HTML_PATTERNS = /\/\/#region src\/(common\/html_(blocks|re)|rules_block\/html_block)\.ts.*?\/\/#endregion/gs;
 const withoutUnused = {
   name: 'without what is unused',
   setup: (build) => {
@@ -38,7 +40,10 @@ const withoutUnused = {
     build.onResolve({ filter }, ({ path: name }) => ({ path: name, namespace: 'unused' }));
     build.onLoad({ filter, namespace: 'unused' }, ({ path: name }) => ({ contents: UNUSED[name] }));
     build.onLoad({ filter: /markdown-it\.mjs$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8').replace(UNUSED_RULES, '$1undefined').replace(RENDERER, 'class Renderer {}'),
+      contents: readFileSync(file, 'utf8')
+        .replace(UNUSED_RULES, '$1undefined')
+        .replace(RENDERER, 'class Renderer {}')
+        .replace(HTML_PATTERNS, ''),
     }));
   },
 };
@@ -60,7 +65,10 @@ const withoutRules = {
       for (const rule of rules.reverse())
         contents = `${contents.slice(0, rule.pos)}${replacementOf(rule)}${contents.slice(rule.end)}`;
       return {
-        contents: contents.replace(ENTRIES_OF_SERVERS, '').replace(SCHEMA_CALL, '/* @__PURE__ */ $&'),
+        contents: contents
+          .replaceAll(/\.publish\(undefined,?\s*\)/g, '')
+          .replace(ENTRIES_OF_SERVERS, '')
+          .replace(SCHEMA_CALL, '/* @__PURE__ */ $&'),
         loader: 'ts',
       };
     }),
