@@ -37,7 +37,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   // A gateway never connects through another gateway.
   const addressBook: AddressBook = {
     all: () => (target.isPinned ? target.endpoints : addresses.balancers),
-    learn: (reported) => addresses.learn(reported),
+    learn: (reported, from) => addresses.learn(reported, from),
   };
   const balancers = { ...connectionTo(target, namesTo(log)), addressBook };
   const baseLink = () => gatewayLinkOf(target.baseLink(), flags);

@@ -1,7 +1,7 @@
 /**
  * The addresses at which a client can reach its cluster (ADR 60): those that it was given in a key file, link, token or
- * configuration, and those that the cluster last reported. The given ones are kept, as they may be the only way through a NAT,
- * except for a URL that the cluster has given up: its next owner could relay logins.
+ * configuration, and those that the cluster last reported. The given balancers are kept, as they may be the only way through a NAT.
+ * A given URL that the cluster does not report may have been given up, and its next owner could relay logins.
  */
 
 import { createHash } from 'node:crypto';
@@ -22,14 +22,13 @@ const schema = z.object({
   balancers: z.array(z.string().refine(isAddress)).min(1).max(MAX_BALANCERS),
   gateways: z.array(url).max(MAX_BALANCERS),
 });
-const MAX_FORMER_URLS = 32;
-const fileSchema = schema.extend({ former: z.array(url).max(MAX_FORMER_URLS).default([]) });
+const fileSchema = schema.extend({ alias: url.optional() });
 
 export class KnownAddresses {
   /** What the cluster last reported; the given addresses until it has. */
   reported: Addresses;
-  /** The URLs that the cluster has reported earlier, but no longer does. */
-  private former: readonly string[];
+  /** The URL through which the cluster first reported its addresses, if it is not among them: a tunnel, for example. */
+  private alias: string | undefined;
 
   /**
    * @param file keeps the reported addresses for the next process
@@ -42,7 +41,7 @@ export class KnownAddresses {
   ) {
     const stored = file && attempt(() => fileSchema.parse(JSON.parse(readFileSync(file, 'utf8'))));
     this.reported = stored ? schema.parse(stored) : given;
-    this.former = stored ? stored.former : [];
+    this.alias = stored ? stored.alias : undefined;
   }
 
   /** Whether this is an unconfirmed chat that has never reported its addresses, as a gateway does after a login. */
@@ -66,10 +65,9 @@ export class KnownAddresses {
 
   /** The balancers, the chat's URL and the hosts' own URLs. */
   all(): readonly string[] {
-    const urls = [this.url, this.given.url, ...this.reported.gateways].flatMap((one) => one ?? []);
+    const urls = [this.url, this.alias, ...this.reported.gateways].flatMap((one) => one ?? []);
     // Links of a chat without a URL have the default one, at which anything may listen on this machine.
-    const unsafe = [baseUrlOf(DEFAULT_URL), ...this.former];
-    return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => !unsafe.includes(one)))];
+    return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
   }
 
   /** Whether the cluster has reported this balancer, or a URL on its host, under whose name links list it (`linkedEndpointsOf`). */
@@ -78,20 +76,21 @@ export class KnownAddresses {
     return balancers.includes(balancer) || (url !== undefined && host === hostOf(url) && !isLoopbackHost(host));
   }
 
-  learn(addresses: Addresses): void {
+  /** @param from the endpoint that has reported the addresses */
+  learn(addresses: Addresses, from: string): void {
     const { data } = schema.safeParse(addresses);
     if (!data || (!this.isNew && JSON.stringify(data) === JSON.stringify(this.reported))) return;
-    const earlier = [...this.former, ...(this.reported === this.given ? [] : urlsOf(this.reported))];
-    this.former = earlier.filter((one) => !urlsOf(data).includes(one)).slice(0, MAX_FORMER_URLS);
+    const alias = this.reported === this.given && isWebAppUrl(from) ? baseUrlOf(from) : this.alias;
+    this.alias = urlsOf(data).some((one) => one === alias) ? undefined : alias;
     this.reported = data;
     const { file } = this;
     // With a read-only home folder, each process learns the addresses anew.
-    if (file) attempt(() => replaceFile(file, JSON.stringify({ ...data, former: this.former })));
+    if (file) attempt(() => replaceFile(file, JSON.stringify({ ...data, alias: this.alias })));
   }
 }
 
 function urlsOf({ url, gateways }: Addresses): readonly string[] {
-  return [...new Set([url ?? [], gateways].flat().map(baseUrlOf))];
+  return [url ?? [], gateways].flat().map(baseUrlOf);
 }
 
 /** The file for the addresses of a chat. @param chatId see `chatIdOf` */

@@ -116,7 +116,7 @@ class World {
     const isIn = owner === 'chat' ? isKnown || this.codes.has(code) : this.stranger.answer === 'welcome';
     if (!isIn) throw new Error('refused', { cause: { type: 'error', code: 'not-invited' } });
     if (owner === 'chat') this.devices.add(keyText(signer.key));
-    target.addresses.learn(this.addressesOf(owner));
+    target.addresses.learn(this.addressesOf(owner), hostile[0] ?? (addresses[0] as string));
     return owner;
   }
 

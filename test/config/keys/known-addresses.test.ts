@@ -11,7 +11,7 @@ const REPORTED = { url: 'https://chat', balancers: ['tcp://b:1', 'tcp://c:1'], g
 
 test('after a restart, learned balancer addresses are tried first, then the configured ones', () => {
   const file = path.join(folder, 'below/kept.json');
-  new KnownAddresses(GIVEN, file).learn(REPORTED);
+  new KnownAddresses(GIVEN, file).learn(REPORTED, 'tcp://a:1');
   const next = new KnownAddresses(GIVEN, file);
   expect(next.firstChoice).toEqual(REPORTED.balancers);
   expect(next.all()).toEqual(['tcp://b:1', 'tcp://c:1', 'tcp://a:1', 'https://chat/', 'https://c/']);
@@ -22,11 +22,11 @@ test('the cache of balancer addresses tolerates a damaged file, an unwritable fo
   writeFileSync(file, '{');
   const addresses = new KnownAddresses(GIVEN, file);
   for (const wrong of [{ balancers: [] }, { balancers: ['ipc://x'] }, { gateways: ['http://c/'] }])
-    addresses.learn({ ...REPORTED, ...wrong });
+    addresses.learn({ ...REPORTED, ...wrong }, 'tcp://a:1');
   expect(addresses.all()).toEqual(GIVEN.balancers);
 
   const unsaved = new KnownAddresses(GIVEN, path.join(file, 'below'));
-  unsaved.learn(REPORTED);
+  unsaved.learn(REPORTED, 'tcp://a:1');
   expect(unsaved.url).toBe(REPORTED.url);
 });
 
@@ -34,12 +34,28 @@ test('the placeholder localhost URL of a chat without a public URL is never dial
   expect(new KnownAddresses({ ...GIVEN, url: 'http://localhost:6680/' }).all()).toEqual(GIVEN.balancers);
 });
 
-test.each([
-  ['no longer dialled once the chat has given it up', 'https://old/', []],
-  ['still dialled if it is an alias that the chat has never reported', 'https://tunnel/', ['https://tunnel/']],
-])('the URL of a link is %s', (_, url, kept) => {
-  const restarted = () => new KnownAddresses({ ...GIVEN, url }, path.join(folder, `${kept.length}.json`));
-  for (const reported of ['https://old', 'https://new', 'https://chat'])
-    restarted().learn({ ...REPORTED, url: reported });
-  expect(restarted().all().slice(3)).toEqual(['https://chat/', ...kept, 'https://c/']);
+describe('the URL of a link or token', () => {
+  const given = { ...GIVEN, url: 'https://given' };
+  const isDialled = (addresses: KnownAddresses) => addresses.all().includes('https://given/');
+
+  test('is dialled until the chat has reported another, even if the report that had it was never stored', () => {
+    const addresses = new KnownAddresses(given);
+    expect(isDialled(addresses)).toBe(true);
+    addresses.learn(REPORTED, 'tcp://a:1');
+    expect(isDialled(addresses)).toBe(false);
+  });
+
+  test('is no longer dialled once the chat has given it up, although the chat said so at that URL', () => {
+    const restarted = () => new KnownAddresses(given, path.join(folder, 'moved.json'));
+    restarted().learn({ ...REPORTED, url: given.url }, 'https://given/');
+    restarted().learn(REPORTED, 'https://given/');
+    expect(isDialled(restarted())).toBe(false);
+  });
+
+  test('is still dialled if it is an alias, which has led to the chat without being reported', () => {
+    const restarted = () => new KnownAddresses(given, path.join(folder, 'alias.json'));
+    restarted().learn(REPORTED, 'https://given/');
+    restarted().learn({ ...REPORTED, url: 'https://moved' }, 'tcp://a:1');
+    expect(isDialled(restarted())).toBe(true);
+  });
 });
