@@ -75,10 +75,11 @@ function removedMakersOf(
   since: number,
 ): readonly Credential[] {
   // A confirmation gives a credential a newer parent, which did not make it.
-  const makerOf = ({ id, parent }: Credential) =>
+  const untrustedParentOf = ({ id, parent }: Credential) =>
     parent >= id || trusted.has(parent) ? undefined : state.table(Credentials).get(String(parent));
   const makers: Credential[] = [];
-  for (let maker = makerOf(row); maker?.owner === row.owner; maker = makerOf(maker)) makers.push(maker);
+  for (let maker = untrustedParentOf(row); maker?.owner === row.owner; maker = untrustedParentOf(maker))
+    makers.push(maker);
   const began = since || state.time - THEFT_MS;
   return makers.filter(({ isRevoked, lastUse }) => isRevoked && lastUse >= began && state.isEnabled(VERSION_0_5));
 }
@@ -151,13 +152,13 @@ function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
   return holder === person ? labelOf(state, row).replaceAll('`', '"') : `account of ${state.nickOf(holder)}`;
 }
 
-/** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
 /** What a person has made includes their invitees and join links, which a credential that only chats has no need to know. */
 function onlyChats({ state, actor }: QueryContext): boolean {
   return state.credentialWithKey(actor.device)?.scope === 'chat';
 }
 const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made';
 
+/** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
 const madeWithDevice = query('made-with', {
   summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',
   args: SELECTION,

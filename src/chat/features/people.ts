@@ -110,9 +110,9 @@ const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request
   return recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
-/** The account of an anonymous user, or of an invitee who never joined, is deleted. */
 const REMOVAL = { who: nameOrId, text: reason };
 
+/** The account of an anonymous user, or of an invitee who never joined, is deleted. */
 const removePerson = adminCommand('remove-person', REMOVAL, (request, { who, text }) =>
   removeNamed(request, who, text, removeWithLinks),
 ).publish('remove somebody from the chat, and end the open join links; their messages and username stay; for admins');

@@ -5,7 +5,7 @@
  */
 
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../lib/schema';
-import { alarmsOn, isAlarmOn } from '../access/alarms';
+import { Alarms, alarmsOn, isAlarmOn } from '../access/alarms';
 import type { Application, Request } from '../application';
 import { command, feature, gatewayCommand, isGatewaySession, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
@@ -166,8 +166,9 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
 });
 
 /** The sender's own oldest subscription, or else the oldest of a device without an alarm, so that a thief cannot silence one. */
-function evictedBy({ state, actor }: Request, all: readonly Subscription[]): Subscription | undefined {
+function evictedBy({ state, actor, application }: Request, all: readonly Subscription[]): Subscription | undefined {
   if (!state.isEnabled(VERSION_0_5)) return all[0];
+  application.work.chargeScan(actor.person, all.length * state.table(Alarms).count('owner', actor.person));
   const room = conversationKey(actor.person, actor.person);
   const hasNoAlarm = ({ device }: Subscription) => alarmsOn(state, { ...actor, device }, room).length === 0;
   return all.find(({ device }) => device === actor.device) ?? all.find(hasNoAlarm) ?? all.at(-1);
@@ -297,8 +298,10 @@ function enqueued(
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const ofRoom = before.filter((one) => one.room === room);
   const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
-  const { person = '' } = state.table(Pushes).first('subscription', subscription.number) ?? {};
-  const isNoAlarm = (one: PushNotification) => !isAlarmOn(state, { person, device: subscription.device }, one);
+  const isNoAlarm = (one: PushNotification) => {
+    const { person = '' } = state.table(Pushes).first('subscription', subscription.number) ?? {};
+    return !isAlarmOn(state, { person, device: subscription.device }, one);
+  };
   const dropped = crowd.find(({ isShown }) => isShown) ?? crowd.find(isNoAlarm) ?? crowd.at(-1);
   const notification = { ...message, isShown: false, isDeleted: false, isReminder };
   return { ...subscription, notifications: [...before.filter((one) => one !== dropped), notification] };
