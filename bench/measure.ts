@@ -1,4 +1,4 @@
-/** One measurement: a workload on its own cluster, compared with bare sockets. */
+/** One measurement: a workload on its own cluster. */
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
 import { progress } from '../test/harness/command';
@@ -10,7 +10,6 @@ import type { Figures, Workload, WorkloadSettings } from './lib/workload';
 import { peers } from './peers';
 import { compare } from './peers/table';
 import { delivery, posting } from './posting';
-import { ceiling } from './posting/ceiling';
 import type { Result } from './result';
 
 /** What `--workload` can name. Each has a folder. */
@@ -23,9 +22,6 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   flood,
   http,
 };
-
-/** The workloads that post continuously. Each is compared with bare sockets (the "ceiling"). */
-const SUSTAINED: readonly string[] = ['throughput', 'latency', 'delivery'];
 
 /** The workloads that post at a fixed rate, however many posts are unacknowledged. */
 const PACED: readonly string[] = ['flood'];
@@ -48,8 +44,6 @@ export async function measure(measurement: Measurement): Promise<Result> {
   const warmUpSeconds = workload === 'latency' ? LATENCY_WARM_UP_SECONDS : WARM_UP_SECONDS;
   const settings = { ...measurement, warmUpSeconds, progress };
   const figures = await ofProduct(measurement, settings);
-  // The upper bound, measured on the same machine right afterwards.
-  const max = SUSTAINED.includes(workload) ? await ceiling(settings) : {};
   const beside = measurement.peers ? compare(figures, await peers(settings)) : undefined;
   progress('');
   return {
@@ -60,7 +54,6 @@ export async function measure(measurement: Measurement): Promise<Result> {
     ...(!PACED.includes(workload) && { rooms, window }),
     size,
     ...figures,
-    ...max,
     ...(beside && { peers: beside }),
     runs: workload === 'failover' || workload === 'balancers' ? kills : runs,
     ...measuredHere(),

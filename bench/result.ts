@@ -31,12 +31,6 @@ export interface Result extends MeasuredLoad {
   readonly halfLoadPostsPerSec?: Figure;
   readonly halfLoadP50Ms?: Figure;
   readonly halfLoadP99Ms?: Figure;
-  /** The results of bare sockets (posting/ceiling.ts). */
-  readonly ceilingPostsPerSec?: Figure;
-  readonly ceilingP50Ms?: Figure;
-  readonly ceilingP99Ms?: Figure;
-  readonly ceilingDeliveriesPerSec?: Figure;
-  readonly ceilingServerCpuSecPer100k?: Figure;
   /** Acknowledged posts that were found in the log once, at their acknowledged positions. */
   readonly verified?: Figure;
   readonly longestGapMs?: Figure;

@@ -1,4 +1,4 @@
-/** Measures continuous posting over several runs, in the same way for Synod and for bare sockets. */
+/** Measures continuous posting over several runs, in the same way for Synod and for other systems. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Figure, figure, quantile } from '../../test/harness/figures';
 

@@ -52,7 +52,7 @@ async function run(): Promise<void> {
       renameSync(unfinished, folder);
     }
     // The folder has a snapshot already, so `fill` only gives its files to the servers.
-    await build.fill(cluster.config, { folder, messages: 0, size: 0, rooms: 0, progress });
+    await build.fill(cluster.config, { folder });
     await Promise.race([measure(), cluster.broken]);
   } finally {
     await cluster.stop();

@@ -8,10 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Chat, type ChatEvent, connect, type Message } from '../../src/client/library';
 import { allProcesses } from '../../src/lib/processes';
-import { killBot } from '../kills/kill-bot';
 import { addBot, until } from './bots';
 import { Cluster, synod } from './cluster';
 import { BIN } from './constants';
+import { killBot } from './kill-bot';
 import { projectWithPackage } from './packed';
 
 let project: string;

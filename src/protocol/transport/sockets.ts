@@ -78,7 +78,7 @@ export const MAX_FRAMES = 8;
 const TURN_MS = 10;
 
 /** The part of a socket that is needed to read from it. */
-export interface Source {
+interface Source {
   readonly closed: boolean;
   receive(): Promise<Frames>;
 }
