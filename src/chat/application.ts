@@ -5,17 +5,7 @@ import type { Actor } from './access/scopes';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { keyOfFile } from './messages/attachments';
 import type { Erasure } from './messages/erasure';
-import type {
-  Applied,
-  AttentionChange,
-  CheckedMessage,
-  Closed,
-  EventRun,
-  Gap,
-  Happening,
-  Opened,
-  Outcome,
-} from './messages/events';
+import type { CheckedMessage, EventRun, Happening, Outcome } from './messages/events';
 import { Texts } from './messages/text';
 import { AUDIT_ROOM, isConversation } from './names';
 import type { Resolution } from './notifications/notified';
@@ -26,6 +16,7 @@ import { type Refusal, refuse } from './refusals';
 import { markBefore } from './rooms/retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms/rooms';
 import type { EditableSession, Session } from './sessions/sessions';
+import type { Applied, AttentionChange, Closed, Gap, Opened } from './state/applied';
 import type { ChatState } from './state/state';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */

@@ -4,9 +4,9 @@
  */
 
 import type { MessageEvent } from '../client/session/events';
+import type { Choice } from './choice';
 import type { Dialog } from './dialogs/catalog';
 import { screenSize } from './screen';
-import type { Choice } from './view/menu';
 
 const PANELS = ['thread', 'search', 'inbox', 'pins'] as const;
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. Only the topmost one is shown. */

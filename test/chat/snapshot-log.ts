@@ -20,12 +20,12 @@ import { ConversationMarkers, ReadMarkers } from '../../src/chat/features/read-m
 import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
-import type { Applied } from '../../src/chat/messages/events';
 import { ANONYMOUS_MS } from '../../src/chat/people/people';
 import { OwnBudgets } from '../../src/chat/quotas/budgets';
 import { unpackMarks } from '../../src/chat/rooms/retention';
 import { Rooms } from '../../src/chat/rooms/rooms';
 import { UsedKeys } from '../../src/chat/sessions/exactly-once';
+import type { Applied } from '../../src/chat/state/applied';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { resolveTexts } from '../../src/server/clients/resolve';
 import { keyFor, NOTHING_SEEN } from '../people';

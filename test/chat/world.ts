@@ -7,17 +7,10 @@ import { type ChatLimits, MIN_FILE_BYTES } from '../../src/chat/limits';
 import type { Seen } from '../../src/chat/log/epochs';
 import { ChatMachine } from '../../src/chat/machine';
 import { decodeDetails } from '../../src/chat/messages/event-kinds';
-import {
-  type Applied,
-  type ChatEvent,
-  type Closed,
-  type EventRun,
-  eventsOf,
-  type Opened,
-  type Outcome,
-} from '../../src/chat/messages/events';
+import { type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../src/chat/messages/events';
 import { explain, type Refusal } from '../../src/chat/refusals';
 import { retentionText } from '../../src/chat/rooms/retention';
+import type { Applied, Closed, Opened } from '../../src/chat/state/applied';
 import { SnapshotReader } from '../../src/chat/state/snapshot';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { hashOfCode } from '../../src/protocol/wire/proof';

@@ -1,13 +1,11 @@
 /** What the servers write to people about their accounts. */
 
 import { type Application, roomOfKey } from '../application';
-import { markerOf, setMarker } from '../features/read-markers';
 import { ALERT_SENDER, HOST_ADMIN, type PersonKey, withoutCommand } from '../ids';
 import { shorten } from '../messages/text';
 import { ALERT_SENDER_NICK } from '../names';
 import type { StoredDetails } from '../notifications/notified';
 import { conversationKey } from '../rooms/rooms';
-import type { MessageId } from '../state/table';
 
 /** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
 export function tell(
@@ -24,24 +22,6 @@ export function tell(
     text,
     ...details,
   });
-}
-
-/**
- * Posts a notice that counts as read, because the person has most likely caused it.
- * @param knownTo the keys of the devices that did @returns the notice
- */
-export function tellQuietly(
-  application: Application,
-  person: PersonKey,
-  text: string,
-  knownTo: readonly PersonKey[],
-): MessageId {
-  const [{ state }, room] = [application, conversationKey(person, person)];
-  const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
-  tell(application, person, text, ALERT_SENDER_NICK, { knownTo });
-  if ((markerOf(state, person, room) ?? 0) === index - 1) setMarker(state, person, room, index);
-  application.onAttentionChanged(person, room);
-  return { room, index };
 }
 
 /** Sends each admin a direct message, which they can read while they are one. */

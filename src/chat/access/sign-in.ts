@@ -21,7 +21,8 @@ import {
 } from './credential-table';
 import { Identities, issuerOfLinks } from './identity-state';
 import { JoinLinks, roomsOfLink } from './join-link-table';
-import { tell, tellQuietly } from './notices';
+import { tell } from './notices';
+import { tellQuietly } from './quiet-notices';
 import { revoke } from './revocation';
 
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */

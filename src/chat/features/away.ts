@@ -9,10 +9,10 @@ import { HOST_ADMIN, PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { refuseNote, withReason } from '../messages/text';
 import { fold, maskOf, matches } from '../names';
+import { refuseEndDate } from '../people/end-dates';
 import { type Person, PersonState, Role } from '../people/people';
 import { explain, refuse } from '../refusals';
 import type { ChatState } from '../state/state';
-import { refuseEndDate } from './guests';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, namedLike, PROFILE_ROW, profileRow } from './profiles';
 

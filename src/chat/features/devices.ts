@@ -6,8 +6,9 @@ import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../..
 import { type Credential, CredentialKind, Credentials, SCOPES } from '../access/credential-table';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from '../access/device-links';
 import { Identities, signInRules } from '../access/identity-state';
-import { tell, tellAdmins, tellQuietly } from '../access/notices';
+import { tell, tellAdmins } from '../access/notices';
 import { refuseCode } from '../access/preconditions';
+import { tellQuietly } from '../access/quiet-notices';
 import { holderOf, revoke, suspendInvitees, withDescendants } from '../access/revocation';
 import { issue, labelOf, refuseDevice } from '../access/sign-in';
 import type { Request } from '../application';

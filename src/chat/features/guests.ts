@@ -13,6 +13,7 @@ import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { nickName } from '../names';
 import { ownedBy } from '../people/bot-owners';
+import { refuseEndDate } from '../people/end-dates';
 import { endedGuests, GuestEndDates } from '../people/guest-end-dates';
 import { findPerson } from '../people/nicks';
 import type { Person } from '../people/people';
@@ -23,8 +24,6 @@ import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { expel, refuseNonMember } from './people';
 import { refuseAdding, refuseGuestIn } from './room-options';
 
-/** Exports cannot represent later times. */
-export const YEAR_10000 = 253_402_300_800_000;
 /** The end date, in milliseconds since the epoch; 0 for none. */
 const until = withDefault(count, 0);
 
@@ -79,11 +78,6 @@ const makeGuest = adminCommand('make-guest', { who: nameOrId, until }, (request,
   else state.table(GuestEndDates).delete(key);
   return `made ${nick} a guest${formatEndDate(until)}`;
 }).publish("turn a member into a guest of their present rooms, or change a guest's end date; for admins");
-
-export function refuseEndDate({ time }: Application, until: number): Result {
-  if (until === 0 || (until > time && until < YEAR_10000)) return undefined;
-  return refuse('bad-end-date');
-}
 
 function formatEndDate(until: number): string {
   return until === 0 ? '' : ` until ${toDate(until).toISOString().slice(0, 16).replace('T', ' ')} UTC`;

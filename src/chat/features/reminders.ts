@@ -12,11 +12,11 @@ import { aboutMessage, command, feature, listed, personalScope, query, type Resu
 import { PersonKey } from '../ids';
 import { DAY_MS } from '../limits';
 import { roomLabel } from '../names';
+import { refuseEndDate } from '../people/end-dates';
 import { isBot } from '../people/people';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state/state';
 import { personalKey, table } from '../state/table';
-import { refuseEndDate } from './guests';
 import { settleChecked } from './inbox';
 import { pushReminder } from './push';
 

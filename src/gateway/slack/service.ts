@@ -19,12 +19,13 @@ import {
 import { json, respond } from '../http/api/responses';
 import { FairQueue } from '../http/fairness';
 import { storeFile, streamedBody } from '../http/files';
+import { parseJson } from '../http/parse-json';
 import type { PendingRequest, Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
 import { fail, HttpError } from '../http-error';
 import { Sealer } from '../sealer';
 import { decodeText } from '../webhooks/charset';
-import { type Fields, fieldsOf, parseJson } from '../webhooks/json';
+import { type Fields, fieldsOf } from '../webhooks/json';
 import type { OnWebSocket, WebSocket } from '../websockets';
 import { Call, type Grants } from './call';
 import { slackError } from './errors';

@@ -6,11 +6,12 @@
 import { isLongerThan, shorten, utf8Length } from '../../chat/messages/text';
 import { leadingName, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
+import { parseJson } from '../http/parse-json';
 import { fail } from '../http-error';
 import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { isForSlack, jsonText, TEXT_FIELDS } from './formats';
-import { type Fields, fieldsOf, listOf, parseJson, stringOf, truncateJson } from './json';
+import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from './json';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
 /** Replaces the end of a message that is too long. */

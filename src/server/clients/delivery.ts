@@ -7,13 +7,14 @@ import { hasAccess, mayRead, maySee, visibleAuthor } from '../../chat/access/vis
 import { fullNameOf } from '../../chat/features/profiles';
 import { ALERT_SENDER, type PersonKey } from '../../chat/ids';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/messages/event-kinds';
-import type { Applied, EventRun, Outcome } from '../../chat/messages/events';
+import type { EventRun, Outcome } from '../../chat/messages/events';
 import { withoutCauses } from '../../chat/messages/scrub';
 import { Texts } from '../../chat/messages/text';
 import { isConversation } from '../../chat/names';
 import { hasNotified, storedDetails } from '../../chat/notifications/notified';
 import { detailsFor, reasonFor } from '../../chat/notifications/notify';
 import { wordsOf } from '../../chat/refusals';
+import type { Applied } from '../../chat/state/applied';
 import type { ChatState } from '../../chat/state/state';
 import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';

@@ -6,9 +6,9 @@
 import { maySee } from '../../chat/access/visibility';
 import { Profiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
-import type { Applied } from '../../chat/messages/events';
 import { fold, isConversation } from '../../chat/names';
 import { listenersOf } from '../../chat/rooms/rooms';
+import type { Applied } from '../../chat/state/applied';
 import { setBounded } from '../../lib/bounded-map';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';

@@ -15,9 +15,10 @@ import {
 } from '../../chat/features/push';
 import type { PersonKey } from '../../chat/ids';
 import { isPostedMessage } from '../../chat/messages/event-kinds';
-import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/messages/events';
+import { type EventRun, eventsOf, runOf } from '../../chat/messages/events';
 import { clipped, Texts } from '../../chat/messages/text';
 import type { Person } from '../../chat/people/people';
+import type { Applied } from '../../chat/state/applied';
 import { addCount } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';

@@ -12,7 +12,7 @@ import { hasLogId } from '../../chat/log/log-id';
 import { isOfFile } from '../../chat/messages/attachments';
 import type { StoredErasure } from '../../chat/messages/erasure';
 import { SEARCHED } from '../../chat/messages/event-kinds';
-import type { Applied } from '../../chat/messages/events';
+import type { Applied } from '../../chat/state/applied';
 import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
 import { readBlocks } from '../../store/history/damage';
 import { Events, type SegmentInfo } from '../../store/history/segment';

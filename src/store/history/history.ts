@@ -4,7 +4,8 @@
  */
 
 import { Erasure, type StoredErasure } from '../../chat/messages/erasure';
-import type { Applied, EventRun } from '../../chat/messages/events';
+import type { EventRun } from '../../chat/messages/events';
+import type { Applied } from '../../chat/state/applied';
 import { invariant } from '../../lib/assert';
 import { setBounded } from '../../lib/bounded-map';
 import { CountingMap } from '../../lib/steps';

@@ -4,11 +4,12 @@ import type { Level } from '../../chat/notifications/notification-levels';
 import type { ChatModel } from '../../client/model/model';
 import { formatPauseEnd, isFavourite } from '../../client/model/settings';
 import type { Chat } from '../chat';
+import type { Choice } from '../choice';
 import { sentence } from '../notice-text';
 import { load, save } from '../storage';
 import { focusRoom } from './focus';
 import { IconButton, type IconName } from './icon';
-import { type Choice, opensMenu } from './menu';
+import { opensMenu } from './menu';
 
 const LEVELS: readonly (readonly [Level, IconName, string])[] = [
   ['all', 'bell', 'Notify me of all messages'],

@@ -2,17 +2,10 @@
 
 import type { ComponentChildren } from 'preact';
 import type { Chat } from '../chat';
+import type { Choice } from '../choice';
 import { onArrows } from './focus';
-import { Icon, type IconName } from './icon';
+import { Icon } from './icon';
 import { Modal } from './modal';
-
-export interface Choice {
-  readonly icon: IconName;
-  readonly label: string;
-  readonly act: () => void;
-  readonly isChosen?: boolean;
-  readonly isDangerous?: boolean;
-}
 
 interface Props {
   readonly chat: Chat;

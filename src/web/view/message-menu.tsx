@@ -9,11 +9,12 @@ import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
+import type { Choice } from '../choice';
 import { moderates } from '../dialogs/catalog';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
 import { IconButton, type IconName } from './icon';
-import { boundsOf, type Choice, Menu } from './menu';
+import { boundsOf, Menu } from './menu';
 import { Modal } from './modal';
 
 const QUICK = ['👍', '❤️', '🎉', '😄', '👀'];

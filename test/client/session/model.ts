@@ -10,16 +10,10 @@ import { ownSettings, Settings } from '../../../src/chat/features/settings';
 import type { PersonKey } from '../../../src/chat/ids';
 import { ChatMachine } from '../../../src/chat/machine';
 import { isPostedMessage } from '../../../src/chat/messages/event-kinds';
-import {
-  type ChatEvent,
-  type EventRun,
-  eventsOf,
-  type Opened,
-  type Outcome,
-  runOf,
-} from '../../../src/chat/messages/events';
+import { type ChatEvent, type EventRun, eventsOf, type Outcome, runOf } from '../../../src/chat/messages/events';
 import { explain, type Refusal } from '../../../src/chat/refusals';
 import type { Session } from '../../../src/chat/sessions/sessions';
+import type { Opened } from '../../../src/chat/state/applied';
 import type { Chunk } from '../../../src/chat/state/snapshot';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { keyText } from '../../../src/lib/signer';

@@ -1,6 +1,6 @@
 /** A server keeps each segment until it holds the one that replaces it, wherever it is killed. */
+import type { ServerContext } from '../../../src/server/context';
 import { loadStored } from '../../../src/store/data-folder/load';
-import type { CoreInternals } from '../../sim/checks';
 import { VirtualCluster } from '../virtual';
 
 const MESSAGES = 800;
@@ -102,7 +102,7 @@ test.each(['missing', 'damaged'])(
     await cluster.startServer(own);
     await cluster.pass(1000);
     expect(await disk.list('history')).toContain(old);
-    const erasedOn = (id: number) => (cluster.core(id) as unknown as CoreInternals).context.erasedOn(id);
+    const erasedOn = (id: number) => (cluster.core(id) as unknown as { context: ServerContext }).context.erasedOn(id);
     expect(erasedOn(own)).toBe(0);
     for (const id of peers) await cluster.startServer(id);
     await cluster.until('the erasure', () => erasedOn(own) > 0);

@@ -1,8 +1,8 @@
 /** Converts the users of a Slack export to people, with no more rights than they had there. Pure. */
 
 import { EMAIL_ADDRESS } from '../../../chat/access/identity-state';
-import { YEAR_10000 } from '../../../chat/features/guests';
 import { isTimeZone } from '../../../chat/notifications/quiet-hours';
+import { YEAR_10000 } from '../../../chat/people/end-dates';
 import { addCount, pushTo } from '../../../lib/multimap';
 import { type RecordOf, shown } from '../../export/records';
 import type { ImportReport } from '../report';

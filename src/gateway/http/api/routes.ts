@@ -1,10 +1,11 @@
 /** The routes of the API and of webhooks. A handler finds the caller, runs an operation, and awaits its outcome. */
+
 import { Hono } from 'hono';
 import { pushTo } from '../../../lib/multimap';
 import { fromExactJson, SchemaError } from '../../../lib/schema';
 import type { Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
-import { parseJson } from '../../webhooks/json';
+import { parseJson } from '../parse-json';
 import type { PendingRequest, Requests } from '../requests';
 import type { Bindings } from '../server';
 import { bearerOf, type Caller, type Callers } from './callers';
