@@ -1,7 +1,7 @@
 /** `npm run bench`: measures a cluster of its own on this machine, and prints what it saw. */
 
 import { Command, Option } from 'commander';
-import { endWith } from '../test/harness/command';
+import { endWith } from '../test/support/harness/command';
 import { compareWith, showAgainst } from './against';
 import { measureCrowd, showCrowd } from './crowd';
 import { WAYS, type Way } from './crowd/chats';

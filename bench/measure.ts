@@ -1,7 +1,7 @@
 /** One measurement: a workload on its own cluster. */
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
-import { progress } from '../test/harness/command';
+import { progress } from '../test/support/harness/command';
 import { balancers, failover } from './failover';
 import { flood } from './flood';
 import { http } from './http';

@@ -1,5 +1,5 @@
 /** The result of a workload, and how it is printed. */
-import type { Figure } from '../test/harness/figures';
+import type { Figure } from '../test/support/harness/figures';
 import { type ComparedPeer, showPeers } from './peers/table';
 
 /** The parameters of the measurement. */

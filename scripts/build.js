@@ -3,7 +3,7 @@
  * start a server from it at any moment: so this writes a new folder and puts it in the place of the old one as a whole. It checks
  * no types; `npm run typecheck` does.
  *
- * `dist` also has each module as a file of its own, for scripts in a checkout such as test/irctest. The package leaves those out.
+ * `dist` also has each module as a file of its own, for scripts in a checkout such as test/e2e/irctest. The package leaves those out.
  */
 'use strict';
 const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');

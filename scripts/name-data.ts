@@ -64,7 +64,7 @@ const caseless = (text: string) =>
 const scripts = new Map(SCRIPTS.map((code) => [code, new RegExp(`\\p{scx=${code}}`, 'u')]));
 const COMMON = /[\p{scx=Zyyy}\p{scx=Zinh}]/u;
 
-/** Vowels that NFKC takes apart, and that names are shown with all the same: see `compose` in src/chat/names.ts. */
+/** Vowels that NFKC takes apart, and that names are shown with all the same: see `compose` in src/chat/values/names.ts. */
 const KEPT_WHOLE = ['\u0e33', '\u0eb3'];
 
 function mayBeInNames(character: string): boolean {

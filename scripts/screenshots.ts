@@ -7,8 +7,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ChatWindow, F2 } from '../test/e2e/chat-window';
-import { Cluster } from '../test/e2e/cluster';
+import { ChatWindow, F2 } from '../test/support/harness/chat-window';
+import { Cluster } from '../test/support/harness/cluster';
 import { recordDemo } from './record-demo';
 import { screenSvg } from './screen-svg';
 import { shootWebApp } from './web-pictures';

@@ -7,10 +7,10 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
 import { busyDay } from '../test/e2e/busy-day';
-import { Cluster } from '../test/e2e/cluster';
-import type { JsonClient } from '../test/e2e/json-client';
-import { launchBrowser } from '../test/harness/browser';
-import { freePorts } from '../test/harness/ports';
+import { launchBrowser } from '../test/support/harness/browser';
+import { Cluster } from '../test/support/harness/cluster';
+import type { JsonClient } from '../test/support/harness/json-client';
+import { freePorts } from '../test/support/harness/ports';
 
 const SIZES = {
   web: { viewport: { width: 1440, height: 900 } },

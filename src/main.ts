@@ -3,8 +3,8 @@
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
-import { toExitError } from './cli/errors';
-import { needsReader, outputFlushed } from './cli/output';
+import { toExitError } from './cli/common/errors';
+import { needsReader, outputFlushed } from './cli/common/output';
 import { commandLine } from './cli/program';
 import { EXIT, ExitError } from './lib/exit';
 import { announce, parseLogLevel } from './lib/log';

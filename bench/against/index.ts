@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { progress } from '../../test/harness/command';
+import { progress } from '../../test/support/harness/command';
 import { cpuMsOf, residentMbOf, stolenMs, writtenBytesOn } from '../lib/usage';
 import { measuredHere } from '../measure';
 import { showLoad } from '../result';

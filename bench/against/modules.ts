@@ -5,30 +5,32 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 
+/** The paths of each module, the newest first. */
 const PATHS = [
-  'bench/history/fill',
-  'bench/lib/cluster',
-  'src/chat/commands',
-  'src/chat/features/uploads',
-  'src/chat/machine',
-  'src/cli/folders',
-  'src/client/session/chat-session',
-  'src/protocol/wire/frames',
-  'src/store/data-folder/snapshot-file',
-  'src/store/data-folder/snapshot-parts',
-  'src/store/history/history',
-  'src/store/history/segment',
-  'src/store/journal/file-tasks',
-  'src/store/journal/server-storage',
+  ['bench/history/fill'],
+  ['bench/lib/cluster'],
+  ['src/chat/api/commands', 'src/chat/commands'],
+  ['src/chat/features/files/uploads', 'src/chat/features/uploads'],
+  ['src/chat/machine'],
+  ['src/chat/values/attachments', 'src/chat/messages/attachments', 'src/chat/attachments'],
+  ['src/cli/common/folders', 'src/cli/folders'],
+  ['src/client/session/chat-session'],
+  ['src/protocol/wire/frames'],
+  ['src/store/data-folder/snapshot-file'],
+  ['src/store/data-folder/snapshot-parts'],
+  ['src/store/history/history'],
+  ['src/store/history/segment'],
+  ['src/store/journal/file-tasks'],
+  ['src/store/journal/server-storage'],
 ];
 
 export type Modules = typeof import('../history/fill') &
   typeof import('../lib/cluster') &
-  typeof import('../../src/chat/messages/attachments') &
-  typeof import('../../src/chat/commands') &
-  typeof import('../../src/chat/features/uploads') &
+  typeof import('../../src/chat/values/attachments') &
+  typeof import('../../src/chat/api/commands') &
+  typeof import('../../src/chat/features/files/uploads') &
   typeof import('../../src/chat/machine') &
-  typeof import('../../src/cli/folders') &
+  typeof import('../../src/cli/common/folders') &
   typeof import('../../src/client/session/chat-session') &
   typeof import('../../src/protocol/wire/frames') &
   typeof import('../../src/store/data-folder/snapshot-file') &
@@ -39,9 +41,6 @@ export type Modules = typeof import('../history/fill') &
   typeof import('../../src/store/journal/server-storage');
 
 export function modulesOf(root: string): Modules {
-  // 0.3.0 has no folder chat/messages.
-  const attachments = ['src/chat/messages/attachments.ts', 'src/chat/attachments.ts'].filter((file) =>
-    existsSync(path.join(root, file)),
-  );
-  return Object.assign({}, ...[...PATHS, ...attachments].map((module) => require(path.join(root, module))));
+  const files = PATHS.flatMap((paths) => paths.map((one) => path.join(root, `${one}.ts`)).find(existsSync) ?? []);
+  return Object.assign({}, ...files.map((file) => require(file)));
 }

@@ -1,5 +1,5 @@
 /** Compares two builds by the ratios of their results in pairs of turns. */
-import { quantile } from '../../test/harness/figures';
+import { quantile } from '../../test/support/harness/figures';
 
 /** What one build did in one turn. */
 export interface TurnFigures {

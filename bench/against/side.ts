@@ -3,7 +3,7 @@
  * Each build runs its own version of this file. So keep its path, and only add to the messages that it takes and sends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quantile } from '../../test/harness/figures';
+import { quantile } from '../../test/support/harness/figures';
 import { BenchCluster } from '../lib/cluster';
 import { Load } from '../lib/load';
 

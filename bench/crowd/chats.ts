@@ -1,20 +1,20 @@
 /** The systems that the crowd workload runs against: a build of Synod with a gateway, and Ergo. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { statusKeys } from '../../src/cli/security';
+import { statusKeys } from '../../src/cli/common/security';
 import { newCode } from '../../src/client/session/invitations';
 import { readGatewaySecret } from '../../src/config/keys/gateway-secret';
 import { loadConfig } from '../../src/config/load';
 import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
-import { freePorts } from '../../test/harness/ports';
-import { type Launch, RealCluster } from '../../test/harness/real-cluster';
+import { freePorts } from '../../test/support/harness/ports';
+import { type Launch, RealCluster } from '../../test/support/harness/real-cluster';
 import { temporaryFolder } from '../lib/folders';
 import { familyOf } from '../lib/usage';
 import { ircSeat } from './irc-seat';
@@ -36,17 +36,19 @@ const REGISTERED_AT_ONCE = 100;
 
 type ClientModules = typeof import('../../src/client/session/chat-session') &
   typeof import('../../src/client/session/client') &
-  typeof import('../../src/gateway/accounts') &
-  typeof import('../../src/gateway/cluster-connection');
+  typeof import('../../src/gateway/sessions/accounts') &
+  typeof import('../../src/gateway/sessions/cluster-connection');
 
 /** The client code of the build with this `bin`, which may speak another protocol version than this one. */
 function clientModulesOf(bin: string): ClientModules {
   const load = (module: string) => require(path.join(bin, '../../dist', module));
+  // Up to 0.4.0, the gateway has no such folder.
+  const sessions = existsSync(path.join(bin, '../../dist/gateway/sessions')) ? 'gateway/sessions' : 'gateway';
   return {
     ...load('client/session/chat-session'),
     ...load('client/session/client'),
-    ...load('gateway/accounts'),
-    ...load('gateway/cluster-connection'),
+    ...load(`${sessions}/accounts`),
+    ...load(`${sessions}/cluster-connection`),
   };
 }
 

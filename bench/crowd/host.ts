@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { freePorts } from '../../test/harness/ports';
+import { freePorts } from '../../test/support/harness/ports';
 import { temporaryFolder } from '../lib/folders';
 import { familyOf } from '../lib/usage';
 import { type Chat, untilOpen } from './chats';

@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { progress } from '../../test/harness/command';
-import { figure, quantile } from '../../test/harness/figures';
-import { BIN } from '../../test/harness/real-cluster';
+import { progress } from '../../test/support/harness/command';
+import { figure, quantile } from '../../test/support/harness/figures';
+import { BIN } from '../../test/support/harness/real-cluster';
 import { built, commitOf } from '../against/build';
 import { cpuMsOf, proportionalMbOf } from '../lib/usage';
 import { measuredHere } from '../measure';

@@ -1,7 +1,7 @@
 /** How long people wait when the leader or a balancer is lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterReport } from '../../src/monitor/checks';
-import { figure } from '../../test/harness/figures';
+import type { ClusterReport } from '../../src/tools/monitor/checks';
+import { figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
 import { Load } from '../lib/load';
 import { verified } from '../lib/verify';

@@ -3,8 +3,8 @@
  * `ready` to its parent, and starts flooding at any reply. It counts the frames that it tries to send.
  */
 import { randomBytes } from 'node:crypto';
-import { toGroupCommands } from '../../src/chat/commands';
-import { clientSecurity } from '../../src/cli/security';
+import { toGroupCommands } from '../../src/chat/api/commands';
+import { clientSecurity } from '../../src/cli/common/security';
 import { Client } from '../../src/client/session/client';
 import { loadConfig } from '../../src/config/load';
 import { thisMachine } from '../../src/lib/machine';

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../src/client/session/client';
-import { figure, quantile } from '../../test/harness/figures';
+import { figure, quantile } from '../../test/support/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { FLOODS, type FloodKind } from './floods';

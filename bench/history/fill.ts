@@ -1,7 +1,7 @@
 /** Fills the data folders of a cluster that does not run with the files that `Filling` has written. */
 
 import { linkSync, readdirSync } from 'node:fs';
-import { identityOf } from '../../src/cli/folders';
+import { identityOf } from '../../src/cli/common/folders';
 import type { ClusterConfig } from '../../src/config/schema';
 import { KINDS } from '../../src/store/journal/files';
 import { openStorage } from '../../src/store/journal/server-storage';

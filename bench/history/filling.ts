@@ -1,5 +1,5 @@
 /** Writes segments and a snapshot with a build's real state machine and history, without Paxos and sockets. People are numbered from 0. */
-import type { Command, Entry } from '../../src/chat/commands';
+import type { Command, Entry } from '../../src/chat/api/commands';
 import type { ChatMachine } from '../../src/chat/machine';
 import type { ClusterConfig } from '../../src/config/schema';
 import type { History } from '../../src/store/history/history';

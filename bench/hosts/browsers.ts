@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { WebSocket } from 'ws';
-import { CHROMIUM, findProgram } from '../../test/harness/browser';
+import { CHROMIUM, findProgram } from '../../test/support/harness/browser';
 import { ROOT_CERTIFICATE, start, until } from './install';
 import { shell } from './network';
 

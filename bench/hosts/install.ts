@@ -4,7 +4,7 @@ import { createWriteStream, readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PATIENCE_S, run } from '../../test/chaos/tools';
+import { PATIENCE_S, run } from '../../test/faults/chaos/tools';
 import { addressOf, HOSTS, peersOf, shell } from './network';
 
 const CHAT = 'chat.example.org';

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { run } from '../../test/chaos/tools';
+import { run } from '../../test/faults/chaos/tools';
 
 export const HOSTS = ['node1', 'node2', 'node3'];
 /** From the hotel only port 443 can be reached. Clients at home are kept away from the host that will fail. */

@@ -2,7 +2,7 @@
 import { copyFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { endWith } from '../../test/harness/command';
+import { endWith } from '../../test/support/harness/command';
 import { tableHead, tableLine } from '../lib/table';
 import { CLIENTS, type Client, LOBBY, openTerminal, type Terminal, TICK_MS } from './clients';
 import { CHAT_URL, install, putFirst, synod, until, untilHealthy } from './install';

@@ -1,8 +1,8 @@
 /** Throughput and latency of a bot that posts through a gateway on many connections. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { figure } from '../../test/harness/figures';
-import { freePorts } from '../../test/harness/ports';
+import { figure } from '../../test/support/harness/figures';
+import { freePorts } from '../../test/support/harness/ports';
 import type { BenchCluster } from '../lib/cluster';
 import { Tally } from '../lib/tally';
 import { cpuMsOf, familyOf } from '../lib/usage';

@@ -1,17 +1,17 @@
 /** A cluster of its own for a measurement: real processes, fresh data folders, gone at the end. */
 
+import { statusKeys } from '../../src/cli/common/security';
 import { fetchReport } from '../../src/cli/maintain/status';
-import { statusKeys } from '../../src/cli/security';
 import { DEFAULT_LIMITS } from '../../src/config/limits';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
 import { seededRandom } from '../../src/lib/prng';
 import { keyOfSeed, signerOfKey } from '../../src/lib/secret-keys';
 import { KEY_BYTES, keyText, type Signer } from '../../src/lib/signer';
-import type { ClusterReport, ServerReport } from '../../src/monitor/checks';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
-import { type End, type Launch, RealCluster } from '../../test/harness/real-cluster';
+import type { ClusterReport, ServerReport } from '../../src/tools/monitor/checks';
+import { type End, type Launch, RealCluster } from '../../test/support/harness/real-cluster';
 import { clientsOf, type NewClient } from './client';
 import { temporaryFolder } from './folders';
 import { newSigner } from './signer';

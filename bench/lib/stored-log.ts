@@ -1,8 +1,8 @@
 /** Every event that a stopped server has on its disk: those of its history, and those of its log that come after. */
 
 import { ChatMachine } from '../../src/chat/machine';
-import { type ChatEvent, eventsOf } from '../../src/chat/messages/events';
-import { openFolderOf } from '../../src/cli/folders';
+import { type ChatEvent, eventsOf } from '../../src/chat/values/events';
+import { openFolderOf } from '../../src/cli/common/folders';
 import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
 import { decodeBatch } from '../../src/protocol/wire/batch';
 import { loadStored, type StoredServer } from '../../src/store/data-folder/load';

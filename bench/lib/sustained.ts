@@ -1,6 +1,6 @@
 /** Measures continuous posting over several runs, in the same way for Synod and for other systems. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Figure, figure, quantile } from '../../test/harness/figures';
+import { type Figure, figure, quantile } from '../../test/support/harness/figures';
 
 export interface SustainedSettings {
   /** Bytes of a post. */

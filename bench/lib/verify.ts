@@ -1,6 +1,6 @@
 /** Checks that the log has each acknowledged post once, at its acknowledged position, and no other of its client. */
 
-import { type Figure, figure } from '../../test/harness/figures';
+import { type Figure, figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from './cluster';
 import { pagedMessages } from './paged-log';
 import { storedEvents } from './stored-log';

@@ -1,6 +1,6 @@
 /** A workload runs on a cluster of its own, and gives figures. */
 
-import type { Figure } from '../../test/harness/figures';
+import type { Figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from './cluster';
 import type { LoadSettings } from './load';
 import type { SustainedSettings } from './sustained';

@@ -1,6 +1,6 @@
 /** etcd: each post is a separate key, and readers watch all keys. */
 import { execFileSync } from 'node:child_process';
-import { freePorts } from '../../test/harness/ports';
+import { freePorts } from '../../test/support/harness/ports';
 import { EtcdClient, EtcdConnection } from './etcd-client';
 import type { PeerNodes } from './nodes';
 import { NODES, type Peer, type PeerCluster, type PeerSettings } from './peer';

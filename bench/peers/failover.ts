@@ -1,6 +1,6 @@
 /** Takes the leader of a peer away under load, again and again, and measures how long nothing was acknowledged. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Figure, figure } from '../../test/harness/figures';
+import { type Figure, figure } from '../../test/support/harness/figures';
 import { longestGap } from '../failover';
 import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';

@@ -1,7 +1,7 @@
 /** NATS JetStream: one stream with three replicas in files, a subject for each client; whoever reads has an ordered consumer. */
 import { execFileSync } from 'node:child_process';
 import type { JetStreamClient, NatsConnection } from 'nats';
-import { freePorts } from '../../test/harness/ports';
+import { freePorts } from '../../test/support/harness/ports';
 import type { PeerNodes } from './nodes';
 import { NODES, type Peer, type PeerClient, type PeerCluster, type PeerSettings } from './peer';
 

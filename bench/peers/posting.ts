@@ -1,5 +1,5 @@
 /** Posts to a peer without pause, as the product's load does, and counts by the same code. */
-import type { Figure } from '../../test/harness/figures';
+import type { Figure } from '../../test/support/harness/figures';
 import { measureSustained } from '../lib/sustained';
 import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';

@@ -7,7 +7,7 @@ import { realpathSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { ChannelModel, ConfirmChannel, ConsumeMessage } from 'amqplib';
-import { freePorts } from '../../test/harness/ports';
+import { freePorts } from '../../test/support/harness/ports';
 import type { PeerNodes } from './nodes';
 import { NODES, type Peer, type PeerClient, type PeerCluster, type PeerSettings } from './peer';
 

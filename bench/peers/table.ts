@@ -1,5 +1,5 @@
 /** Compares the peers' results with Synod's. */
-import type { Figure } from '../../test/harness/figures';
+import type { Figure } from '../../test/support/harness/figures';
 
 type Figures = Readonly<Record<string, Figure>>;
 

@@ -1,6 +1,6 @@
 /** Delivery latency at half of the maximum throughput, where no queues build up. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { figure, quantile } from '../../test/harness/figures';
+import { figure, quantile } from '../../test/support/harness/figures';
 import type { Load } from '../lib/load';
 import { Pacer } from '../lib/pacer';
 import type { SustainedSettings } from '../lib/sustained';

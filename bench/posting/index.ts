@@ -1,6 +1,6 @@
 /** Throughput and latency of clients that post continuously. */
 
-import { figure } from '../../test/harness/figures';
+import { figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
 import { Load } from '../lib/load';
 import { measureSustained, type Sustained } from '../lib/sustained';

@@ -3,15 +3,15 @@
  * what to type and post, and to report its results.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { statusKeys } from '../../src/cli/security';
-import { MAX_ENTRIES_SCROLLED } from '../../src/client/model/messages';
+import { statusKeys } from '../../src/cli/common/security';
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
-import { showWindow } from '../../src/client/terminal/window';
 import { loadConfig } from '../../src/config/load';
 import { seededRandom } from '../../src/lib/prng';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
-import { quantile } from '../../test/harness/figures';
+import { showWindow } from '../../src/terminal/window';
+import { MAX_ENTRIES_SCROLLED } from '../../src/ui/messages';
+import { quantile } from '../../test/support/harness/figures';
 import { clientsOf } from '../lib/client';
 import { newSigner } from '../lib/signer';
 import { residentMbOf } from '../lib/usage';

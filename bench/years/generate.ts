@@ -1,8 +1,8 @@
 /** Generates the data of a chat that has been used for years. The same size gives the same people, rooms and messages in every build. */
 import { randomBytes } from 'node:crypto';
-import type { Command } from '../../src/chat/commands';
+import type { Command } from '../../src/chat/api/commands';
 import { randomInt, seededRandom } from '../../src/lib/prng';
-import { progress } from '../../test/harness/command';
+import { progress } from '../../test/support/harness/command';
 import { type Filling, nickOf } from '../history/filling';
 
 export interface Size {

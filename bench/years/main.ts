@@ -3,7 +3,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { endWith, progress } from '../../test/harness/command';
+import { endWith, progress } from '../../test/support/harness/command';
 import { built, commitOf, ROOT } from '../against/build';
 import { tableHead, tableLine } from '../lib/table';
 import type { Figure, Settings } from './side';

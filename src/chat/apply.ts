@@ -2,10 +2,6 @@
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
-import type { Credential } from './access/credential-table';
-import { GUEST_COMMANDS } from './access/guest-rights';
-import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from './access/scopes';
-import type { Application, Request } from './application';
 import {
   type Batch,
   carriedBy,
@@ -19,35 +15,39 @@ import {
   type Touch,
   type Unassign,
   unbatched,
-} from './commands';
-import { type CommandDescription, isGatewaySession, type Result } from './feature';
-import { applyAnnounce, recordBackup } from './features/alerts';
-import { withEndedStatus } from './features/away';
-import { removeEndedGuests } from './features/guests';
-import { applySignInRules } from './features/identities';
-import { applyExpire } from './features/locks';
-import { applyMessages } from './features/messages';
-import { applyRescue } from './features/people';
-import { applyActive } from './features/push';
-import { fireReminders } from './features/reminders';
-import { applyChunk } from './features/uploads';
-import { HOST_ADMIN } from './ids';
-import { withChange, withVersion } from './log/cluster';
-import { hasLogId } from './log/log-id';
-import type { Outcome } from './messages/events';
-import { Texts } from './messages/text';
-import { notify, withParent } from './notifications/notify';
-import { isBot } from './people/people';
-import { cancelRescueLinks, forgetOverdue } from './people/temporary-accounts';
-import { isExempt, sessionsInPool } from './quotas/budgets';
-import { type Refusal, refuse, withoutNote } from './refusals';
-import { dueFloor } from './rooms/retention';
-import { isAbandoned } from './rooms/rooms';
-import { applyAdvance, applyOnce } from './sessions/exactly-once';
-import { applyAccess, applyOpen } from './sessions/open-session';
-import { pushOutcome } from './sessions/outcomes';
-import { type EditableSession, type Session, serverOf } from './sessions/sessions';
+} from './api/commands';
+import { removeEndedGuests } from './features/accounts/guests';
+import { applySignInRules } from './features/accounts/identities';
+import { applyRescue } from './features/accounts/people';
+import { applyChunk } from './features/files/uploads';
+import { applyMessages } from './features/messages/messages';
+import { applyActive } from './features/notifications/push';
+import { fireReminders } from './features/notifications/reminders';
+import { withEndedStatus } from './features/profiles/status';
+import { applyAnnounce, recordBackup } from './features/programs/alerts';
+import { applyAdvance, applyOnce } from './features/programs/exactly-once';
+import { applyExpire } from './features/programs/locks';
+import { notify, withParent } from './notify';
+import { applyAccess, applyOpen } from './open-session';
+import type { Application, Request } from './rules/application';
+import { isExempt, sessionsInPool } from './rules/budgets';
+import { type CommandDescription, isGatewaySession, type Result } from './rules/feature';
+import { GUEST_COMMANDS } from './rules/guest-rights';
+import { cancelRescueLinks, forgetOverdue } from './rules/temporary-accounts';
+import type { Credential } from './state/credentials';
+import { pushOutcome } from './state/outcomes';
+import { isBot } from './state/people';
+import { dueFloor } from './state/retention';
+import { isAbandoned } from './state/rooms';
+import { type EditableSession, type Session, serverOf } from './state/sessions';
 import type { ChatState } from './state/state';
+import { withChange, withVersion } from './values/cluster';
+import type { Outcome } from './values/events';
+import { HOST_ADMIN } from './values/ids';
+import { hasLogId } from './values/log-id';
+import { type Refusal, refuse, withoutNote } from './values/refusals';
+import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from './values/scopes';
+import { Texts } from './values/text';
 
 /** What the server that received a group has added to it. */
 type Facts = Pick<Request, 'checked' | 'resolved'>;

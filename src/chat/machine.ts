@@ -4,24 +4,24 @@
  */
 
 import { toRow } from '../lib/schema';
-import { Application } from './application';
+import type { Batch } from './api/commands';
+import { ALL_MESSAGE_KINDS, encodeDetails } from './api/event-kinds';
+import { FEATURES } from './api/features';
 import { applyBatch } from './apply';
-import type { Batch } from './commands';
-import { FEATURES } from './features';
-import { withEndedStatus } from './features/away';
-import { Epochs } from './log/epochs';
-import { ALL_MESSAGE_KINDS, encodeDetails } from './messages/event-kinds';
-import { type ChatEvent, type EventRun, Outcome } from './messages/events';
-import { endedGuests } from './people/guest-end-dates';
-import type { Person } from './people/people';
-import { isOverdue } from './people/temporary-accounts';
-import { dueFloor, packMarks } from './rooms/retention';
-import { type EditableRoom, isAbandoned, Rooms } from './rooms/rooms';
+import { endedGuests } from './features/accounts/guest-end-dates';
+import { withEndedStatus } from './features/profiles/status';
+import { Application } from './rules/application';
+import { isOverdue } from './rules/temporary-accounts';
+import { ChatFacts, type ChatImage, SnapshotWalk, TABLES } from './snapshot';
 import type { Applied } from './state/applied';
-import { Digest, hasherOf } from './state/digest';
-import { ChatFacts, type ChatImage, SnapshotWalk, TABLES } from './state/snapshot';
+import type { Person } from './state/people';
+import { dueFloor, packMarks } from './state/retention';
+import { type EditableRoom, isAbandoned, Rooms } from './state/rooms';
 import { ChatState } from './state/state';
 import { cascadeOf } from './state/triggers';
+import { Digest, hasherOf } from './values/digest';
+import { Epochs } from './values/epochs';
+import { type ChatEvent, type EventRun, Outcome } from './values/events';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
 const LEADERS_DIFFER_MS = 1000;

@@ -1,11 +1,11 @@
 /** The command line: all commands with their options and help. */
 
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
-import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/limits';
+import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/values/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
-import { writeOutput } from './output';
+import { writeOutput } from './common/output';
 
 const CHAT_STATUSES = `
 The terminal window reconnects by itself. --plain and --json exit with
@@ -230,13 +230,13 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'the public key of its first admin (default without --url: yours, as synod identity prints it)',
     )
     .option('--identity <file>', IDENTITY)
-    .action(async (flags) => printLine(await (await import('./run/init')).init(flags)));
+    .action(async (flags) => printLine(await (await import('./install/init')).init(flags)));
   clusterCommand(program, 'deploy', 'install or update the hosts over ssh, and restart them in turn')
     .argument('[hosts...]', 'only these hosts (default: all)')
     .option('--upgrade', 'also replace the installed package with this version')
     .option('--restore <folder>', 'stop the hosts, move their data aside, and start them from this backup')
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
-    .action(async (hosts, flags) => (await import('./run/deploy')).deploy(hosts, flags));
+    .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
     .option('--gateway-user <name>', 'for synod.service: with several servers, run the gateway as this system user')
     // Internal option, with which `synod run` starts one child process for server, balancer and gateway.
@@ -284,7 +284,7 @@ function partCommands(program: Command, onEnd: OnEnd): void {
     .description('run a synod command, and start it again if it crashes')
     .argument('<command...>', 'the command and its options')
     .passThroughOptions()
-    .action(async (command) => onEnd(await (await import('./run/supervise')).supervise(command)));
+    .action(async (command) => onEnd(await (await import('./common/supervise')).supervise(command)));
 }
 
 function peopleCommands(people: Command): void {
@@ -354,7 +354,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     'check ports, keys, clocks, disks, certificates, backups, redundancy and single sign-on; suggest fixes',
   )
     .option('--json', 'print one JSON object per line')
-    .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
+    .action(async (flags) => onEnd(await (await import('./install/doctor')).doctor(flags)));
   clusterCommand(program, 'members', 'list, add, remove or replace the hosts of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
     .argument('[hosts...]', 'the hosts to remove, then those to add; or ID and ID=HOST:PORT of single servers')
@@ -367,7 +367,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
       wholeNumber(1, 86_400),
     )
     .addHelpText('after', MEMBERS_EXAMPLES)
-    .action(async (action, servers, flags) => (await import('./maintain/members')).members(action, servers, flags));
+    .action(async (action, servers, flags) => (await import('./install/members')).members(action, servers, flags));
   clusterCommand(program, 'keygen', 'create the keys of a cluster, or replace one of them')
     .option('--for <holder>', 'who gets a new key: balancer, server-N or client; replaces an old one')
     .addOption(

@@ -1,5 +1,5 @@
 /** The bounds and intervals of a client's session. */
-import { FIRST_LIMITS } from '../chat/limits';
+import { FIRST_LIMITS } from '../chat/values/limits';
 
 export function clientLimits(textBytes: number, frameBytes: number) {
   return {

@@ -11,7 +11,7 @@ import {
   MAX_INVITATIONS,
   MAX_STRING_BYTES,
   MAX_TAGS_BYTES,
-} from '../chat/limits';
+} from '../chat/values/limits';
 import { invariant } from '../lib/assert';
 import { DEFAULT_PAXOS_LIMITS, type PaxosLimits } from '../paxos/options';
 import type { TransportLimits } from '../protocol/transport/limits';

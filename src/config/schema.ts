@@ -8,7 +8,7 @@ import {
   MAX_HOST_UNITS,
   MAX_ISSUER_UNITS,
   type SignInRules,
-} from '../chat/access/access';
+} from '../chat/values/access-rules';
 import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
@@ -95,7 +95,7 @@ const KEYS = { error: `a list of at most ${MAX_KEYS} public keys` };
 const key = z.string(A_KEY).refine(isKeyText, A_KEY);
 const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 
-/** The `people` section. All keys except `firstNick` are explained in chat/access/access.ts. */
+/** The `people` section. All keys except `firstNick` are explained in chat/values/access-rules.ts. */
 const people = object('an object', {
   firstAdmin: key.optional(),
   firstNick: z.string(A_NICK).min(1, A_NICK).max(128, A_NICK).optional(),

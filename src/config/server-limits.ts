@@ -1,6 +1,6 @@
 /** The limits and intervals of a server: for its clients, the balancer, the store, and peers that copy its data. */
 
-import { FIRST_LIMITS } from '../chat/limits';
+import { FIRST_LIMITS } from '../chat/values/limits';
 import type { PaxosLimits } from '../paxos/options';
 import type { LimitSettings } from './limits';
 

@@ -1,4 +1,4 @@
-/** Node's version of `#crypto`, the cryptography that clients need. Browsers get web/crypto.ts (`imports` in package.json). */
+/** Node's version of `#crypto`, the cryptography that clients need. Browsers get web/core/crypto.ts (`imports` in package.json). */
 import { createHash } from 'node:crypto';
 
 export { randomBytes } from 'node:crypto';

@@ -1,6 +1,6 @@
 /**
  * Schemas for the data in messages, in the log and in snapshots. Each schema gives a type, a writer, a validating reader and, in
- * tests, random values (test/lib/values.ts):
+ * tests, random values (test/unit/lib/values.ts):
  *
  *   const Mark = record({ room: text, index: count });
  *   type Mark = Of<typeof Mark>;                         // { readonly room: string; readonly index: number }

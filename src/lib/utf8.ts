@@ -1,4 +1,4 @@
-/** Node's version of `#utf8`. Browsers get web/utf8.ts (`imports` in package.json). */
+/** Node's version of `#utf8`. Browsers get web/core/utf8.ts (`imports` in package.json). */
 import { isAscii, isUtf8 } from 'node:buffer';
 
 export { isUtf8 };

@@ -3,18 +3,18 @@
  * the clients assigned here. Rounds arrive in order, each once, without gaps.
  */
 
-import { countOfAll, type Entry } from '../chat/commands';
-import { listOwnRooms } from '../chat/features/read-markers';
-import type { SessionId } from '../chat/ids';
-import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
-import { isPostedMessage } from '../chat/messages/event-kinds';
-import { type EventRun, lastPositionOf, type Outcome } from '../chat/messages/events';
-import { payerOf } from '../chat/quotas/budgets';
-import { COMMAND_BYTES } from '../chat/quotas/work-budget';
-import { type Refusal, wordsOf } from '../chat/refusals';
-import { serverOf } from '../chat/sessions/sessions';
+import { countOfAll, type Entry } from '../chat/api/commands';
+import { isPostedMessage } from '../chat/api/event-kinds';
+import { BRANDING, OWN_SETTINGS } from '../chat/api/subscriptions';
+import { listOwnRooms } from '../chat/features/notifications/read-markers';
+import { payerOf } from '../chat/rules/budgets';
+import { COMMAND_BYTES } from '../chat/rules/work-budget';
 import type { Applied, Closed, Gap, Opened } from '../chat/state/applied';
-import { BRANDING, OWN_SETTINGS } from '../chat/subscriptions';
+import { serverOf } from '../chat/state/sessions';
+import { type EventRun, lastPositionOf, type Outcome } from '../chat/values/events';
+import type { SessionId } from '../chat/values/ids';
+import { MAX_WELCOME_CONVERSATIONS } from '../chat/values/limits';
+import { type Refusal, wordsOf } from '../chat/values/refusals';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { pushTo } from '../lib/multimap';
@@ -22,17 +22,17 @@ import { type DecodedBatch, decodeBatch } from '../protocol/wire/batch';
 import type { WireRun } from '../protocol/wire/client';
 import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
-import type { AssignedClient } from './clients/assigned';
-import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { Gateways } from './clients/gateways';
 import type { PresenceUpdates } from './clients/presence-updates';
 import { sendSidebarChanges } from './clients/sidebar';
 import type { Sync } from './clients/sync';
-import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
-import type { Housekeeping } from './housekeeping';
+import type { Housekeeping } from './housekeeping/housekeeping';
 import type { PushRequests } from './push/push-requests';
 import type { Indexer } from './search/indexer';
+import type { AssignedClient } from './state/assigned';
+import type { ServerContext } from './state/context';
+import { deliveriesOf, messagesOf } from './state/delivery';
 
 export class Applier {
   /** All rounds below this one are applied. */

@@ -1,7 +1,7 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Entry } from '../chat/commands';
+import type { Entry } from '../chat/api/commands';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
 import { deferred } from '../lib/deferred';
 import type { Durations } from '../lib/durations';
@@ -29,16 +29,16 @@ import { HistoryError } from '../store/history/bytes';
 import { executeTask, type FileTask } from '../store/journal/file-tasks';
 import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';
 import type { SearchIndex } from '../store/search/tasks';
-import { assignmentOf } from './clients/assigned';
 import { linkToBalancer } from './clients/balancer-link';
 import { BalancerOutbox } from './clients/balancer-outbox';
-import type { ServerEffect } from './context';
 import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import { MAX_REQUEST_ID, NO_ANSWER, PeerRequests } from './peers/peer-requests';
 import { isBackupMessage } from './reports/backup-requests';
-import type { ServerFigures } from './reports/metrics';
 import { HostCheck, isToolMessage } from './reports/tool-requests';
+import { assignmentOf } from './state/assigned';
+import type { ServerEffect } from './state/context';
+import type { ServerFigures } from './state/metrics';
 
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;

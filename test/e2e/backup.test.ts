@@ -6,7 +6,7 @@ import path from 'node:path';
 import { targetOf } from '../../src/cli/chat/target';
 import { connect } from '../../src/client/library';
 import { identityFile, makeIdentityForLink } from '../../src/config/keys/identity';
-import { Cluster, synod } from './cluster';
+import { Cluster, synod } from '../support/harness/cluster';
 import { checkTranscripts, Load } from './load';
 
 const clusters: Cluster[] = [];

@@ -3,9 +3,9 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
-import { freePorts } from '../harness/ports';
-import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
 
 jest.setTimeout(120_000);
 

@@ -1,8 +1,8 @@
 /** Two real balancers, which fail in turn. */
 import path from 'node:path';
-import { Cluster, synod } from './cluster';
-import { ircAccount } from './irc-account';
-import { IrcClient } from './irc-client';
+import { Cluster, synod } from '../support/harness/cluster';
+import { ircAccount } from '../support/harness/irc-account';
+import { IrcClient } from '../support/harness/irc-client';
 import { checkTranscripts, Load } from './load';
 
 const anna = new IrcClient('anna', ['PASS anna:sesame']);

@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
-import { CHROMIUM, findProgram, launchBrowser } from '../harness/browser';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { Cluster, type ClusterSettings, synod } from './cluster';
-import { closeAll, closedLater, testWith } from './programs';
+import { CHROMIUM, findProgram, launchBrowser } from '../support/harness/browser';
+import { Cluster, type ClusterSettings, synod } from '../support/harness/cluster';
+import { freePorts } from '../support/harness/ports';
+import { closeAll, closedLater, testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 export const LAPTOP = { viewport: { width: 1440, height: 900 } };

@@ -1,5 +1,5 @@
 /** The bundled program, as `src/bin.js` runs it. */
-import { synod } from './cluster';
+import { synod } from '../support/harness/cluster';
 
 test('a stack trace names functions and files', async () => {
   const { stderr } = await synod(['status', '--config', 'missing.json'], '', { ...process.env, SYNOD_LOG: 'debug' });

@@ -1,6 +1,6 @@
 /** A day on which Maya is away: 300 messages in six rooms, three threads and a direct conversation. A few are meant for her. */
-import type { Cluster } from './cluster';
-import type { JsonClient } from './json-client';
+import type { Cluster } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
 
 const NICKS = ['maya', 'ada', 'jonas', 'priya'];
 const CHATTER = [

@@ -1,6 +1,6 @@
 /** What `/cluster` reports with real processes, after the leader was killed. */
-import { Cluster } from './cluster';
-import type { ClientEvent } from './json-client';
+import { Cluster } from '../support/harness/cluster';
+import type { ClientEvent } from '../support/harness/json-client';
 
 jest.setTimeout(240_000);
 

@@ -1,5 +1,5 @@
 /** Many clients in one process, with the same code as `synod chat` apart from the terminal. */
-import { clientSecurity } from '../../src/cli/security';
+import { clientSecurity } from '../../src/cli/common/security';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { loadConfig } from '../../src/config/load';
@@ -7,7 +7,7 @@ import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
-import { person } from '../people';
+import { person } from '../support/people';
 
 export class Crowd {
   private transport: Transport | undefined;

@@ -1,5 +1,5 @@
 /** `synod demo` on a pseudo-terminal, and a user who follows its hints. */
-import { ChatWindow, type ChatWindowOptions } from './chat-window';
+import { ChatWindow, type ChatWindowOptions } from '../support/harness/chat-window';
 
 export const KEYS = {
   kill: '\u001b[15~',

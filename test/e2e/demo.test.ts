@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ChatWindow } from './chat-window';
-import { PATIENCE_MS } from './constants';
+import type { ChatWindow } from '../support/harness/chat-window';
+import { PATIENCE_MS } from '../support/harness/constants';
 import { KEYS, openDemo, TOUR, WAITING_MESSAGE } from './demo-window';
 
 jest.setTimeout(4 * PATIENCE_MS);

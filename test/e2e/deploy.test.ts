@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { synod } from './cluster';
-import { BIN } from './constants';
-import { testWith } from './programs';
+import { synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { testWith } from '../support/harness/programs';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-deploy-'));
 const at = (name: string) => path.join(folder, name);

@@ -2,7 +2,7 @@
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import type { AnswerEvent, HistoryEvent } from '../../src/client/session/events';
-import { Cluster, synod } from './cluster';
+import { Cluster, synod } from '../support/harness/cluster';
 
 jest.setTimeout(120_000);
 

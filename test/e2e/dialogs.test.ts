@@ -1,7 +1,8 @@
 /** What members and admins do besides talking, by the buttons of the page alone. web.test.ts has new devices. */
 
 import type { Page } from 'playwright-core';
-import { until } from '../protocol/transport/until';
+import { synod } from '../support/harness/cluster';
+import { until } from '../support/harness/until';
 import {
   addDevice,
   cluster,
@@ -19,7 +20,6 @@ import {
   shown,
   testPage,
 } from './browser';
-import { synod } from './cluster';
 
 const field = (page: Page, name: string | RegExp) => page.locator('dialog').getByRole('textbox', { name, exact: true });
 const flip = (page: Page, name: RegExp) => page.getByRole('switch', { name }).click();

@@ -20,8 +20,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { Cluster, type FaultyDisk, type ServerReport, synod } from './cluster';
-import type { JsonClient } from './json-client';
+import { Cluster, type FaultyDisk, type ServerReport, synod } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
 import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);

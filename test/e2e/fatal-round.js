@@ -1,5 +1,5 @@
 /** Loaded before a command, it plants a bug: a round with the text `poison` throws, or with FATAL=kill ends the process. */
-const { ChatMachine } = require('../bundled').fileWith('ChatMachine');
+const { ChatMachine } = require('../support/jest/bundled').fileWith('ChatMachine');
 
 const { apply } = ChatMachine.prototype;
 ChatMachine.prototype.apply = function (round, batch) {

@@ -1,5 +1,5 @@
 /** Fault tolerance with real processes: servers and the balancer die under load, and nothing is lost. */
-import { Cluster, type ClusterSettings } from './cluster';
+import { Cluster, type ClusterSettings } from '../support/harness/cluster';
 import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);

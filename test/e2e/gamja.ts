@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs';
 import { createServer } from 'node:http';
 import path from 'node:path';
-import { launchBrowser } from '../harness/browser';
-import { freePorts } from '../harness/ports';
-import { ChatWindow } from './chat-window';
-import { ircAccount } from './irc-account';
-import { Conversation, closedLater, irssi, testWithCluster } from './programs';
+import { launchBrowser } from '../support/harness/browser';
+import { ChatWindow } from '../support/harness/chat-window';
+import { ircAccount } from '../support/harness/irc-account';
+import { freePorts } from '../support/harness/ports';
+import { Conversation, closedLater, irssi, testWithCluster } from '../support/harness/programs';
 
 testWithCluster(
   ['irssi', 'chromium', 'a checkout of gamja in $GAMJA'],

@@ -1,5 +1,5 @@
 /** `synod history`: a room of a running cluster, read from its store, message for message. */
-import { Cluster, synod } from './cluster';
+import { Cluster, synod } from '../support/harness/cluster';
 
 jest.setTimeout(240_000);
 

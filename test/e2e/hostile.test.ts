@@ -5,7 +5,7 @@
 
 import { connect } from 'node:net';
 import * as zmq from 'zeromq';
-import { toGroupCommands } from '../../src/chat/commands';
+import { toGroupCommands } from '../../src/chat/api/commands';
 import { CLIENT, keyFileOf } from '../../src/config/keys/holders';
 import { readKeyFile } from '../../src/config/keys/key-file';
 import { readPublicKeys } from '../../src/config/keys/public-keys';
@@ -27,10 +27,10 @@ import {
 } from '../../src/protocol/wire/frames';
 import { MAX_DEPTH } from '../../src/protocol/wire/limits';
 import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
-import { until } from '../protocol/transport/until';
-import { greeting } from '../protocol/transport/zmtp';
-import { Cluster, type StatusReport } from './cluster';
-import type { JsonClient } from './json-client';
+import { Cluster, type StatusReport } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
+import { until } from '../support/harness/until';
+import { greeting } from '../unit/protocol/transport/zmtp';
 
 jest.setTimeout(120_000);
 

@@ -3,9 +3,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Page } from 'playwright-core';
-import { until } from '../protocol/transport/until';
+import { synod } from '../support/harness/cluster';
+import { until } from '../support/harness/until';
 import { cluster, enter, invite, network, offences, ports, say, sees, testPage } from './browser';
-import { synod } from './cluster';
 
 const PICTURE = '.room figure img';
 const ICON = path.join(__dirname, '../../src/web/static/icon.png');

@@ -5,10 +5,10 @@ import { pairOf, readKeyFile } from '../../src/config/keys/key-file';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
 import { type KeyPair, newKeyPair } from '../../src/protocol/transport/security';
-import { until } from '../protocol/transport/until';
-import { Cluster } from './cluster';
+import { Cluster } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
+import { until } from '../support/harness/until';
 import { Impostor } from './impostor';
-import type { JsonClient } from './json-client';
 
 jest.setTimeout(120_000);
 

@@ -1,8 +1,9 @@
 /** The IRC clients that people have, unchanged, at the gateway of a real cluster. */
-import { until } from '../protocol/transport/until';
-import { synod } from './cluster';
-import { ircAccount } from './irc-account';
-import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from './programs';
+
+import { synod } from '../support/harness/cluster';
+import { ircAccount } from '../support/harness/irc-account';
+import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 testWithCluster(
   ['irssi', 'weechat-headless'],

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { connect } from 'node:tls';
-import { until } from '../protocol/transport/until';
-import { Cluster, synod } from './cluster';
-import { ircAccount } from './irc-account';
-import { IrcClient } from './irc-client';
-import { testWith } from './programs';
+import { Cluster, synod } from '../support/harness/cluster';
+import { ircAccount } from '../support/harness/irc-account';
+import { IrcClient } from '../support/harness/irc-client';
+import { testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 let cluster: Cluster;
 const clients: IrcClient[] = [];

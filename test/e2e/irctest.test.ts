@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
-import { freePorts } from '../harness/ports';
-import { IrcClient } from './irc-client';
-import { testWith } from './programs';
+import { IrcClient } from '../support/harness/irc-client';
+import { freePorts } from '../support/harness/ports';
+import { testWith } from '../support/harness/programs';
 
 /** Starts a gateway as the controller does, and stops everything when its input ends. */
 const SCRIPT = `
@@ -25,7 +25,7 @@ testWith(['python3'], 'the controller for irctest starts a gateway at which its 
   const port = await freePorts(7);
   const env = {
     ...process.env,
-    PYTHONPATH: path.resolve(__dirname, '../irctest'),
+    PYTHONPATH: path.resolve(__dirname, 'irctest'),
     GATEWAY_SYNOD: path.resolve(__dirname, '../..'),
     GATEWAY_PORTS: `${port + 2}-${port + 6}`,
   };

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Chat, connect, type Message } from '../../src/client/library';
 import { seededRandom } from '../../src/lib/prng';
-import { addBot, until } from './bots';
-import type { Cluster } from './cluster';
+import { addBot, until } from '../support/harness/bots';
+import type { Cluster } from '../support/harness/cluster';
 
 export interface Plan {
   readonly commands: number;

@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Chat, type ChatEvent, connect, type Message } from '../../src/client/library';
 import { allProcesses } from '../../src/lib/processes';
-import { addBot, until } from './bots';
-import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
+import { addBot, until } from '../support/harness/bots';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
 import { killBot } from './kill-bot';
 import { projectWithPackage } from './packed';
 

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { WebSocket, WebSocketServer } from 'ws';
 import { createClientCodec, type OpenRequest } from '../../src/protocol/wire/client';
-import { freePorts } from '../harness/ports';
-import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
 import { installRelease } from './releases/program';
 
 let cluster: Cluster;

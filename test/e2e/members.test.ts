@@ -1,8 +1,8 @@
 /** `synod members` with real processes. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { EXIT } from '../../src/lib/exit';
-import { freePorts } from '../harness/ports';
-import { Cluster, synod } from './cluster';
+import { Cluster, synod } from '../support/harness/cluster';
+import { freePorts } from '../support/harness/ports';
 import { checkTranscripts, Load } from './load';
 
 let cluster: Cluster;

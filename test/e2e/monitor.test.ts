@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ServerStatus } from '../../src/protocol/wire/peer';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
-import { testWith } from './programs';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
+import { testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 const WATCHED = ['server 1', 'balancer', 'gateway'];
 const ops = (file: string) => readFileSync(path.join(__dirname, '../../ops', file), 'utf8');
@@ -99,5 +99,5 @@ test('with --log json every line is JSON, including a fatal error', async () => 
 });
 
 testWith(['promtool'], 'each alert fires when it should, and not before', async () => {
-  execFileSync('promtool', ['test', 'rules', path.join(__dirname, '../monitor/alerts.yml')]);
+  execFileSync('promtool', ['test', 'rules', path.join(__dirname, '../unit/tools/monitor/alerts.yml')]);
 });

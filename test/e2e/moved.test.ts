@@ -1,5 +1,5 @@
 /** The web app at an address that is no longer the chat's URL. */
-import { freePorts } from '../harness/ports';
+import { freePorts } from '../support/harness/ports';
 import { cluster, enter, invite, join, press, say, sees, sharedCluster } from './browser';
 
 let port: number;

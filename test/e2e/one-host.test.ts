@@ -15,12 +15,12 @@ import WebSocket from 'ws';
 import { partsOf } from '../../src/cli/run/host-parts';
 import { loadConfig } from '../../src/config/load';
 import { allProcesses } from '../../src/lib/processes';
-import { findProgram } from '../harness/browser';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { synod } from './cluster';
-import { BIN } from './constants';
-import { testWith } from './programs';
+import { findProgram } from '../support/harness/browser';
+import { synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
+import { testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-host-'));
 const at = (name: string) => path.join(folder, name);

@@ -4,12 +4,12 @@ import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { findProgram } from '../harness/browser';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { Cluster } from './cluster';
-import type { JsonClient } from './json-client';
-import { testWith } from './programs';
+import { findProgram } from '../support/harness/browser';
+import { Cluster } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
+import { freePorts } from '../support/harness/ports';
+import { testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
 type Json = any;

@@ -2,9 +2,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { Shell } from '../client/terminal/shell';
-import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { Shell } from '../unit/terminal/shell';
 
 jest.setTimeout(240_000);
 

@@ -3,11 +3,11 @@
 import { copyFileSync, cpSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../protocol/transport/until';
-import { Cluster, synod } from './cluster';
-import { filesWith } from './files';
-import { IrcClient } from './irc-client';
-import type { JsonClient } from './json-client';
+import { Cluster, synod } from '../support/harness/cluster';
+import { filesWith } from '../support/harness/files';
+import { IrcClient } from '../support/harness/irc-client';
+import type { JsonClient } from '../support/harness/json-client';
+import { until } from '../support/harness/until';
 
 const DAY_MS = 24 * 3600 * 1000;
 

@@ -11,9 +11,9 @@ import {
   RIGHT,
   RIGHT_LOCKS,
   WRONG_LOCKS,
-} from '../chaos/examples';
-import { type History, toJsonLines, violationsOf } from '../chaos/history';
-import { buildGo } from '../chaos/tools';
+} from '../faults/chaos/examples';
+import { type History, toJsonLines, violationsOf } from '../faults/chaos/history';
+import { buildGo } from '../faults/chaos/tools';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-porcupine-'));
 const removeFolder = () => rmSync(folder, { recursive: true });

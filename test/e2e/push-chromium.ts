@@ -8,9 +8,9 @@ import type { AddressInfo, Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import { chromium } from 'playwright-core';
-import { CHROMIUM } from '../harness/browser';
-import { until } from '../protocol/transport/until';
-import { closedLater } from './programs';
+import { CHROMIUM } from '../support/harness/browser';
+import { closedLater } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 const PROTOCOL = 41;
 const PACKET = { loggedIn: 3, data: 8 };

@@ -1,12 +1,12 @@
 /** Real, encrypted pushes: from a real cluster to Chromium with the web app closed, and to an IRC client. */
 import type { ServerResponse } from 'node:http';
 import path from 'node:path';
-import { certificate, HOST, Phone, type Posted, pushService } from '../gateway/push/service';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { Cluster, synod } from './cluster';
-import { IrcClient } from './irc-client';
-import { closeAll, closedLater, testWith } from './programs';
+import { Cluster, synod } from '../support/harness/cluster';
+import { IrcClient } from '../support/harness/irc-client';
+import { freePorts } from '../support/harness/ports';
+import { closeAll, closedLater, testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
+import { certificate, HOST, Phone, type Posted, pushService } from '../unit/gateway/push/service';
 import { pushChromium } from './push-chromium';
 
 afterEach(closeAll);

@@ -2,8 +2,8 @@
 import { renameSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT } from '../../src/lib/exit';
-import { until } from '../protocol/transport/until';
-import { Cluster } from './cluster';
+import { Cluster } from '../support/harness/cluster';
+import { until } from '../support/harness/until';
 import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);

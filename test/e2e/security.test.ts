@@ -8,8 +8,8 @@ import { changeLock, publicKeysFile, readPublicKeys } from '../../src/config/key
 import { loadConfig } from '../../src/config/load';
 import { readMonitor } from '../../src/protocol/transport/connection';
 import { type KeyPair, newKeyPair } from '../../src/protocol/transport/security';
-import { until } from '../protocol/transport/until';
-import { Cluster, synod } from './cluster';
+import { Cluster, synod } from '../support/harness/cluster';
+import { until } from '../support/harness/until';
 import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);

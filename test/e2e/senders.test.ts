@@ -6,12 +6,12 @@ import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
-import { findProgram } from '../harness/browser';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { Cluster, synod } from './cluster';
-import type { JsonClient } from './json-client';
-import { closeAll, closedLater, testWith } from './programs';
+import { findProgram } from '../support/harness/browser';
+import { Cluster, synod } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
+import { freePorts } from '../support/harness/ports';
+import { closeAll, closedLater, testWith } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 const EXAMPLES = path.resolve(__dirname, '../../examples');
 

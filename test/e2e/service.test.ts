@@ -1,7 +1,7 @@
 /** The service as people and scripts use it, with real processes. */
 import path from 'node:path';
-import { ChatWindow } from './chat-window';
-import { Cluster, synod } from './cluster';
+import { ChatWindow } from '../support/harness/chat-window';
+import { Cluster, synod } from '../support/harness/cluster';
 import { Crowd } from './crowd';
 import { checkTranscripts } from './load';
 

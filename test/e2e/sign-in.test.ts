@@ -7,7 +7,10 @@ import { hostname } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
-import { freePorts } from '../harness/ports';
+import { synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { freePorts } from '../support/harness/ports';
+import { closedLater } from '../support/harness/programs';
 import {
   addDevice,
   cluster,
@@ -24,9 +27,6 @@ import {
   sharedCluster,
   visit,
 } from './browser';
-import { synod } from './cluster';
-import { BIN } from './constants';
-import { closedLater } from './programs';
 
 /** The URLs of the two gateways. Passkeys need a host name. */
 let first: string;

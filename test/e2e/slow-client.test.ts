@@ -1,9 +1,9 @@
 /** A client that does not read for a minute, while much is said: it costs no more than its queue, and misses nothing. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TIMES } from '../seeds';
-import { Cluster, type StatusReport } from './cluster';
-import type { JsonClient } from './json-client';
+import { Cluster, type StatusReport } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
+import { TIMES } from '../support/seeds';
 import { checkTranscripts } from './load';
 
 jest.setTimeout(240_000);

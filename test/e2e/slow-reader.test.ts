@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { init } from '../../src/cli/run/init';
+import { init } from '../../src/cli/install/init';
 import { NO_BALLOT } from '../../src/paxos/ballot';
 import { openStorage } from '../../src/store/journal/server-storage';
 

@@ -1,7 +1,7 @@
 /** Log truncation: how a restarted or wiped server catches up, and what the data folders then contain. */
 import { readdirSync } from 'node:fs';
-import { Cluster, synod } from './cluster';
-import type { JsonClient } from './json-client';
+import { Cluster, synod } from '../support/harness/cluster';
+import type { JsonClient } from '../support/harness/json-client';
 
 jest.setTimeout(240_000);
 

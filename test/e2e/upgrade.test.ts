@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { EXIT } from '../../src/lib/exit';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
-import { installNextVersion } from '../harness/next-version';
-import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
+import { Cluster, synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { installNextVersion } from '../support/harness/next-version';
 import { checkTranscripts, Load } from './load';
 import { installRelease } from './releases/program';
 

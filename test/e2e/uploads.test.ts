@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { freePorts } from '../harness/ports';
-import { until } from '../protocol/transport/until';
-import { ChatWindow } from './chat-window';
-import { Cluster, synod } from './cluster';
-import { filesWith } from './files';
-import { ircAccount } from './irc-account';
-import { IrcClient } from './irc-client';
-import { closeAll, closedLater } from './programs';
+import { ChatWindow } from '../support/harness/chat-window';
+import { Cluster, synod } from '../support/harness/cluster';
+import { filesWith } from '../support/harness/files';
+import { ircAccount } from '../support/harness/irc-account';
+import { IrcClient } from '../support/harness/irc-client';
+import { freePorts } from '../support/harness/ports';
+import { closeAll, closedLater } from '../support/harness/programs';
+import { until } from '../support/harness/until';
 
 const MARK = 'tulip4711inside';
 const WORD = 'xylophonequartz';

@@ -4,9 +4,14 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
-import { OLD_OUTBOX } from '../client/session/left-behind';
-import { firstLoad, firstLoadBytes } from '../harness/first-load';
-import { until } from '../protocol/transport/until';
+import { ChatWindow } from '../support/harness/chat-window';
+import { synod } from '../support/harness/cluster';
+import { filesWith } from '../support/harness/files';
+import { firstLoad, firstLoadBytes } from '../support/harness/first-load';
+import { IrcClient } from '../support/harness/irc-client';
+import { Conversation, closedLater } from '../support/harness/programs';
+import { until } from '../support/harness/until';
+import { OLD_OUTBOX } from '../unit/client/session/left-behind';
 import {
   addDevice,
   cluster,
@@ -30,11 +35,6 @@ import {
   visit,
 } from './browser';
 import { busyDay } from './busy-day';
-import { ChatWindow } from './chat-window';
-import { synod } from './cluster';
-import { filesWith } from './files';
-import { IrcClient } from './irc-client';
-import { Conversation, closedLater } from './programs';
 
 const ROOT = path.join(__dirname, '../..');
 const STATUS = '.room [role=status]';

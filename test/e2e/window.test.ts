@@ -1,6 +1,6 @@
 /** The chat window on a real terminal, with a real cluster behind it whose servers die. */
-import { ChatWindow, F2 } from './chat-window';
-import { Cluster } from './cluster';
+import { ChatWindow, F2 } from '../support/harness/chat-window';
+import { Cluster } from '../support/harness/cluster';
 
 jest.setTimeout(240_000);
 

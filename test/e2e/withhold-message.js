@@ -1,5 +1,5 @@
 /** Runs Synod from its source, with a bug: the demo's first message is withheld from one bot, and given twice to another. */
-require('../sim/loader');
+require('../faults/simulator/loader');
 const { EventQueue } = require('../../src/client/library/event-queue');
 
 const { add } = EventQueue.prototype;

@@ -1,9 +1,9 @@
 /** What the state machine reports about a round that it has applied. */
 
-import type { PersonKey, SessionId } from '../ids';
-import type { Erasure } from '../messages/erasure';
-import type { EventRun, Outcome } from '../messages/events';
-import type { Refusal } from '../refusals';
+import type { EventRun, Outcome } from '../values/events';
+import type { PersonKey, SessionId } from '../values/ids';
+import type { Refusal } from '../values/refusals';
+import type { Erasure } from './erasure';
 
 /** Commands that reached the log before earlier ones of their session, and were skipped. The client resends from `expectedSeq`. */
 export interface Gap {

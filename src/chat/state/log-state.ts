@@ -1,10 +1,10 @@
 /** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the tables. */
 
 import { invariant } from '../../lib/assert';
-import { type ChatLimits, FIRST_LIMITS } from '../limits';
-import { newCluster } from '../log/cluster';
-import { Epochs } from '../log/epochs';
-import { Erasure, NEVER_ERASED } from '../messages/erasure';
+import { newCluster } from '../values/cluster';
+import { Epochs } from '../values/epochs';
+import { type ChatLimits, FIRST_LIMITS } from '../values/limits';
+import { Erasure, NEVER_ERASED } from './erasure';
 import { Table, type TableDeclaration } from './table';
 import type { TriggerArguments } from './triggers';
 

@@ -1,6 +1,14 @@
 /** The base class of `ChatState` that holds people, their credentials and sessions. */
 
-import { type AccessRules, OPEN_TO_ALL } from '../access/access';
+import { type AccessRules, OPEN_TO_ALL } from '../values/access-rules';
+import { VERSION_0_5 } from '../values/cluster';
+import { Digest } from '../values/digest';
+import { cleanProfileText } from '../values/display-names';
+import type { ChatEvent } from '../values/events';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey, type SessionId } from '../values/ids';
+import { ALERT_SENDER_NICK, fold } from '../values/names';
+import type { Actor } from '../values/scopes';
+import { clipped } from '../values/text';
 import {
   BLANK_CREDENTIAL,
   byId,
@@ -11,15 +19,9 @@ import {
   LastCredential,
   MAX_DEVICE_UNITS,
   type NewCredential,
-} from '../access/credential-table';
-import type { Actor } from '../access/scopes';
-import { ALERT_SENDER, HOST_ADMIN, type PersonKey, type SessionId } from '../ids';
-import { VERSION_0_5 } from '../log/cluster';
-import type { ChatEvent } from '../messages/events';
-import { clipped } from '../messages/text';
-import { ALERT_SENDER_NICK, fold } from '../names';
-import { cleanProfileText } from '../people/display-names';
-import type { Nicks } from '../people/nick-index';
+} from './credentials';
+import { LogState } from './log-state';
+import type { Nicks } from './nick-index';
 import {
   ANONYMOUS_MS,
   copyPerson,
@@ -28,17 +30,8 @@ import {
   People,
   type Person,
   type Role,
-} from '../people/people';
-import {
-  copySession,
-  type EditableSession,
-  EndedSessions,
-  MAX_ENDED,
-  type Session,
-  Sessions,
-} from '../sessions/sessions';
-import { Digest } from './digest';
-import { LogState } from './log-state';
+} from './people';
+import { copySession, type EditableSession, EndedSessions, MAX_ENDED, type Session, Sessions } from './sessions';
 
 /** A deleted account has no nick, and is shown as this many characters of the hash of its key. */
 const KEY_CHARS = 8;
@@ -130,7 +123,7 @@ export abstract class PeopleState extends LogState {
     this.unlimited = undefined;
   }
 
-  /** Changes only the row. `revoke` in access/revocation.ts also ends its sessions. */
+  /** Changes only the row. `revoke` in chat/features/credentials/revocation.ts also ends its sessions. */
   revoke(row: Credential): void {
     if (isOneTimeCode(row)) this.endCode(this.personTable.of(row.owner));
     else this.credentials.merge({ id: row.id, isRevoked: true, passkey: undefined });

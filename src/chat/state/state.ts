@@ -5,11 +5,12 @@
 
 import { invariant } from '../../lib/assert';
 import { measureSteps } from '../../lib/steps';
-import type { PersonKey } from '../ids';
-import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from '../names';
-import { type Membership, ONGOING } from '../people/people';
-import type { WhichRoom } from '../rooms/address';
-import { type Mark, unpackMarks } from '../rooms/retention';
+import type { PersonKey } from '../values/ids';
+import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from '../values/names';
+import type { WhichRoom } from '../values/room-address';
+import { type Membership, ONGOING } from './people';
+import { PeopleState, placeholderOf } from './people-state';
+import { type Mark, unpackMarks } from './retention';
 import {
   conversationKey,
   conversationOf,
@@ -21,8 +22,7 @@ import {
   type RoomOption,
   Rooms,
   withNameEnded,
-} from '../rooms/rooms';
-import { PeopleState, placeholderOf } from './people-state';
+} from './rooms';
 import type { TableDeclaration } from './table';
 import type { TriggerArguments, Triggers } from './triggers';
 

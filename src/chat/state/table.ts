@@ -9,8 +9,8 @@ import { invariant } from '../../lib/assert';
 import { addCount } from '../../lib/multimap';
 import type { Schema } from '../../lib/schema';
 import { CountingMap } from '../../lib/steps';
-import type { ChatLimits } from '../limits';
-import { addHashes, hasherOf } from './digest';
+import { addHashes, hasherOf } from '../values/digest';
+import type { ChatLimits } from '../values/limits';
 
 export type IndexValue = string | number;
 /** The value under which an index lists a row, or several different values. Undefined leaves the row out. */
@@ -57,7 +57,7 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
   cost?(row: Row): number;
   /**
    * The most rows that members can cause, and by field path the maximum length of each text and list that the schema leaves
-   * unbounded. Commands must refuse to exceed them, which test/greedy checks.
+   * unbounded. Commands must refuse to exceed them, which test/faults/greedy checks.
    */
   bounds(limits: ChatLimits): { readonly rows: number; readonly [path: string]: number };
 

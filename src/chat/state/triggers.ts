@@ -1,6 +1,6 @@
 /** How features learn of changes to people, rooms and messages. Most only delete rows, which a table declares instead. */
-import type { PersonKey } from '../ids';
-import type { Person } from '../people/people';
+import type { PersonKey } from '../values/ids';
+import type { Person } from './people';
 import type { IndexValue, MessageId, Removal, TableDeclaration, Tables } from './table';
 
 /** The arguments of each trigger. Rooms are given by their keys. */

@@ -1,16 +1,16 @@
 /** Opens the session for a command that manages accounts. On a server's host, it also works for an operator without an account. */
 
 import { existsSync } from 'node:fs';
-import type { Command } from '../../chat/commands';
-import { HOST_ADMIN_NICK } from '../../chat/names';
+import type { Command } from '../../chat/api/commands';
+import { HOST_ADMIN_NICK } from '../../chat/values/names';
 import { newCode } from '../../client/session/invitations';
 import { identityFile } from '../../config/keys/identity';
 import { identityOfToken } from '../../config/keys/token';
 import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
-import { tell } from '../context';
-import { rescue } from '../maintain/rescue';
+import { tell } from '../common/context';
+import { rescue } from '../common/rescue';
 import { type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 

@@ -1,5 +1,5 @@
 /** Commands that add, list, renew and remove bots and webhooks. A new token or URL goes to standard output without other text. */
-import { HOST_ADMIN_NICK, nickName } from '../../chat/names';
+import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
 import type { InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
@@ -8,7 +8,7 @@ import { identityOfToken, parseToken, type Token } from '../../config/keys/token
 import { CONSUMER } from '../../gateway/slack/ids';
 import { EXIT, ExitError } from '../../lib/exit';
 import { baseUrlOf } from '../../lib/format';
-import { print, printResult, tell } from '../context';
+import { print, printResult, tell } from '../common/context';
 import { asAdmin, asMember, postAsAdmin } from './admin-session';
 import { roomOf, type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';

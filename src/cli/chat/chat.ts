@@ -2,15 +2,11 @@
 
 import { hostname } from 'node:os';
 import path from 'node:path';
-import { DEFAULT_ROOM, fold } from '../../chat/names';
+import { DEFAULT_ROOM, fold } from '../../chat/values/names';
 import type { Mode } from '../../client/commands/entry';
-import { parseLink } from '../../client/commands/history-location';
-import { jsonFormat, plainFormat } from '../../client/headless/formats';
-import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
 import type { ConnectOptions } from '../../client/session/client';
 import type { SavedSession } from '../../client/session/saved-session';
-import type { Demo } from '../../client/terminal/window';
-import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../client/terminal/window-files';
+import { parseLink } from '../../client/text/history-location';
 import { beside, dropIdentityForLink } from '../../config/keys/identity';
 import { type Invitation, joinedKeyFile, parseInvitation, readJoinedKey } from '../../config/keys/invitation-link';
 import { chatIdOf, type KeyFile, targetOfKey, writeKeyFile } from '../../config/keys/key-file';
@@ -24,8 +20,12 @@ import { writeError } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
-import { tell } from '../context';
-import { usageError } from '../errors';
+import { jsonFormat, plainFormat } from '../../terminal/headless/formats';
+import { type HeadlessOptions, runHeadless } from '../../terminal/headless/headless';
+import type { Demo } from '../../terminal/window';
+import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../terminal/window-files';
+import { tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { defaultNicks, identityFilesOf, nickOf, signerFor, signersFor } from './identity';
 import { chatTargetOf, connectionTo, joinedKey, roomOf, type Target } from './target';
 import type { SessionFlags } from './user-session';
@@ -94,7 +94,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
   let status: number | undefined;
   try {
     if (mode === 'window') {
-      const { runWindow } = await import('../../client/terminal/window');
+      const { runWindow } = await import('../../terminal/window');
       const { outbox, drafts } = isTemporary ? {} : openSavedState(target, flags, nick);
       const warned = [...(outbox?.warnings ?? []), ...(drafts?.warnings ?? []), ...ignored];
       const stopTouching = thisMachine.timers.every(TOUCH_MS, () => {

@@ -1,15 +1,15 @@
 /** `synod history`: prints the messages of a room, or searches all rooms, by paging through a running cluster. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ANYTHING, parseQuery } from '../../chat/messages/search-query';
-import { AUDIT_ROOM, DEFAULT_ROOM, isConversation } from '../../chat/names';
+import { AUDIT_ROOM, DEFAULT_ROOM, isConversation } from '../../chat/values/names';
+import { ANYTHING, parseQuery } from '../../chat/values/search-query';
 import { MAX_HISTORY } from '../../client/commands/queries';
 import type { FoundMessage, MessageEvent } from '../../client/session/events';
 import { datedLine, foundLine } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
-import { tell } from '../context';
-import { usageError } from '../errors';
-import { exitWhenReaderLeaves, writeOutput } from '../output';
+import { tell } from '../common/context';
+import { usageError } from '../common/errors';
+import { exitWhenReaderLeaves, writeOutput } from '../common/output';
 import { chatTargetOf, roomOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 

@@ -1,8 +1,8 @@
 /** The user's identity: this device's signing keys and the default nicks. `synod identity` prints the public key. */
 import { existsSync } from 'node:fs';
-import type { ChatLimits } from '../../chat/limits';
-import { badNick, fold, nickName } from '../../chat/names';
-import { explain } from '../../chat/refusals';
+import type { ChatLimits } from '../../chat/values/limits';
+import { badNick, fold, nickName } from '../../chat/values/names';
+import { explain } from '../../chat/values/refusals';
 import type { IdentityOptions } from '../../client/session/identity';
 import {
   chatKeyFiles,
@@ -15,8 +15,8 @@ import {
 import type { KeyTarget } from '../../config/keys/key-file';
 import { keyText, type Signer } from '../../lib/signer';
 import { userName } from '../../lib/system-errors';
-import { tell } from '../context';
-import { usageError } from '../errors';
+import { tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { type TargetFlags, targetOf } from './target';
 
 export interface IdentityFlags {

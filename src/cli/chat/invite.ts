@@ -1,12 +1,12 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 
 import { encode } from 'uqr';
-import { fold } from '../../chat/names';
-import { type ArgsOf, queryOf } from '../../chat/queries';
+import { type ArgsOf, queryOf } from '../../chat/api/queries';
+import { fold } from '../../chat/values/names';
 import { endOfDay } from '../../client/text/dates';
 import { answerLines, formatInvitation } from '../../client/text/events';
-import { print, tell } from '../context';
-import { usageError } from '../errors';
+import { print, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { withRole } from './admin-session';
 import { roomOf, targetOf } from './target';
 import type { SessionFlags, UserSession } from './user-session';

@@ -1,9 +1,9 @@
 /** `synod join-link`: creates, lists and revokes the links with which a whole team joins. */
 
-import { JOIN_LINKS } from '../../chat/limits';
+import { JOIN_LINKS } from '../../chat/values/limits';
 import { answerLines, formatInvitation } from '../../client/text/events';
-import { printResult, tell } from '../context';
-import { usageError } from '../errors';
+import { printResult, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { asAdmin, postAsAdmin } from './admin-session';
 import { printLink, tellEffect } from './invite';
 import type { SessionFlags } from './user-session';

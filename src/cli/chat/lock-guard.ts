@@ -13,8 +13,8 @@ import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { systemClock } from '../../lib/machine';
 import { allProcesses, hasVariable } from '../../lib/processes';
-import { usageError } from '../errors';
-import { synod } from '../run/supervise';
+import { usageError } from '../common/errors';
+import { synod } from '../common/supervise';
 
 /** The longest time between SIGTERM and SIGKILL. */
 const GRACE_MS = 10_000;

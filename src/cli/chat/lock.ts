@@ -1,8 +1,8 @@
 /** `synod lock`: runs a command while it holds a lock. `lock-guard.ts` stops the command if the lock may be lost. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { withReason } from '../../chat/messages/text';
-import { DEFAULT_ROOM, isConversation } from '../../chat/names';
+import { DEFAULT_ROOM, isConversation } from '../../chat/values/names';
+import { withReason } from '../../chat/values/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { ErrorEvent } from '../../client/session/events';
 import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';
@@ -11,9 +11,9 @@ import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { groupOf } from '../../lib/processes';
-import { tell } from '../context';
-import { usageError } from '../errors';
-import { hasTerminal, onEndingSignal, signalStatus } from '../run/lifetime';
+import { tell } from '../common/context';
+import { usageError } from '../common/errors';
+import { hasTerminal, onEndingSignal, signalStatus } from '../common/lifetime';
 import { Guard } from './lock-guard';
 import { chatTargetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';

@@ -1,19 +1,19 @@
 /** `synod post`: posts its arguments, its standard input or a file as one message. */
 
-import { isLongerThan, utf8Length } from '../../chat/messages/text';
-import { isConversation } from '../../chat/names';
+import { isConversation } from '../../chat/values/names';
+import { isLongerThan, utf8Length } from '../../chat/values/text';
 import { bareRoom } from '../../client/commands/actions';
-import { formatUpload } from '../../client/model/uploads';
 import type { UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
-import { fileAt } from '../../client/terminal/local-files';
 import { asCodeBlock } from '../../client/text/code';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
-import { print, tell } from '../context';
-import { usageError } from '../errors';
+import { fileAt } from '../../terminal/local-files';
+import { formatUpload } from '../../ui/uploads';
+import { print, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { chatTargetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 

@@ -1,7 +1,7 @@
-/** Signs a terminal in: with a link, or with a short code that the user approves in a browser (chat/features/terminals.ts). */
+/** Signs a terminal in: with a link, or with a short code that the user approves in a browser (chat/features/credentials/terminals.ts). */
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MAX_TERMINAL_NAME } from '../../chat/limits';
+import { MAX_TERMINAL_NAME } from '../../chat/values/limits';
 import { newCode } from '../../client/session/invitations';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { makeIdentityForLink } from '../../config/keys/identity';
@@ -10,8 +10,8 @@ import type { KeyFile } from '../../config/keys/key-file';
 import { isWebAppUrl } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
-import { tell } from '../context';
-import { usageError } from '../errors';
+import { tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { confirmLink, leadsTo } from './confirm-link';
 import { identityFilesOf } from './identity';
 import { type Target, targetOf } from './target';

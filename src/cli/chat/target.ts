@@ -1,7 +1,7 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
 import { existsSync } from 'node:fs';
-import { badRoom, roomName } from '../../chat/names';
-import { explain } from '../../chat/refusals';
+import { badRoom, roomName } from '../../chat/values/names';
+import { explain } from '../../chat/values/refusals';
 import { createClientTransport } from '../../client/library/transport';
 import { CLIENT, keyFileOf, portsOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
@@ -24,9 +24,9 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { freshRandom, thisMachine } from '../../lib/machine';
 import type { OnName } from '../../protocol/transport/names';
 import type { Addresses } from '../../protocol/wire/frames';
-import { type ConfigFlags, configOf, DEFAULT_CONFIG } from '../context';
-import { usageError } from '../errors';
-import { clientSecurity, hasServerKey } from '../security';
+import { type ConfigFlags, configOf, DEFAULT_CONFIG } from '../common/context';
+import { usageError } from '../common/errors';
+import { clientSecurity, hasServerKey } from '../common/security';
 
 export interface TargetFlags extends ConfigFlags {
   /** Addresses of balancers, separated by commas. */

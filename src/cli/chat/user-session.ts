@@ -1,15 +1,15 @@
 /** A short-lived chat session, logged in as the user, for a command that does one thing and exits. */
 
 import { hostname } from 'node:os';
-import type { Visit } from '../../chat/commands';
-import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/queries';
+import type { Visit } from '../../chat/api/commands';
+import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/api/queries';
 import { ChatSession } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import type { AnswerEvent, ClientEvent, ErrorEvent } from '../../client/session/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
-import type { ReportFlags } from '../context';
+import type { ReportFlags } from '../common/context';
 import { defaultNicks, type IdentityFlags, signerFor, signersFor } from './identity';
 import { connectionTo, type Target, type TargetFlags } from './target';
 

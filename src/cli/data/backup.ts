@@ -1,12 +1,8 @@
 /** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { withBackup } from '../../backup/folder';
-import { copyCluster } from '../../backup/from-cluster';
-import { copyStopped } from '../../backup/from-data-folder';
-import { refuseUsedFolders, restoreBackup } from '../../backup/restore';
-import { originOf } from '../../chat/log/log-id';
-import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { originOf } from '../../chat/values/log-id';
+import { AUDIT_ROOM, isConversation } from '../../chat/values/names';
 import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
 import { checkConfig } from '../../config/load';
@@ -18,13 +14,17 @@ import { pause, thisMachine } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';
 import { loadLog } from '../../store/data-folder/examine';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
-import { type ConfigFlags, configOf, idsOf, saveConfig, tell, transportOf } from '../context';
-import { usageError } from '../errors';
-import { identityOf, openFolderOf, refuseOldData } from '../folders';
-import { requestFrom } from '../maintain/server-requests';
+import { withBackup } from '../../tools/backup/folder';
+import { copyCluster } from '../../tools/backup/from-cluster';
+import { copyStopped } from '../../tools/backup/from-data-folder';
+import { refuseUsedFolders, restoreBackup } from '../../tools/backup/restore';
+import { type ConfigFlags, configOf, idsOf, saveConfig, tell, transportOf } from '../common/context';
+import { usageError } from '../common/errors';
+import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
+import { serverKeys } from '../common/security';
+import { requestFrom } from '../common/server-requests';
+import { keyFilesOf } from '../hosts/host-folders';
 import { isOnThisHost } from '../maintain/verify';
-import { keyFilesOf } from '../run/host-folders';
-import { serverKeys } from '../security';
 
 /**
  * A restore warns if the last fencing token (the increasing number issued with each lock) is this far ahead of the clock.

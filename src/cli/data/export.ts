@@ -1,8 +1,8 @@
 /** `synod export` prints a backup as JSON Lines. */
 
-import { exportBackup } from '../../backup/export/export';
-import { withBackup } from '../../backup/folder';
-import { exitWhenReaderLeaves, writeOutput } from '../output';
+import { withBackup } from '../../tools/backup/folder';
+import { exportBackup } from '../../tools/export/export';
+import { exitWhenReaderLeaves, writeOutput } from '../common/output';
 
 /** The size of the output buffer, in UTF-16 units. */
 const BUFFER_UNITS = 64 * 1024;

@@ -2,16 +2,16 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, renameSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { inFolder } from '../../backup/folder';
-import { type DataFolder, usageOf } from '../../backup/restore';
 import { loadConfig } from '../../config/load';
 import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
-import { serverOf, tell } from '../context';
-import { usageError } from '../errors';
-import { identityOf } from '../folders';
-import { FILE, folderOf } from '../run/host-folders';
+import { inFolder } from '../../tools/backup/folder';
+import { type DataFolder, usageOf } from '../../tools/backup/restore';
+import { serverOf, tell } from '../common/context';
+import { usageError } from '../common/errors';
+import { identityOf } from '../common/folders';
+import { FILE, folderOf } from '../hosts/host-folders';
 import { serversHere } from './backup';
 
 /** The data folder of every server. `isForCopy`: it is in a folder that `synod init --hosts` made for a host. @throws ExitError */

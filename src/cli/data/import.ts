@@ -4,14 +4,6 @@ import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
-import { type Backup, DOWNLOADS, inFolder, LABEL, refuseOldFolder, SCRATCH, withBackup } from '../../backup/folder';
-import { isArchive } from '../../backup/import/archive';
-import { dryRun, importFiles } from '../../backup/import/import';
-import { inviteEverybody } from '../../backup/import/invitations';
-import type { ImportOptions } from '../../backup/import/new-chat';
-import { ImportReport } from '../../backup/import/report';
-import { Downloads } from '../../backup/import/slack/downloads';
-import { restoreCluster } from '../../backup/restore';
 import { makeKeys } from '../../config/keys/generate';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { makeSigner } from '../../config/keys/identity';
@@ -20,10 +12,26 @@ import { shellWord } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import { ownName } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
+import {
+  type Backup,
+  DOWNLOADS,
+  inFolder,
+  LABEL,
+  refuseOldFolder,
+  SCRATCH,
+  withBackup,
+} from '../../tools/backup/folder';
+import { restoreCluster } from '../../tools/backup/restore';
+import { inviteEverybody } from '../../tools/import/build/invitations';
+import type { ImportOptions } from '../../tools/import/build/new-chat';
+import { ImportReport } from '../../tools/import/build/report';
+import { dryRun, importFiles } from '../../tools/import/import';
+import { isArchive } from '../../tools/import/read/archive';
+import { Downloads } from '../../tools/import/read/downloads';
 import { type IdentityFlags, signerFor } from '../chat/identity';
 import { targetOf } from '../chat/target';
-import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../context';
-import { usageError } from '../errors';
+import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { contentOf, refuseUnrestorable } from './backup';
 import { dataFoldersOf, giveToOwner, moveAway, usedFolders } from './import-folders';
 

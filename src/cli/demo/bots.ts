@@ -1,11 +1,11 @@
 /** The demo's bots. Each is an ordinary client of the library, with a connection of its own. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fold } from '../../chat/names';
+import { fold } from '../../chat/values/names';
 import type { Chat } from '../../client/library/chat';
 import { connect } from '../../client/library/connect';
 import { asHostAdmin } from '../chat/admin-session';
 import { type TargetFlags, targetOf } from '../chat/target';
-import { configOf } from '../context';
+import { configOf } from '../common/context';
 import type { Tally } from './tally';
 
 const NICKS = ['ada', 'lin', 'ci'];

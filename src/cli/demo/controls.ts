@@ -1,9 +1,9 @@
 /** Connects the demo to its window: keys act on the processes, and the cluster pane shows the hints and the tally. */
 
-import type { DemoPanel, WindowState } from '../../client/terminal/state';
-import { unconfirmedIn } from '../../client/terminal/view/status';
-import type { Demo } from '../../client/terminal/window';
 import { deferred } from '../../lib/deferred';
+import type { DemoPanel, WindowState } from '../../terminal/state/state';
+import { unconfirmedIn } from '../../terminal/view/status';
+import type { Demo } from '../../terminal/window';
 import { nextHint } from './hints';
 import type { DemoProcesses } from './processes';
 import { Tally } from './tally';

@@ -1,7 +1,7 @@
 /** The demo's hints. Each follows from the cluster's state, so that it stays true if the user does something else. Pure. */
 import type { ClusterEvent } from '../../client/session/events';
-import type { DemoPanel } from '../../client/terminal/state';
 import { isInStep } from '../../client/text/cluster';
+import type { DemoPanel } from '../../terminal/state/state';
 
 export interface Situation {
   readonly report: ClusterEvent;

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { Fault } from '../../client/terminal/state';
 import { isInStep } from '../../client/text/cluster';
-import { configOf, transportOf } from '../context';
-import { requestFrom } from '../maintain/server-requests';
-import { spawnBound, synod } from '../run/supervise';
-import { serverKeys } from '../security';
+import type { Fault } from '../../terminal/state/state';
+import { configOf, transportOf } from '../common/context';
+import { serverKeys } from '../common/security';
+import { requestFrom } from '../common/server-requests';
+import { spawnBound, synod } from '../common/supervise';
 
 /**
  * Reads lists of process groups until its input closes, then kills the last list and deletes the folder. It is a process of its own,

@@ -4,9 +4,9 @@ import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config
 import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
 import { keygenCommand, readPublicKeys } from '../../config/keys/public-keys';
 import type { ClusterConfig } from '../../config/schema';
-import { type ConfigFlags, configOf } from '../context';
-import { otherMembers } from '../folders';
-import { updateHostFolders } from '../run/host-folders';
+import { type ConfigFlags, configOf } from '../common/context';
+import { otherMembers } from '../common/folders';
+import { updateHostFolders } from '../hosts/host-folders';
 
 export interface KeygenFlags extends ConfigFlags {
   /** Whose key to generate: `balancer`, `server-N` or `client`. If omitted, all keys are generated, unless they exist. */

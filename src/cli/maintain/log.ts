@@ -1,13 +1,13 @@
 /** `synod log`: prints the rounds in the log of a stopped server, one on each line. */
 
-import type { Entry } from '../../chat/commands';
+import type { Entry } from '../../chat/api/commands';
 import { showBallot } from '../../paxos/ballot';
 import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
-import { configOf, printResult, type ReportFlags, serverOf, tell } from '../context';
-import { usageError } from '../errors';
-import { checkDataFolders, openFolderOf } from '../folders';
-import { exitWhenReaderLeaves } from '../output';
+import { configOf, printResult, type ReportFlags, serverOf, tell } from '../common/context';
+import { usageError } from '../common/errors';
+import { checkDataFolders, openFolderOf } from '../common/folders';
+import { exitWhenReaderLeaves } from '../common/output';
 
 export interface LogFlags extends ReportFlags {
   readonly id: number;

@@ -1,10 +1,10 @@
 /** What happens to somebody's webhooks and bots when `synod people` removes them or recovers their account. */
 
-import { fold, formatRooms } from '../../chat/names';
+import { fold, formatRooms } from '../../chat/values/names';
 import { EXIT, ExitError } from '../../lib/exit';
 import type { UserSession } from '../chat/user-session';
-import { tell } from '../context';
-import { usageError } from '../errors';
+import { tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { prompt } from './prompt';
 
 export type BotsChoice = 'take-over' | 'rotate' | 'remove';

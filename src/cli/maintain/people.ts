@@ -1,9 +1,8 @@
 /** `synod people`: lists accounts, sets roles, recovers an account after a lost device, and removes or erases people. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CSV_HEADER, csvLine, expiryOf } from '../../backup/import/invitations';
-import { type Command, needsConfirmation } from '../../chat/commands';
-import type { RowOf } from '../../chat/queries';
+import { type Command, needsConfirmation } from '../../chat/api/commands';
+import type { RowOf } from '../../chat/api/queries';
 import type { ErasedEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import { table } from '../../client/text/cluster';
@@ -11,14 +10,15 @@ import { dateOf } from '../../client/text/dates';
 import { answerLines, erasedText, formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
+import { CSV_HEADER, csvLine, expiryOf } from '../../tools/import/build/invitations';
 import { asAdmin, postAsAdmin } from '../chat/admin-session';
 import { endDateOf, printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
-import { configOf, print, printResult, tell } from '../context';
+import { configOf, print, printResult, tell } from '../common/context';
+import { rescue } from '../common/rescue';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
 import { confirm } from './prompt';
-import { rescue } from './rescue';
 
 /** The flags of the commands that revoke a person's access: remove, erase and recover. */
 interface RemovalFlags extends SessionFlags {

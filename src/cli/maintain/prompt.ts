@@ -1,7 +1,7 @@
 /** Interactive prompts at a terminal. They go to standard error, so that standard output has only results. */
 import { createInterface } from 'node:readline/promises';
 import { EXIT, ExitError } from '../../lib/exit';
-import { usageError } from '../errors';
+import { usageError } from '../common/errors';
 
 /** @returns the answer in lower case; '' after Ctrl-C or Ctrl-D */
 export async function prompt(text: string): Promise<string> {

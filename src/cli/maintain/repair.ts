@@ -1,5 +1,5 @@
 /** `synod verify --repair`: sets aside the damaged data of a single-server cluster, so that the server can start with the rest. */
-import { isConversation } from '../../chat/names';
+import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { LostMessages } from '../../store/data-folder/examine';
@@ -10,7 +10,7 @@ import { JOURNAL } from '../../store/journal/journal';
 import { restoreOwner } from '../../store/journal/server-storage';
 import { moveAside } from '../../store/journal/set-aside';
 import { StorageError } from '../../store/journal/storage';
-import { identityOf, openFolderOf, withoutOwner } from '../folders';
+import { identityOf, openFolderOf, withoutOwner } from '../common/folders';
 
 /** @returns one line for each action taken; empty if nothing is damaged @throws ExitError, StorageError if repair is impossible */
 export async function repair(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {

@@ -8,6 +8,9 @@ import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/s
 import { EXIT } from '../../lib/exit';
 import { formatBytes, formatDuration } from '../../lib/format';
 import { systemClock } from '../../lib/machine';
+import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
+import type { ServerStatus } from '../../protocol/wire/peer';
+import { latestOf } from '../../server/peers/member-change';
 import {
   type BalancerReport,
   type Check,
@@ -15,17 +18,14 @@ import {
   checksOf,
   ofCommonLog,
   type ServerReport,
-} from '../../monitor/checks';
-import { fails, showFindings } from '../../monitor/findings';
-import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
-import type { ServerStatus } from '../../protocol/wire/peer';
-import { latestOf } from '../../server/peers/member-change';
-import { configOf, idsOf, print, type ReportFlags, transportOf } from '../context';
-import { usageError } from '../errors';
-import { checkDataFolders } from '../folders';
-import { exitWhenReaderLeaves } from '../output';
-import { type StatusKeys, statusKeys } from '../security';
-import { ANSWER_TIMEOUT_MS, type Connecting, requestFrom, requestMembers } from './server-requests';
+} from '../../tools/monitor/checks';
+import { fails, showFindings } from '../../tools/monitor/findings';
+import { configOf, idsOf, print, type ReportFlags, transportOf } from '../common/context';
+import { usageError } from '../common/errors';
+import { checkDataFolders } from '../common/folders';
+import { exitWhenReaderLeaves } from '../common/output';
+import { type StatusKeys, statusKeys } from '../common/security';
+import { ANSWER_TIMEOUT_MS, type Connecting, requestFrom, requestMembers } from '../common/server-requests';
 
 /** The polling interval of --watch. */
 const WATCH_MS = 1000;

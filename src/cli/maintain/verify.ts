@@ -5,9 +5,9 @@ import { EXIT } from '../../lib/exit';
 import { comparedThrough, disagreements, type ExaminedServer } from '../../store/data-folder/compare';
 import { examine, NOTHING_EXAMINED } from '../../store/data-folder/examine';
 import { StorageError, type StorageErrorCode } from '../../store/journal/storage';
-import { configOf, print, type ReportFlags } from '../context';
-import { toExitError } from '../errors';
-import { checkDataFolders, isMissing, openFolderOf } from '../folders';
+import { configOf, print, type ReportFlags } from '../common/context';
+import { toExitError } from '../common/errors';
+import { checkDataFolders, isMissing, openFolderOf } from '../common/folders';
 import { formatLost, repair } from './repair';
 
 export interface VerifyFlags extends ReportFlags {

@@ -5,15 +5,15 @@ import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { logOf } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
-import { balancerHealth, balancerMetrics } from '../../monitor/metrics';
-import { type ConfigFlags, chatCommand, configOf, transportOf } from '../context';
-import { otherMembers } from '../folders';
+import { balancerHealth, balancerMetrics } from '../../tools/monitor/metrics';
+import { type ConfigFlags, chatCommand, configOf, transportOf } from '../common/context';
+import { otherMembers } from '../common/folders';
+import { untilSignal } from '../common/lifetime';
+import { securityOf } from '../common/security';
+import { exitWithParent } from '../common/supervise';
 import { keygen } from '../maintain/keygen';
-import { securityOf } from '../security';
 import { followServers } from './follow-servers';
-import { untilSignal } from './lifetime';
 import { isChildOfRun, type MonitorFlags, monitor } from './monitor';
-import { exitWithParent } from './supervise';
 
 export interface BalancerFlags extends ConfigFlags, MonitorFlags {
   /** The ID of the balancer to run. By default the first one in the configuration. */

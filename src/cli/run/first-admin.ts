@@ -5,7 +5,7 @@ import type { Logger } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
-import { RescueRefused, rescue } from '../maintain/rescue';
+import { RescueRefused, rescue } from '../common/rescue';
 
 /** Creates and prints the link. Never rejects: a failure is logged, and the chat keeps running. */
 export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json: boolean, log: Logger): Promise<void> {

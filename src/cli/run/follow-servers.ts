@@ -7,7 +7,7 @@ import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { Alarm, thisMachine } from '../../lib/machine';
-import { idsOf } from '../context';
+import { idsOf } from '../common/context';
 
 const CHECK_MS = 1000;
 

@@ -14,21 +14,21 @@ import {
   vapidKeysOf,
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
-import { Authenticator } from '../../gateway/authenticator';
-import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/cluster-connection';
-import { GatewaySession } from '../../gateway/gateway-session';
-import { webService } from '../../gateway/http/web-connection';
 import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
 import { Multiplexer } from '../../gateway/multiplexer/multiplexer';
 import { AS_GATEWAY } from '../../gateway/multiplexer/upstream';
 import { type Deliver, PushSender } from '../../gateway/push/sender';
 import { webMessage } from '../../gateway/push/web-message';
+import { Authenticator } from '../../gateway/sessions/authenticator';
+import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/sessions/cluster-connection';
+import { GatewaySession } from '../../gateway/sessions/gateway-session';
+import { webService } from '../../gateway/web/web-connection';
 import { EXIT, ExitError } from '../../lib/exit';
 import { type Logger, logOf } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { connectionTo, type Target } from '../chat/target';
-import { configOf, namesTo, tell } from '../context';
+import { configOf, namesTo, tell } from '../common/context';
 import type { GatewayFlags } from './gateway';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
@@ -64,7 +64,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   });
   const web = webService(connection, view);
   // The HTTP stack is loaded only if it is needed, to save memory.
-  const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
+  const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/routes');
   const sealingKey = sealingKeyOf(secret);
   const singleSignOn =
     loaded &&

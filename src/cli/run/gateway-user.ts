@@ -11,10 +11,10 @@ import { publicKeysFile } from '../../config/keys/public-keys';
 import { OWNER_ONLY } from '../../config/keys/text-file';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
-import { usageError } from '../errors';
+import { usageError } from '../common/errors';
+import type { CommandLine } from '../common/supervise';
+import { FILE } from '../hosts/host-folders';
 import type { GatewayFlags } from './gateway';
-import { FILE } from './host-folders';
-import type { CommandLine } from './supervise';
 
 export class GatewayUser {
   private readonly folder = process.env.RUNTIME_DIRECTORY ?? '';

@@ -1,25 +1,25 @@
 /** `synod gateway`: serves IRC clients, browsers and HTTP clients. It is a single process without durable state. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isLoopback } from '../../gateway/client-addresses';
-import { Connections } from '../../gateway/connections';
-import type { HttpService } from '../../gateway/http/service';
 import { listenForIrc } from '../../gateway/irc/sockets';
-import type { ListenAddress, Listener, OnClient } from '../../gateway/listen';
-import { GatewayTls, readTls } from '../../gateway/tls';
+import { isLoopback } from '../../gateway/net/client-addresses';
+import { Connections } from '../../gateway/net/connections';
+import type { ListenAddress, Listener, OnClient } from '../../gateway/net/listen';
+import { GatewayTls, readTls } from '../../gateway/net/tls';
+import type { HttpService } from '../../gateway/routes';
 import { EXIT, ExitError } from '../../lib/exit';
 import { type Logger, logOf } from '../../lib/log';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { A_NETWORK, isNetwork } from '../../lib/networks';
 import { ownName } from '../../lib/processes';
-import { gatewayHealth, gatewayMetrics } from '../../monitor/metrics';
+import { gatewayHealth, gatewayMetrics } from '../../tools/monitor/metrics';
 import { type Target, type TargetFlags, targetOf } from '../chat/target';
-import { configOf } from '../context';
-import { usageError } from '../errors';
+import { configOf } from '../common/context';
+import { usageError } from '../common/errors';
+import { type Running, untilSignal } from '../common/lifetime';
+import { exitWithParent } from '../common/supervise';
 import { keygen } from '../maintain/keygen';
 import { connectGateway } from './gateway-cluster';
-import { type Running, untilSignal } from './lifetime';
 import { isChildOfRun, type MonitorFlags, monitor } from './monitor';
-import { exitWithParent } from './supervise';
 
 export interface GatewayFlags extends TargetFlags, MonitorFlags {
   readonly host: string;

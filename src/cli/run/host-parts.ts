@@ -1,10 +1,10 @@
 /** Which servers, balancers and gateway of a cluster belong on this host, and with which options they run. */
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig } from '../../config/schema';
-import type { ConfigFlags } from '../context';
+import type { ConfigFlags } from '../common/context';
+import { belongsHere, THIS_HOST_FILE } from '../hosts/host-folders';
 import type { BalancerFlags } from './balancer';
 import type { GatewayFlags } from './gateway';
-import { belongsHere, THIS_HOST_FILE } from './host-folders';
 import type { MonitorFlags } from './monitor';
 import type { ServerFlags } from './server';
 

@@ -5,10 +5,10 @@ import { ConfigError } from '../../config/problems';
 import type { Logger } from '../../lib/log';
 import { systemTimers } from '../../lib/machine';
 import { VERSION } from '../../lib/version';
-import { commonMetrics, type Health, type Part, STARTING, type Watched } from '../../monitor/metrics';
-import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
-import { usageError } from '../errors';
+import { commonMetrics, type Health, type Part, STARTING, type Watched } from '../../tools/monitor/metrics';
+import { keepNotifying, systemdNotify } from '../../tools/monitor/systemd';
+import { usageError } from '../common/errors';
 
 export interface MonitorFlags {
   readonly metrics?: string | undefined;
@@ -50,7 +50,10 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
     ...(await watched.metrics()),
   ];
   if (flags.metrics !== undefined) {
-    await (await import('../../monitor/endpoint')).openEndpoint(flags.metrics, tokenOf(flags), { health, metrics });
+    await (await import('../../tools/monitor/endpoint')).openEndpoint(flags.metrics, tokenOf(flags), {
+      health,
+      metrics,
+    });
     log.info(`/metrics, /healthz and /readyz are at ${flags.metrics.replace(/^\d+$/, '127.0.0.1:$&')}`);
   } else if (flags.metricsTokenFile !== undefined) {
     throw usageError('--metrics-token-file: needs --metrics, which says where to listen');

@@ -4,13 +4,13 @@
  */
 import type { ClusterConfig } from '../../config/schema';
 import { targetOf } from '../chat/target';
-import { configOf } from '../context';
+import { configOf } from '../common/context';
+import { type Running, untilSignal } from '../common/lifetime';
+import { exitWithParent } from '../common/supervise';
 import { startBalancer } from './balancer';
 import { checkGateway, startGateway } from './gateway';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
-import { type Running, untilSignal } from './lifetime';
 import { startServer } from './server';
-import { exitWithParent } from './supervise';
 
 /** @param serverId the server to run; servers added to the configuration later are not started @returns the exit status */
 export function runInOneProcess(flags: HostFlags, serverId: number): Promise<number> {

@@ -13,17 +13,17 @@ import { EXIT } from '../../lib/exit';
 import { logOf } from '../../lib/log';
 import { systemTimers } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
-import type { Health } from '../../monitor/metrics';
-import { keepNotifying, systemdNotify } from '../../monitor/systemd';
-import { chatCommand, configOf } from '../context';
-import { refuseOldData } from '../folders';
+import type { Health } from '../../tools/monitor/metrics';
+import { keepNotifying, systemdNotify } from '../../tools/monitor/systemd';
+import { chatCommand, configOf } from '../common/context';
+import { refuseOldData } from '../common/folders';
+import { type EndingSignal, signalStatus } from '../common/lifetime';
+import { type CommandLine, Supervised, synod, watchOver } from '../common/supervise';
+import { hostsIn } from '../hosts/host-folders';
+import { refuseWrongHost } from '../hosts/host-names';
 import { GatewayUser } from './gateway-user';
-import { hostsIn } from './host-folders';
-import { refuseWrongHost } from './host-names';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
-import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
-import { type CommandLine, Supervised, synod, watchOver } from './supervise';
 
 /**
  * The interval between hang checks. A child is killed after `STUCK_POLLS` checks without a health report. Checks are counted

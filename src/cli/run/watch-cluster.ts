@@ -3,12 +3,12 @@ import { healthFacts } from '../../client/text/cluster';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { systemClock, systemTimers } from '../../lib/machine';
-import { Announcer, CHECK_MS } from '../../monitor/announcer';
-import { type Check, checksOf, hostOfServer } from '../../monitor/checks';
-import { GatewayProbes } from '../../monitor/web-probe';
 import type { Transport } from '../../protocol/transport/transport';
 import type { RunningServer } from '../../server/process';
-import { type Connecting, keepingRequesters } from '../maintain/server-requests';
+import { Announcer, CHECK_MS } from '../../tools/monitor/announcer';
+import { type Check, checksOf, hostOfServer } from '../../tools/monitor/checks';
+import { GatewayProbes } from '../../tools/monitor/web-probe';
+import { type Connecting, keepingRequesters } from '../common/server-requests';
 import { fetchReport, votersOf } from '../maintain/status';
 
 export class ClusterWatch {

@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT, ExitError } from '../../lib/exit';
 import { errorCode } from '../../lib/files';
 import { JOURNAL } from '../../store/journal/journal';
-import type { Running } from './lifetime';
-import { preventRestart } from './supervise';
+import type { Running } from '../common/lifetime';
+import { preventRestart } from '../common/supervise';
 
 const POLL_MS = 1000;
 

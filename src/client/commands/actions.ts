@@ -1,11 +1,11 @@
 /** The actions that user input is parsed into, and helpers that construct them. */
 
-import type { Command } from '../../chat/commands';
-import type { MessageKind } from '../../chat/features/messages';
-import type { PictureUse } from '../../chat/features/pictures';
-import { isConversation } from '../../chat/names';
-import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/queries';
-import type { ByName } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import { type ArgsParameter, type QueryKind, queryOf } from '../../chat/api/queries';
+import type { PictureUse } from '../../chat/features/files/pictures';
+import type { MessageKind } from '../../chat/features/messages/messages';
+import { isConversation } from '../../chat/values/names';
+import type { ByName } from '../../chat/values/room-address';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
 

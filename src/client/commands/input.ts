@@ -1,9 +1,9 @@
 /** Parses user input, typed or JSON, into actions, and builds the text of `/help`. */
 
-import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
-import { clipped } from '../../chat/messages/text';
-import { PUBLIC_QUERIES } from '../../chat/queries';
-import type { ByName } from '../../chat/rooms/address';
+import { type Command, PUBLIC_COMMANDS } from '../../chat/api/commands';
+import { PUBLIC_QUERIES } from '../../chat/api/queries';
+import type { ByName } from '../../chat/values/room-address';
+import { clipped } from '../../chat/values/text';
 import { attempt } from '../../lib/attempt';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, queryRows, say, sendQuery } from './actions';

@@ -1,6 +1,6 @@
 /** Everyday slash commands: join and leave rooms, post, and manage one's own posts. */
 
-import { LEVELS, usualLevel } from '../../chat/notifications/notification-levels';
+import { LEVELS, usualLevel } from '../../chat/values/notification-levels';
 import { count, countFrom, optional, text } from '../../lib/schema';
 import { UNIT_MS } from '../text/dates';
 import { emojiOf, withEmoji } from '../text/emoji';

@@ -1,7 +1,7 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
-import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/limits';
-import { queryOf } from '../../chat/queries';
+import { queryOf } from '../../chat/api/queries';
+import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/values/limits';
 import { count, text, withDefault } from '../../lib/schema';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';

@@ -1,7 +1,7 @@
 /** Slash commands that query the servers: about people, rooms, past messages, and the cluster itself. */
 
-import { AUDIT_ROOM } from '../../chat/names';
-import type { ByName } from '../../chat/rooms/address';
+import { AUDIT_ROOM } from '../../chat/values/names';
+import type { ByName } from '../../chat/values/room-address';
 import { count, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
 import { bareNick, inRoom, problem, queryRows, sendQuery, window } from './actions';

@@ -1,7 +1,7 @@
 /** Slash commands that manage a room: invitations, options, moderation, renaming and deletion. */
 
-import { isConversation } from '../../chat/names';
-import type { RoomOption } from '../../chat/rooms/rooms';
+import type { RoomOption } from '../../chat/state/rooms';
+import { isConversation } from '../../chat/values/names';
 import { text } from '../../lib/schema';
 import { type Action, bareNick, bareRoom, inRoom, needs, onOrOff, post, problem, queryRows, roomOnly } from './actions';
 import { type CommandEntry, jsonForm } from './entry';

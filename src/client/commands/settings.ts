@@ -1,5 +1,5 @@
 /** Slash commands for the settings that follow a person to all their devices. */
-import { MAX_PAUSE_MINUTES } from '../../chat/limits';
+import { MAX_PAUSE_MINUTES } from '../../chat/values/limits';
 import { endOfDay, localTimeZone, parseFutureTime, UNIT_MS } from '../text/dates';
 import { type Action, bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import type { CommandEntry } from './entry';

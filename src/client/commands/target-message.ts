@@ -1,5 +1,5 @@
 /** Resolves the target of a command that does not name a message, using the messages that the client has displayed. */
-import { needsLookup } from '../../chat/commands';
+import { needsLookup } from '../../chat/api/commands';
 import type { MessageEvent } from '../session/events';
 import { correctionIn, isCorrection } from '../text/correction';
 import { type Action, post, problem, sendQuery } from './actions';

@@ -1,5 +1,5 @@
 /** Validates arguments at run time, as callers may not use TypeScript, and builds commands. Throws SynodError `bad-option`. */
-import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/commands';
+import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/api/commands';
 import { fromJson, SchemaError } from '../../lib/schema';
 import type { ChatCommand, PostOptions } from './chat';
 import { SynodError } from './error';

@@ -1,12 +1,12 @@
 /** The library's public types. A room is named without `#`; a direct conversation by `@` and the other nicks: `@bob,carol`. */
 
-import type { AnswerCommand, PublicCommand } from '../../chat/commands';
-import type { Happened } from '../../chat/feature';
-import type { Attachment } from '../../chat/messages/attachments';
-import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
-import type { ArgsParameter, QueryKind, RowOf } from '../../chat/queries';
-import type { ByName, RoomRef } from '../../chat/rooms/address';
-import type { withCounts } from '../../chat/rooms/sidebar-row';
+import type { AnswerCommand, PublicCommand } from '../../chat/api/commands';
+import type { DetailedOther, MessageMarks } from '../../chat/api/event-kinds';
+import type { ArgsParameter, QueryKind, RowOf } from '../../chat/api/queries';
+import type { Happened } from '../../chat/rules/feature';
+import type { Attachment } from '../../chat/values/attachments';
+import type { ByName, RoomRef } from '../../chat/values/room-address';
+import type { withCounts } from '../../chat/values/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
 import type { SynodError } from './error';
 

@@ -1,6 +1,6 @@
 /** `connect`: checks its options and opens a chat. */
-import { badNick, fold, nickName } from '../../chat/names';
-import { explain } from '../../chat/refusals';
+import { badNick, fold, nickName } from '../../chat/values/names';
+import { explain } from '../../chat/values/refusals';
 import { identityFile, identityIn, readOrMakeIdentity } from '../../config/keys/identity';
 import { targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';

@@ -4,7 +4,7 @@
  * or duplicated, despite concurrent instances, crashes and retries. The rest of this file only avoids wasted work.
  */
 
-import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
+import { ANSWERS, type AnswerCommand, type Command } from '../../chat/api/commands';
 import { deferred } from '../../lib/deferred';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';

@@ -1,6 +1,6 @@
 /** Converts session events to the library's event types, and buffers them until the program reads them. */
 
-import { utf8Length } from '../../chat/messages/text';
+import { utf8Length } from '../../chat/values/text';
 import type { ChatSession } from '../session/chat-session';
 import type { ClientEvent, MessageEvent } from '../session/events';
 import type { ChatEvent, Message, RoomEvent } from './chat';

@@ -1,10 +1,10 @@
 /** Implements the library's `Chat` on top of a `ChatSession`. */
 
 import { hostname } from 'node:os';
-import { type Command, PLACEHOLDER } from '../../chat/commands';
-import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
-import { type Attachment, safeName } from '../../chat/messages/attachments';
-import { type ArgsParameter, problemIn, type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
+import { type Command, PLACEHOLDER } from '../../chat/api/commands';
+import { type ArgsParameter, problemIn, type QueryKind, queryOf, type RowsOf } from '../../chat/api/queries';
+import { type Attachment, safeName } from '../../chat/values/attachments';
+import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/values/limits';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
 import { KnownAddresses } from '../../config/keys/known-addresses';

@@ -1,10 +1,10 @@
 /** A promise-based wrapper of `Client`: commands and queries resolve with their outcome. Used by the library, gateways and CLI. */
 
-import type { Command } from '../../chat/commands';
-import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
-import type { Attachment } from '../../chat/messages/attachments';
-import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
-import type { WhichRoom } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../chat/api/queries';
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings/settings';
+import type { Attachment } from '../../chat/values/attachments';
+import type { WhichRoom } from '../../chat/values/room-address';
 import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';
 import {

@@ -1,9 +1,9 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
-import type { Command } from '../../chat/commands';
-import { type Attachment, urlOfFile } from '../../chat/messages/attachments';
-import type { QueryCall } from '../../chat/queries';
-import type { WhichRoom } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import type { QueryCall } from '../../chat/api/queries';
+import { type Attachment, urlOfFile } from '../../chat/values/attachments';
+import type { WhichRoom } from '../../chat/values/room-address';
 import { Alarm, freshRandom } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';

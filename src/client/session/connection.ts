@@ -9,8 +9,8 @@ import type { RefusalReason } from '../../protocol/transport/security';
 import type { ConnectionState } from '../../protocol/transport/transport';
 import type { ClientRequest } from '../../protocol/wire/client';
 import { type Assignment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../protocol/wire/frames';
-import { formatRefusal } from '../text/refusal';
 import type { EffectQueue } from './effects';
+import { formatRefusal } from './refusal';
 import { Retry } from './retry';
 
 type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { readonly type: Type }>;

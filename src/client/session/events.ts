@@ -3,15 +3,15 @@
  * docs/reference/json.md. Times are milliseconds since the epoch.
  */
 
-import type { Command } from '../../chat/commands';
-import type { Attachment } from '../../chat/messages/attachments';
-import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
-import type { Range } from '../../chat/messages/search-words';
-import type { MentionDetails } from '../../chat/notifications/notified';
-import type { FullName } from '../../chat/people/display-names';
-import type { QueryCall, QueryKind, QueryResult } from '../../chat/queries';
-import type { RoomRef, WhichRoom } from '../../chat/rooms/address';
-import type { SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
+import type { Command } from '../../chat/api/commands';
+import type { DetailedOther, MessageMarks } from '../../chat/api/event-kinds';
+import type { QueryCall, QueryKind, QueryResult } from '../../chat/api/queries';
+import type { Attachment } from '../../chat/values/attachments';
+import type { FullName } from '../../chat/values/display-names';
+import type { MentionDetails } from '../../chat/values/notified';
+import type { RoomRef, WhichRoom } from '../../chat/values/room-address';
+import type { Range } from '../../chat/values/search-words';
+import type { SidebarRow, withCounts } from '../../chat/values/sidebar-row';
 import type { BalancerSummary, ServerSummary } from '../../protocol/wire/client';
 import type { OutageReason } from '../../protocol/wire/frames';
 import type { Invitation } from './invitations';

@@ -3,8 +3,8 @@
  * room's history, and only messages that still exist count as missing.
  */
 
-import { isPostedMessage } from '../../chat/messages/event-kinds';
-import { isConversation } from '../../chat/names';
+import { isPostedMessage } from '../../chat/api/event-kinds';
+import { isConversation } from '../../chat/values/names';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';

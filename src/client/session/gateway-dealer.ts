@@ -1,5 +1,5 @@
 /**
- * Reaches the cluster through a gateway (gateway/http/web-connection.ts), for browsers and for terminals that reach no balancer.
+ * Reaches the cluster through a gateway (gateway/web/web-connection.ts), for browsers and for terminals that reach no balancer.
  * Each dealer is a WebSocket that reconnects with backoff. Detecting silence and choosing a gateway is left to balancers.ts.
  */
 import type { ClientLimits } from '../../config/client-limits';

@@ -1,6 +1,6 @@
 /** The identity that a session presents to the servers: its ID, its device key and its user's nick. */
-import type { Visit } from '../../chat/commands';
-import type { PersonKey, SessionId } from '../../chat/ids';
+import type { Visit } from '../../chat/api/commands';
+import type { PersonKey, SessionId } from '../../chat/values/ids';
 import { keyText, type Signer } from '../../lib/signer';
 import type { DialledGateway } from '../../protocol/transport/transport';
 import type { OpenRequest, PasskeyProof, ServerMessage } from '../../protocol/wire/client';

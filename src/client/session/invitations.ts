@@ -1,6 +1,6 @@
 /** Commands that authorize a new device. The client generates a secret code, and only its hash is written to the log. */
 
-import type { CommandOf } from '../../chat/commands';
+import type { CommandOf } from '../../chat/api/commands';
 import { baseUrlOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
 import { SECRET_CHARS } from '../../protocol/wire/proof';

@@ -1,11 +1,11 @@
 /** Converts the log's events to those that a client emits, and applies later events to a message. */
 
-import type { MessageKind } from '../../chat/features/messages';
-import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind } from '../../chat/messages/event-kinds';
-import { rootOf } from '../../chat/messages/replies';
-import { isConversation } from '../../chat/names';
-import { NO_KEYWORDS, OPEN_END } from '../../chat/notifications/mentions';
-import { displayNameOf, type FullName } from '../../chat/people/display-names';
+import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind } from '../../chat/api/event-kinds';
+import type { MessageKind } from '../../chat/features/messages/messages';
+import { displayNameOf, type FullName } from '../../chat/values/display-names';
+import { NO_KEYWORDS, OPEN_END } from '../../chat/values/mentions';
+import { isConversation } from '../../chat/values/names';
+import { rootOf } from '../../chat/values/replies';
 import type { WireEvent } from '../../protocol/wire/events';
 import type { MessageEvent, RoomEvent } from './events';
 

@@ -1,12 +1,12 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
-import { MAX_MENTIONS } from '../../chat/limits';
-import { decodeDetails } from '../../chat/messages/event-kinds';
-import { fold } from '../../chat/names';
-import { findMentions } from '../../chat/notifications/mentions';
-import { type QueryKind, queryOf, type RowsOf } from '../../chat/queries';
-import type { WhichMessage } from '../../chat/rooms/address';
-import { type SidebarRow, withCounts } from '../../chat/rooms/sidebar-row';
+import { decodeDetails } from '../../chat/api/event-kinds';
+import { type QueryKind, queryOf, type RowsOf } from '../../chat/api/queries';
+import { MAX_MENTIONS } from '../../chat/values/limits';
+import { findMentions } from '../../chat/values/mentions';
+import { fold } from '../../chat/values/names';
+import type { WhichMessage } from '../../chat/values/room-address';
+import { type SidebarRow, withCounts } from '../../chat/values/sidebar-row';
 import { isSendableName } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';

@@ -3,8 +3,8 @@
  * queued because the send window is full.
  */
 
-import type { Command } from '../../chat/commands';
-import type { SessionId } from '../../chat/ids';
+import type { Command } from '../../chat/api/commands';
+import type { SessionId } from '../../chat/values/ids';
 import type { ClientLimits } from '../../config/client-limits';
 import { NO_ORIGIN, type Origin } from './events';
 import type { SavedSession } from './saved-session';

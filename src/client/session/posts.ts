@@ -6,10 +6,10 @@
  * before it sends them, to find out which of them were already committed.
  */
 
-import { type Command, type CommandOf, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
-import type { SessionId } from '../../chat/ids';
-import { isPostedMessage } from '../../chat/messages/event-kinds';
-import { nameIn, type WhichRoom } from '../../chat/rooms/address';
+import { type Command, type CommandOf, PLACEHOLDER, versionNeededBy } from '../../chat/api/commands';
+import { isPostedMessage } from '../../chat/api/event-kinds';
+import type { SessionId } from '../../chat/values/ids';
+import { nameIn, type WhichRoom } from '../../chat/values/room-address';
 import { type ClientLimits, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';

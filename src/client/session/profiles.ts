@@ -1,9 +1,9 @@
 /** Subscribes to the profiles of the people whom a view draws (ADR 57). So a client loads what it shows, however large the chat. */
 
-import type { Profile } from '../../chat/features/profiles';
-import type { PersonRef } from '../../chat/ids';
-import { fold } from '../../chat/names';
-import type { QueryCall } from '../../chat/queries';
+import type { QueryCall } from '../../chat/api/queries';
+import type { Profile } from '../../chat/features/profiles/profiles';
+import type { PersonRef } from '../../chat/values/ids';
+import { fold } from '../../chat/values/names';
 import { setBounded } from '../../lib/bounded-map';
 import type { Queries } from './queries';
 import type { RowStore } from './row-store';

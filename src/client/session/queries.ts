@@ -6,12 +6,12 @@
  * An answer is emitted as an event, unless the query has an `onAnswer` callback.
  */
 
-import { changesTarget } from '../../chat/messages/event-kinds';
-import { eventsOf } from '../../chat/messages/events';
-import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
-import type { ParsedQuery } from '../../chat/messages/search-query';
-import { mayHaveMore, problemIn, QUERIES, type RowOf } from '../../chat/queries';
-import { nameIn, type WhichMessage, type WhichRoom } from '../../chat/rooms/address';
+import { changesTarget } from '../../chat/api/event-kinds';
+import { mayHaveMore, problemIn, QUERIES, type RowOf } from '../../chat/api/queries';
+import { eventsOf } from '../../chat/values/events';
+import { MAX_THREAD_MESSAGES } from '../../chat/values/replies';
+import { nameIn, type WhichMessage, type WhichRoom } from '../../chat/values/room-address';
+import type { ParsedQuery } from '../../chat/values/search-query';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { showBallot } from '../../paxos/ballot';

@@ -1,6 +1,6 @@
 /** Sends read markers to the servers in batches: every few seconds, and only the newest marker of each room. */
 
-import type { WhichRoom } from '../../chat/rooms/address';
+import type { WhichRoom } from '../../chat/values/room-address';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../config/client-limits';
 import { setBounded } from '../../lib/bounded-map';
 

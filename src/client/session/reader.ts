@@ -3,7 +3,7 @@
  * server's live deliveries. If it detects a loss, it goes back to paging.
  */
 
-import { eventsOf } from '../../chat/messages/events';
+import { eventsOf } from '../../chat/values/events';
 import type { ClientLimits } from '../../config/client-limits';
 import { memoizeLast } from '../../lib/memoize';
 import type { Random } from '../../lib/prng';
@@ -28,7 +28,7 @@ const sharedEventsOf = memoizeLast((runs: readonly WireRun[]) => eventsOf(runs))
 export class LogReader {
   /** The log position up to which all events have been read. */
   position = 0;
-  /** The log's epoch at `position`, with which servers detect that the log was rolled back (chat/log/epochs.ts); '' if unknown. */
+  /** The log's epoch at `position`, with which servers detect that the log was rolled back (chat/values/epochs.ts); '' if unknown. */
   epoch = '';
   private readonly retry: Retry;
   /** Whether the reader has caught up, so that the server now pushes new events. */

@@ -1,7 +1,7 @@
 /** Turns a client's commands and queries into promises. The caller must pass the client's reply events to `settle`. */
 
-import type { Command } from '../../chat/commands';
-import type { WhichRoom } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import type { WhichRoom } from '../../chat/values/room-address';
 import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';

@@ -3,10 +3,10 @@
  * first. Until that history arrives, all later events are buffered, including those of other rooms.
  */
 
-import type { Command } from '../../chat/commands';
-import { isPostedMessage } from '../../chat/messages/event-kinds';
-import { fold, isConversation } from '../../chat/names';
-import { nameIn } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import { isPostedMessage } from '../../chat/api/event-kinds';
+import { fold, isConversation } from '../../chat/values/names';
+import { nameIn } from '../../chat/values/room-address';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import { getOrInsert } from '../../lib/multimap';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';

@@ -1,7 +1,7 @@
 /** The client's end of the sync stream (ADR 65): the current rows of each subscribed query. A change is emitted as an `answer`. */
 
-import { mayHaveMore, type QueryCall } from '../../chat/queries';
-import { BRANDING, keyOfCall, OWN_SETTINGS, type Subscription } from '../../chat/subscriptions';
+import { mayHaveMore, type QueryCall } from '../../chat/api/queries';
+import { BRANDING, keyOfCall, OWN_SETTINGS, type Subscription } from '../../chat/api/subscriptions';
 import { MAX_QUERIES } from '../../config/client-limits';
 import { TOO_LARGE } from '../../protocol/wire/client';
 import { MAX_SUBSCRIBED } from '../../protocol/wire/limits';

@@ -3,10 +3,10 @@
  * deduplicate the commands that it resends.
  */
 
-import { Command } from '../../chat/commands';
-import { Name, PersonKey, SessionId } from '../../chat/ids';
-import { MAX_STRING_BYTES } from '../../chat/limits';
-import { LogId } from '../../chat/log/log-id';
+import { Command } from '../../chat/api/commands';
+import { Name, PersonKey, SessionId } from '../../chat/values/ids';
+import { MAX_STRING_BYTES } from '../../chat/values/limits';
+import { LogId } from '../../chat/values/log-id';
 import { MAX_LISTED_COMMANDS } from '../../config/client-limits';
 import { hexOf } from '../../lib/format';
 import { checked, converted, count, listOf, type Of, record, textLike } from '../../lib/schema';
@@ -34,7 +34,7 @@ export const SavedSession = checked(
     ),
     /** The id of the log that has the session; '' until a server has opened the session, before which no command is sent. */
     logId: LogId,
-    /** The last position seen, and its epoch (chat/log/epochs.ts); '' when the epoch is not known. */
+    /** The last position seen, and its epoch (chat/values/epochs.ts); '' when the epoch is not known. */
     position: count,
     epoch: Name,
     rooms: listOf(Name, MAX_ROOMS),

@@ -1,8 +1,8 @@
 /** Runs a search. A server may return partial results so as not to delay other clients; further requests then fetch the rest. */
 
-import { eventsOf } from '../../chat/messages/events';
-import { ANYTHING, parseQuery } from '../../chat/messages/search-query';
-import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/messages/search-words';
+import { eventsOf } from '../../chat/values/events';
+import { ANYTHING, parseQuery } from '../../chat/values/search-query';
+import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/values/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundMessage, idOf } from './events';
 import { eventOf } from './log-events';

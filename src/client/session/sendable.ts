@@ -1,11 +1,11 @@
 /** Checks that a command or query can be sent, and measures commands. */
 
-import { Command, type CommandOf, carriedBy, type Group, toGroupCommands } from '../../chat/commands';
-import { MAX_STRING_BYTES } from '../../chat/limits';
-import { isLongerThan, utf8Length } from '../../chat/messages/text';
-import { isConversation, isService, nicksIn } from '../../chat/names';
-import { isTimeZone } from '../../chat/notifications/quiet-hours';
-import { nameIn } from '../../chat/rooms/address';
+import { Command, type CommandOf, carriedBy, type Group, toGroupCommands } from '../../chat/api/commands';
+import { isTimeZone } from '../../chat/features/settings/quiet-hours';
+import { MAX_STRING_BYTES } from '../../chat/values/limits';
+import { isConversation, isService, nicksIn } from '../../chat/values/names';
+import { nameIn } from '../../chat/values/room-address';
+import { isLongerThan, utf8Length } from '../../chat/values/text';
 import { isSendableName } from '../../config/client-limits';
 import { fromRow, SchemaError, toRow } from '../../lib/schema';
 import { decodeGroup, encodeEntry } from '../../protocol/wire/batch';

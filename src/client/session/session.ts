@@ -11,13 +11,13 @@
  * rooms.ts turns the log into client events, and queries.ts sends queries.
  */
 
-import { type Command, toGroupCommands } from '../../chat/commands';
-import { MAX_STRING_BYTES, MAX_WATCHED } from '../../chat/limits';
-import { changesTarget } from '../../chat/messages/event-kinds';
-import { utf8Length } from '../../chat/messages/text';
-import type { QueryCall } from '../../chat/queries';
-import { nameIn, type WhichRoom } from '../../chat/rooms/address';
-import { withCounts } from '../../chat/rooms/sidebar-row';
+import { type Command, toGroupCommands } from '../../chat/api/commands';
+import { changesTarget } from '../../chat/api/event-kinds';
+import type { QueryCall } from '../../chat/api/queries';
+import { MAX_STRING_BYTES, MAX_WATCHED } from '../../chat/values/limits';
+import { nameIn, type WhichRoom } from '../../chat/values/room-address';
+import { withCounts } from '../../chat/values/sidebar-row';
+import { utf8Length } from '../../chat/values/text';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { inBatches } from '../../lib/batches';
 import { EXIT } from '../../lib/exit';

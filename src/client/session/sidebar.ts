@@ -1,7 +1,7 @@
 /** Fetches the sidebar (the user's rooms and conversations with their unread counts), and keeps it up to date on request. */
-import { isConversation } from '../../chat/names';
-import { nameIn, type WhichRoom } from '../../chat/rooms/address';
-import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import { isConversation } from '../../chat/values/names';
+import { nameIn, type WhichRoom } from '../../chat/values/room-address';
+import type { SidebarRow } from '../../chat/values/sidebar-row';
 import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
 import type { EffectQueue } from './effects';

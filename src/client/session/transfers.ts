@@ -5,11 +5,11 @@
  *   upload ─▶ query the progress ─▶ chunks, a few at a time ─▶ share
  */
 
-import type { Command } from '../../chat/commands';
-import type { PictureUse } from '../../chat/features/pictures';
-import { idOfSecret } from '../../chat/messages/attachments';
-import type { ReplyFields } from '../../chat/messages/replies';
-import type { Recipients, WhichRoom } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import type { PictureUse } from '../../chat/features/files/pictures';
+import { idOfSecret } from '../../chat/values/attachments';
+import type { ReplyFields } from '../../chat/values/replies';
+import type { Recipients, WhichRoom } from '../../chat/values/room-address';
 import { hexOf } from '../../lib/format';
 import {
   type AckEvent,

@@ -1,6 +1,6 @@
 /** Detects code blocks without the Markdown parser, so that the many messages that are never rendered stay cheap. */
 
-import { splitAtCode } from '../../chat/notifications/mentions';
+import { splitAtCode } from '../../chat/values/mentions';
 
 export function hasCodeBlock(text: string): boolean {
   return text.includes('```') && text.includes('\n');

@@ -1,6 +1,6 @@
 /** The `s/old/new/` shorthand, which edits the user's last message. */
-import type { CommandOf } from '../../chat/commands';
-import type { ByName } from '../../chat/rooms/address';
+import type { CommandOf } from '../../chat/api/commands';
+import type { ByName } from '../../chat/values/room-address';
 import type { RecentMessage } from './recent-messages';
 
 const CORRECTION = /^s\/([^/\n]+)\/([^/\n]*)\/$/;

@@ -1,7 +1,7 @@
 /** Emoji by their short names: `:smile:`. Pure. */
 
 import { EMOJI_NAMES } from '#emoji-names';
-import { mapProse } from '../../chat/notifications/mentions';
+import { mapProse } from '../../chat/values/mentions';
 
 /** Matches one or more adjacent `:name:` codes, unless they are part of a time or a URL. */
 const SHORT_NAMES = /(?<![\p{L}\p{N}:/])(?::[a-z0-9_+-]+:)+(?![\p{L}\p{N}:/])/gu;

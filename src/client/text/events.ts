@@ -1,12 +1,12 @@
 /** Formats events as text, for the terminal UI and `--plain`. Untrusted text is sanitized for the terminal. */
 
-import type { OwnSettings } from '../../chat/features/settings';
-import type { Attachment } from '../../chat/messages/attachments';
-import { formatEvent } from '../../chat/messages/event-kinds';
-import { formatUnreadReplies } from '../../chat/messages/replies';
-import { clipped } from '../../chat/messages/text';
-import { isConversation, roomLabel } from '../../chat/names';
-import { formatQueryResult } from '../../chat/queries';
+import { formatEvent } from '../../chat/api/event-kinds';
+import { formatQueryResult } from '../../chat/api/queries';
+import type { OwnSettings } from '../../chat/features/settings/settings';
+import type { Attachment } from '../../chat/values/attachments';
+import { isConversation, roomLabel } from '../../chat/values/names';
+import { formatUnreadReplies } from '../../chat/values/replies';
+import { clipped } from '../../chat/values/text';
 import { counted, formatBytes } from '../../lib/format';
 import type {
   AnswerEvent,

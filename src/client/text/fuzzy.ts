@@ -1,6 +1,6 @@
 /** Fuzzy matching of names, for the switchers. It ignores case and accents. */
 
-import { simplify } from '../../chat/people/display-names';
+import { simplify } from '../../chat/values/display-names';
 
 /** The items whose name contains the typed characters in order, best match first. Equally good matches keep their order. */
 export function fuzzyFilter<Item>(items: readonly Item[], typed: string, nameOf: (item: Item) => string): Item[] {

@@ -4,7 +4,7 @@
  */
 
 import MarkdownIt from 'markdown-it';
-import type { Mention } from '../../chat/notifications/notified';
+import type { Mention } from '../../chat/values/notified';
 import { linksIn } from './links';
 
 export interface Span {

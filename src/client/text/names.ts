@@ -1,8 +1,8 @@
 /** How the terminal and the web app name people. */
 
-import type { Profile } from '../../chat/features/profiles';
-import { fold, isConversation, nicksIn, roomLabel } from '../../chat/names';
-import { simplify } from '../../chat/people/display-names';
+import type { Profile } from '../../chat/features/profiles/profiles';
+import { simplify } from '../../chat/values/display-names';
+import { fold, isConversation, nicksIn, roomLabel } from '../../chat/values/names';
 import type { ListedMessage, MessageEvent, RoomEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
 import { mergeRanges } from '../session/searches';

@@ -1,9 +1,9 @@
 /** Builds a message's browser notification. Open tabs and Web Push both use this code, so that duplicates can be recognized. */
 
-import { clipped } from '../../chat/messages/text';
-import { isConversation, isGroup, nicksIn } from '../../chat/names';
-import { linkTo } from '../commands/history-location';
+import { isConversation, isGroup, nicksIn } from '../../chat/values/names';
+import { clipped } from '../../chat/values/text';
 import type { MessageEvent } from '../session/events';
+import { linkTo } from './history-location';
 import { plainOf } from './markdown';
 import { nameOf } from './names';
 import { sanitizeLine } from './sanitize';

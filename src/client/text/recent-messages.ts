@@ -1,7 +1,7 @@
 /** A cache of recent messages for the IRC gateway and line-based clients, which need it to quote or edit earlier messages. */
 
-import { clipped } from '../../chat/messages/text';
-import { fold } from '../../chat/names';
+import { fold } from '../../chat/values/names';
+import { clipped } from '../../chat/values/text';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/log-events';
 

@@ -1,10 +1,10 @@
 /** Classifies messages for a user: their own, those that mention them, and those from people whom they ignore. */
 
-import type { Badge } from '../../chat/feature';
-import type { OwnSettings } from '../../chat/features/settings';
-import { badgesOf, type MessageMarks } from '../../chat/messages/event-kinds';
-import { fold, isConversation, nicksIn } from '../../chat/names';
-import type { Level } from '../../chat/notifications/notification-levels';
+import { badgesOf, type MessageMarks } from '../../chat/api/event-kinds';
+import type { OwnSettings } from '../../chat/features/settings/settings';
+import type { Badge } from '../../chat/rules/feature';
+import { fold, isConversation, nicksIn } from '../../chat/values/names';
+import type { Level } from '../../chat/values/notification-levels';
 import type { MessageEvent } from '../session/events';
 
 /** Min interval between two notifications, in milliseconds. */

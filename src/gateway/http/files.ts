@@ -4,18 +4,18 @@
  */
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import { type Context, Hono } from 'hono';
-import { DOWNLOAD, safeName, urlOfFile } from '../../chat/messages/attachments';
+import { DOWNLOAD, safeName, urlOfFile } from '../../chat/values/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
 import { pause } from '../../lib/machine';
 import { TICKET, TICKET_COOKIE } from '../../protocol/wire/ticket';
-import type { ClusterConnection } from '../cluster-connection';
-import { fail, HttpError, type Problem } from '../http-error';
-import { bearerOf, type Callers } from './api/callers';
-import { respond, statusOf } from './api/responses';
+import type { ClusterConnection } from '../sessions/cluster-connection';
+import { bearerOf, type Callers } from './callers';
+import { fail, HttpError, type Problem } from './error';
 import { FairBudget, FairQueue } from './fairness';
 import { type PendingRequest, type Requests, STALL_MS, STALLED } from './requests';
+import { respond, statusOf } from './responses';
 import type { Bindings } from './server';
 
 export interface FileOptions {

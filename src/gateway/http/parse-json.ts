@@ -1,5 +1,5 @@
 /** Parses the JSON of a request. */
-import { fail } from '../http-error';
+import { fail } from './error';
 
 /** Parsing blocks the gateway in proportion to the number of values, so JSON that is longer than an ordinary body has a limit on them. */
 const MAX_JSON_VALUES = 200_000;

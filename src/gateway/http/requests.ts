@@ -8,8 +8,8 @@ import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
 import { type Cancel, settledWithin, type Timers } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
-import { HttpError, type Problem } from '../http-error';
-import { problem, respond, statusOf } from './api/responses';
+import { HttpError, type Problem } from './error';
+import { problem, respond, statusOf } from './responses';
 import type { Bindings } from './server';
 
 /** How long a request waits for a majority of the servers. It is below 30 s, the usual timeout of proxies and webhook senders. */

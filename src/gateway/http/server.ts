@@ -5,9 +5,9 @@ import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { contentSecurityPolicy } from '../../protocol/wire/greeting';
-import { KEEP_ALIVE_MS } from '../client-addresses';
-import { type ListenAddress, Listener, type OnClient } from '../listen';
-import { acceptWebSockets, type OnWebSocket, WebRequest } from '../websockets';
+import { KEEP_ALIVE_MS } from '../net/client-addresses';
+import { type ListenAddress, Listener, type OnClient } from '../net/listen';
+import { acceptWebSockets, type OnWebSocket, WebRequest } from '../net/websockets';
 import { FairBudget } from './fairness';
 
 /** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */

@@ -4,7 +4,7 @@
  */
 
 import { sha256 } from '#crypto';
-import { fold } from '../../chat/names';
+import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
 import type { Author } from '../../client/text/names';
 import { setBounded } from '../../lib/bounded-map';

@@ -3,15 +3,15 @@
  * (logging in), `CommandQueue` (incoming lines), `Delivery` (outgoing chat events) and `Presence` (who is online or away).
  */
 
-import { fold } from '../../chat/names';
+import { fold } from '../../chat/values/names';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Author } from '../../client/text/names';
 import { RecentMessages } from '../../client/text/recent-messages';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { removeFrom } from '../../lib/multimap';
-import { type Handler, RESTARTING } from '../connections';
-import type { Output } from '../output';
+import { type Handler, RESTARTING } from '../net/connections';
+import type { Output } from '../net/output';
 import type { GatewayCache } from './cache';
 import { CommandQueue } from './command-queue';
 import type { OpenBatch } from './commands/messages';

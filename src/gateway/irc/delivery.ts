@@ -1,8 +1,8 @@
 /** Sends the events of a chat session to one IRC client: first the messages that the client missed, and then live events. */
 
-import type { Command } from '../../chat/commands';
-import { MAX_WELCOME_CONVERSATIONS } from '../../chat/limits';
-import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
+import type { Command } from '../../chat/api/commands';
+import { MAX_WELCOME_CONVERSATIONS } from '../../chat/values/limits';
+import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/values/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
 import { isIgnored, subjectOf } from '../../client/text/relevance';

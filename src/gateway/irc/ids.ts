@@ -3,9 +3,9 @@
  * target message without a history lookup.
  */
 
-import { fold, isConversation } from '../../chat/names';
-import type { RoomRef } from '../../chat/rooms/address';
-import { Digest } from '../../chat/state/digest';
+import { Digest } from '../../chat/values/digest';
+import { fold, isConversation } from '../../chat/values/names';
+import type { RoomRef } from '../../chat/values/room-address';
 import type { RoomEvent } from '../../client/session/events';
 
 /** A location in a room's history. A message has `position` 0. A room event has its log position and the preceding message's index. */

@@ -1,5 +1,5 @@
 /** Parses and formats IRC protocol lines (https://modern.ircdocs.horse, IRCv3 message tags). */
-import { shorten } from '../../chat/messages/text';
+import { shorten } from '../../chat/values/text';
 
 /** Tags by name. A tag without a value has ''. */
 export type Tags = Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 /** Tells one IRC client who is online (MONITOR), who is away (away-notify) and who has a new name (setname). */
 
-import type { Profile } from '../../chat/features/profiles';
-import { fold } from '../../chat/names';
+import type { Profile } from '../../chat/features/profiles/profiles';
+import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
 import type { Author } from '../../client/text/names';
 import { setBounded } from '../../lib/bounded-map';

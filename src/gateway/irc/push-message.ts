@@ -1,6 +1,6 @@
 /** Formats a push notification for an IRC client. The payload is one IRC line. */
 
-import { shorten } from '../../chat/messages/text';
+import { shorten } from '../../chat/values/text';
 import type { MessageEvent } from '../../client/session/events';
 import { shownText } from '../../client/text/events';
 import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';

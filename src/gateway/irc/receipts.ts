@@ -7,7 +7,7 @@
  * which the gateway cannot tell what the client has read.
  */
 
-import type { WhichRoom } from '../../chat/rooms/address';
+import type { WhichRoom } from '../../chat/values/room-address';
 
 /**
  * The delay between sending a message and sending the PING whose PONG confirms its delivery. If another message is sent in the

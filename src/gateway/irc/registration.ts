@@ -1,11 +1,11 @@
 /** Registers an IRC client: collects what it sends with NICK, USER and PASS, checks its password, and opens its chat session. */
 
-import { badNick, fold, isConversation, nickName } from '../../chat/names';
-import { explain } from '../../chat/refusals';
+import { badNick, fold, isConversation, nickName } from '../../chat/values/names';
+import { explain } from '../../chat/values/refusals';
 import { ChatSession } from '../../client/session/chat-session';
 import type { ErrorEvent, Refusal, WelcomeEvent } from '../../client/session/events';
 import { addTo, removeFrom } from '../../lib/multimap';
-import type { Credentials } from '../authenticator';
+import type { Credentials } from '../sessions/authenticator';
 import { hostOf } from './cache';
 import { HOW_TO_LOG_IN } from './commands/handler';
 import { showWelcome } from './commands/server-info';

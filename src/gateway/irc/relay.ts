@@ -1,10 +1,11 @@
 /** Converts chat messages and events to IRC lines. */
 
-import { clipped } from '../../chat/messages/text';
-import { fold, isConversation, isGroup, nicksIn } from '../../chat/names';
+import { fold, isConversation, isGroup, nicksIn } from '../../chat/values/names';
+import { clipped } from '../../chat/values/text';
 import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';
+import { splitLine } from '../../client/text/irc';
 import type { Author } from '../../client/text/names';
 import type { RecentMessages } from '../../client/text/recent-messages';
 import { toDate } from '../../lib/format';
@@ -13,7 +14,6 @@ import { MAX_LINES } from './capabilities';
 import { idOfEvent, idOfMessage } from './ids';
 import { batchOf, bytesLeft, formatTags, type OutgoingMessage, parseTags } from './message';
 import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
-import { splitLine } from './text';
 
 /** The IRC client for which lines are formatted. */
 export interface Recipient {

@@ -2,9 +2,10 @@
  * The responses to one command, with IRCv3 labeled-response support. If the command had a label, a single response carries it,
  * several responses are wrapped in a labeled batch, and an empty response becomes an ACK.
  */
+
+import { joinWithin } from '../../client/text/irc';
 import type { Connection } from './connection';
 import { bytesLeft, type OutgoingMessage, type Tags } from './message';
-import { joinWithin } from './text';
 
 export class Reply {
   /** The command's first response. It is held back because it must be wrapped in an IRC batch if a second one follows. */

@@ -1,15 +1,15 @@
 /** The gateway's IRC server: creates a `Connection` for each client, and the state that the connections share. */
 
-import type { ChatLimits } from '../../chat/limits';
+import type { ChatLimits } from '../../chat/values/limits';
 import type { Logger } from '../../lib/log';
 import { freshRandom, type Machine } from '../../lib/machine';
-import { FailedLogins } from '../accounts';
-import type { Authenticator } from '../authenticator';
-import type { Connect } from '../cluster-connection';
-import { ConcurrencyLimiter } from '../concurrency-limiter';
-import type { Output } from '../output';
+import type { Output } from '../net/output';
 import type { PushSender } from '../push/sender';
-import { WorkBudgets } from '../work-budgets';
+import { FailedLogins } from '../sessions/accounts';
+import type { Authenticator } from '../sessions/authenticator';
+import type { Connect } from '../sessions/cluster-connection';
+import { ConcurrencyLimiter } from '../sessions/concurrency-limiter';
+import { WorkBudgets } from '../sessions/work-budgets';
 import { GatewayCache } from './cache';
 import { Connection } from './connection';
 import { SharedLines } from './shared-lines';

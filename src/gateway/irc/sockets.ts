@@ -1,9 +1,9 @@
 /** Carries lines of IRC over TCP or TLS. */
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import type { ClientAddresses } from '../client-addresses';
-import { IRC_LINE_BYTES } from '../connections';
-import { closeSoon, type ListenAddress, Listener, type OnClient } from '../listen';
+import type { ClientAddresses } from '../net/client-addresses';
+import { IRC_LINE_BYTES } from '../net/connections';
+import { closeSoon, type ListenAddress, Listener, type OnClient } from '../net/listen';
 
 /** @throws the system's error if the port cannot be opened */
 export function listenForIrc(

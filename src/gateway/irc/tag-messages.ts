@@ -1,7 +1,7 @@
 /** Converts between IRC's TAGMSG and the chat's commands and events, and handles reply tags. */
 
-import type { Command } from '../../chat/commands';
-import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
+import type { Command } from '../../chat/api/commands';
+import { MAX_EMOJI_UNITS } from '../../chat/features/messages/reactions';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { idOfMessage, indexOfId } from './ids';
 import { filterTags, formatTags, parseTags, type Tags } from './message';

@@ -1,6 +1,6 @@
 /** Formats a push for the web app's service worker (web/worker/push.ts). */
 
-import { eventsOf } from '../../chat/messages/events';
+import { eventsOf } from '../../chat/values/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/log-events';
 import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../client/text/notifications';

@@ -1,8 +1,8 @@
 /** Asks the identity provider about the people whose check is due. The servers schedule the checks and judge the results. */
-import { CHECK_BATCH, CHECK_LEASE_MS, MAX_SEALED_TOKEN_UNITS } from '../../chat/limits';
+import { CHECK_BATCH, CHECK_LEASE_MS, MAX_SEALED_TOKEN_UNITS } from '../../chat/values/limits';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Clock } from '../../lib/machine';
-import type { Sealer } from '../sealer';
+import type { Sealer } from '../sessions/sealer';
 import type { Checked, Grant, Provider } from './provider';
 
 export interface CheckerOptions {

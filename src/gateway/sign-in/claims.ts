@@ -1,6 +1,6 @@
 /** Reads what the identity provider says about a person, and applies the configured rules for who may join. */
-import { MAX_NAME_UNITS } from '../../chat/limits';
-import { clipped } from '../../chat/messages/text';
+import { MAX_NAME_UNITS } from '../../chat/values/limits';
+import { clipped } from '../../chat/values/text';
 import type { Preset } from '../../config/provider-presets';
 import type { OidcConfig } from '../../config/schema';
 

@@ -1,6 +1,6 @@
 /** The OpenID Connect client. It hides how providers differ, and keeps nothing but the provider's metadata. */
 import * as client from 'openid-client';
-import type { CheckResult } from '../../chat/access/identity-policy';
+import type { CheckResult } from '../../chat/rules/identity-policy';
 import { PRESETS, type Preset } from '../../config/provider-presets';
 import type { OidcConfig } from '../../config/schema';
 import type { Clock } from '../../lib/machine';

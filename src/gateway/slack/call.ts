@@ -1,17 +1,17 @@
 /** One call of the Web API: its arguments, and the commands that it submits. Its methods throw HttpError. */
 
-import type { Command, PlainCommand } from '../../chat/commands';
-import { leadingName, NO_MENTION } from '../../chat/notifications/mentions';
+import type { Command, PlainCommand } from '../../chat/api/commands';
+import { leadingName, NO_MENTION } from '../../chat/values/mentions';
 import type { MessageEvent } from '../../client/session/events';
+import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
+import { plainMessage } from '../../client/text/slack/slack-message';
 import { hexOf } from '../../lib/format';
-import type { Caller } from '../http/api/callers';
-import { orThrow } from '../http/api/responses';
+import type { Caller } from '../http/callers';
+import { fail } from '../http/error';
 import { HOLD_MS, type PendingRequest } from '../http/requests';
-import { fail } from '../http-error';
-import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../webhooks/json';
+import { orThrow } from '../http/responses';
 import { cleanText } from '../webhooks/parse';
 import { markPlain, PARSING_FIELDS, trimMarks } from '../webhooks/plain-text';
-import { plainMessage } from '../webhooks/slack-message';
 import { personOf, roomQueryOf } from './ids';
 import { Lookup, whichRoom } from './lookup';
 

@@ -1,6 +1,7 @@
 /** Errors in the form of Slack's Web API. */
-import { respond, statusOf } from '../http/api/responses';
-import type { Problem } from '../http-error';
+
+import type { Problem } from '../http/error';
+import { respond, statusOf } from '../http/responses';
 
 /** Slack's names for our error codes. Any other code keeps its words. */
 const ERRORS: Readonly<Record<string, string>> = {

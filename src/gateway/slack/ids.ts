@@ -1,6 +1,7 @@
 /** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
-import type { Attachment } from '../../chat/messages/attachments';
-import type { ArgsOf, RowOf } from '../../chat/queries';
+
+import type { ArgsOf, RowOf } from '../../chat/api/queries';
+import type { Attachment } from '../../chat/values/attachments';
 import type { MessageEvent } from '../../client/session/events';
 
 export type RoomRow = RowOf<'own-rooms'>;

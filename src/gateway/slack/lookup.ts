@@ -1,13 +1,13 @@
 /** Finds what Slack's identifiers name, with the rights of one bot. Its methods throw HttpError. */
 
-import { rootOf } from '../../chat/messages/replies';
-import { type ArgsParameter, type QueryKind, queryOf, type RowOf, type RowsOf } from '../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowOf, type RowsOf } from '../../chat/api/queries';
+import { rootOf } from '../../chat/values/replies';
 import type { MessageEvent } from '../../client/session/events';
 import { pause } from '../../lib/machine';
-import type { Caller } from '../http/api/callers';
-import { orThrow } from '../http/api/responses';
+import type { Caller } from '../http/callers';
+import { fail } from '../http/error';
 import { LOOKUP_RETRY_MS } from '../http/files';
-import { fail } from '../http-error';
+import { orThrow } from '../http/responses';
 import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
 import { messageObject } from './objects';
 

@@ -1,17 +1,17 @@
 /** The supported methods of Slack's Web API. docs/reference/slack.md lists them, and how they differ from Slack's. */
 
-import { idOfSecret, safeName } from '../../chat/messages/attachments';
-import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/messages/replies';
-import { queryOf } from '../../chat/queries';
-import { linkTo } from '../../client/commands/history-location';
+import { queryOf } from '../../chat/api/queries';
+import { idOfSecret, safeName } from '../../chat/values/attachments';
+import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/values/replies';
 import { messageCommandOf } from '../../client/library/arguments';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiOf } from '../../client/text/emoji';
+import { linkTo } from '../../client/text/history-location';
+import { fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import { hexOf } from '../../lib/format';
-import { orThrow } from '../http/api/responses';
-import { fail } from '../http-error';
-import { fieldsOf, listOf, stringOf } from '../webhooks/json';
+import { fail } from '../http/error';
+import { orThrow } from '../http/responses';
 import type { Call } from './call';
 import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import { whichRoom } from './lookup';

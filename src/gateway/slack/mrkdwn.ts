@@ -1,5 +1,5 @@
 /** Writes texts and emoji as Slack sends them to a bot. webhooks/slack-message.ts converts in the other direction. Pure. */
-import { mapProse, NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/notifications/mentions';
+import { mapProse, NO_KEYWORDS, NO_MENTION, splitAtCode } from '../../chat/values/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import { emojiNamed, emojiOf } from '../../client/text/emoji';
 import { MARKED, markLinks, withScheme } from '../../client/text/links';

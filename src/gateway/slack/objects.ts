@@ -1,6 +1,7 @@
 /** Our people, rooms, files and messages as Slack's objects. `url` is where the bot reaches the gateway, with a final slash. Pure. */
-import { type Attachment, urlOfFile } from '../../chat/messages/attachments';
-import type { RowOf } from '../../chat/queries';
+
+import type { RowOf } from '../../chat/api/queries';
+import { type Attachment, urlOfFile } from '../../chat/values/attachments';
 import type { MessageEvent } from '../../client/session/events';
 import { channelId, channelType, fileId, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import { emojiName, mrkdwnOf } from './mrkdwn';

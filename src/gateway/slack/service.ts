@@ -1,32 +1,24 @@
 /** The routes for programs that were written for Slack: its Web API, the bytes of uploads, and Socket Mode (ADR 59). */
 
 import { Hono } from 'hono';
+import { type Fields, fieldsOf } from '../../client/text/slack/json';
 import { baseUrlOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import type { Machine } from '../../lib/machine';
-import type { ClusterView } from '../cluster-connection';
-import { bearerOf, type Caller, type Callers, REQUEST_BYTES } from '../http/api/callers';
-import { asStream } from '../http/api/events';
-import {
-  fileInForm,
-  isMultipart,
-  parseForm,
-  queryOf,
-  readBody,
-  readBodyWithToken,
-  wrongLength,
-} from '../http/api/input';
-import { json, respond } from '../http/api/responses';
+import { asStream } from '../api/events';
+import { bearerOf, type Caller, type Callers, REQUEST_BYTES } from '../http/callers';
+import { decodeText } from '../http/charset';
+import { fail, HttpError } from '../http/error';
 import { FairQueue } from '../http/fairness';
 import { storeFile, streamedBody } from '../http/files';
+import { fileInForm, isMultipart, parseForm, queryOf, readBody, readBodyWithToken, wrongLength } from '../http/input';
 import { parseJson } from '../http/parse-json';
 import type { PendingRequest, Requests } from '../http/requests';
+import { json, respond } from '../http/responses';
 import type { Bindings } from '../http/server';
-import { fail, HttpError } from '../http-error';
-import { Sealer } from '../sealer';
-import { decodeText } from '../webhooks/charset';
-import { type Fields, fieldsOf } from '../webhooks/json';
-import type { OnWebSocket, WebSocket } from '../websockets';
+import type { OnWebSocket, WebSocket } from '../net/websockets';
+import type { ClusterView } from '../sessions/cluster-connection';
+import { Sealer } from '../sessions/sealer';
 import { Call, type Grants } from './call';
 import { slackError } from './errors';
 import { Lookup } from './lookup';

@@ -3,16 +3,16 @@
  * bot has received. Of several connections only one sends: the one that last added a marker to the bot's list of consumers.
  */
 
-import { MAX_CONSUMERS } from '../../chat/people/people';
+import { MAX_CONSUMERS } from '../../chat/state/people';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
+import { fieldsOf, stringOf } from '../../client/text/slack/json';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
-import { orThrow, statusOf } from '../http/api/responses';
+import { fail } from '../http/error';
 import { parseJson } from '../http/parse-json';
-import { fail } from '../http-error';
-import { fieldsOf, stringOf } from '../webhooks/json';
-import type { WebSocket } from '../websockets';
+import { orThrow, statusOf } from '../http/responses';
+import type { WebSocket } from '../net/websockets';
 import { envelopeOf, type LoggedEvent, slackEventsOf } from './events';
 import { CONSUMER, envelopeId, positionOfEnvelope, type RoomRow, userId } from './ids';
 import type { Lookup } from './lookup';

@@ -1,8 +1,8 @@
 /** A streamed answer is one message that each call edits. That message is the stream's only state, so any gateway can continue it (ADR 59). */
-import { OPEN_END } from '../../chat/notifications/mentions';
-import { tooMany } from '../http/api/responses';
-import { fail } from '../http-error';
-import { type Fields, fieldsOf, listOf, stringOf } from '../webhooks/json';
+import { OPEN_END } from '../../chat/values/mentions';
+import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
+import { fail } from '../http/error';
+import { tooMany } from '../http/responses';
 import { marked } from '../webhooks/plain-text';
 import type { Call } from './call';
 import { channelId } from './ids';

@@ -3,11 +3,11 @@
  * and then its failed run, so only one kind of event is posted for each action. All text from a payload passes through `literal`.
  */
 import { plainOf } from '../../client/text/markdown';
+import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
+import { lines, named } from '../../client/text/slack/text-layout';
 import { counted } from '../../lib/format';
 import { TEXT_FIELDS } from './formats';
-import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { literal, literalUrl, READ_UNITS } from './literal';
-import { lines, named } from './text-layout';
 
 /** The sender of a request and its name for the event, according to the headers. */
 export interface CodeHostEvent {

@@ -1,13 +1,13 @@
 /** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
 
-import { clipped } from '../../chat/messages/text';
+import { clipped } from '../../chat/values/text';
 import { folded } from '../../client/text/folding';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
-import { type Fields, fieldsOf, listOf, stringOf } from './json';
+import { type Fields, fieldsOf, listOf, stringOf } from '../../client/text/slack/json';
+import { plainMessage } from '../../client/text/slack/slack-message';
+import { labelled, lines, link, named } from '../../client/text/slack/text-layout';
 import { literal, literalUrl } from './literal';
 import { levelOf, marked, markPlain, PARSING_FIELDS } from './plain-text';
-import { plainMessage } from './slack-message';
-import { labelled, lines, link, named } from './text-layout';
 
 const SLACK_FIELDS = ['text', 'blocks', 'attachments'];
 /** The fields that hold a message's text, in display order. `content` and `embeds` are Discord's, and `alerts` is Alertmanager's. */

@@ -1,7 +1,7 @@
 /** Puts text that strangers wrote, such as the title of an issue, into a message without giving it any effect there. */
-import { clipped } from '../../chat/messages/text';
+import { clipped } from '../../chat/values/text';
 import { sanitize } from '../../client/text/sanitize';
-import { stringOf } from './json';
+import { stringOf } from '../../client/text/slack/json';
 
 /** The maximum length of a title, an excerpt or a name, in UTF-16 units. */
 const MAX_UNITS = 160;

@@ -3,15 +3,15 @@
  * a form, so the format is mostly detected from the body: JSON, a URL-encoded form, or bare text.
  */
 
-import { isLongerThan, shorten, utf8Length } from '../../chat/messages/text';
-import { leadingName, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
+import { leadingName, NO_MENTION, proseOf } from '../../chat/values/mentions';
+import { isLongerThan, shorten, utf8Length } from '../../chat/values/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
+import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
+import { decodeText } from '../http/charset';
+import { fail } from '../http/error';
 import { parseJson } from '../http/parse-json';
-import { fail } from '../http-error';
-import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { isForSlack, jsonText, TEXT_FIELDS } from './formats';
-import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from './json';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 
 /** Replaces the end of a message that is too long. */

@@ -3,9 +3,9 @@
  * `markPlain` marks each `@` and line of such text before a message is converted. `trimMarks` removes the needless marks
  * afterwards, as only the finished text shows what is code or a URL.
  */
-import { mapProse, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/notifications/mentions';
-import { type Fields, stringOf } from './json';
-import { BROADCAST } from './slack-message';
+import { mapProse, NO_KEYWORDS, NO_MENTION, proseOf } from '../../chat/values/mentions';
+import { type Fields, stringOf } from '../../client/text/slack/json';
+import { BROADCAST } from '../../client/text/slack/slack-message';
 
 /** What notifies somebody in a text. Each level adds to the one before: keywords, references such as `<!here>`, a bare `@here`. */
 type Level = 'nothing' | 'keywords' | 'references' | 'all';

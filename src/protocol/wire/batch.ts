@@ -1,10 +1,10 @@
 /**
- * The value of a round is a batch: the log's time in 16 bytes, then the entries (chat/commands.ts), each preceded by its length
+ * The value of a round is a batch: the log's time in 16 bytes, then the entries (chat/api/commands.ts), each preceded by its length
  * in four bytes. What Paxos calls a *command* is the bytes of one entry. The leader copies entries without decoding them.
  */
 
-import { type Batch, Entry, type Group, type LogTime } from '../../chat/commands';
-import type { MemberChange } from '../../chat/log/cluster';
+import { type Batch, Entry, type Group, type LogTime } from '../../chat/api/commands';
+import type { MemberChange } from '../../chat/values/cluster';
 import { invariant } from '../../lib/assert';
 import { fromRow, isCount, toRow } from '../../lib/schema';
 import { readU32, writeU32 } from './bytes';

@@ -15,14 +15,14 @@
  *     │                                      │ messages, which this acknowledges
  */
 
-import { Visit } from '../../chat/commands';
-import { PROFILE_ROW } from '../../chat/features/profiles';
-import { Name, SessionId } from '../../chat/ids';
-import { MAX_WATCHED } from '../../chat/limits';
-import { LogId } from '../../chat/log/log-id';
-import { FileId } from '../../chat/messages/attachments';
-import { QUERY_FIELDS } from '../../chat/messages/search-query';
-import { QueryCall, QueryResult } from '../../chat/queries';
+import { Visit } from '../../chat/api/commands';
+import { QueryCall, QueryResult } from '../../chat/api/queries';
+import { PROFILE_ROW } from '../../chat/features/profiles/profiles';
+import { FileId } from '../../chat/values/attachments';
+import { Name, SessionId } from '../../chat/values/ids';
+import { MAX_WATCHED } from '../../chat/values/limits';
+import { LogId } from '../../chat/values/log-id';
+import { QUERY_FIELDS } from '../../chat/values/search-query';
 import {
   bytes,
   bytesOf,
@@ -106,7 +106,7 @@ const OpenRequest = typed('open', {
   anonymous: flag,
   /** The log position of the last event that the client saw, or 0. The server uses it to detect a rollback of the log. */
   position: count,
-  /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/log/epochs.ts). */
+  /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/values/epochs.ts). */
   epoch: Name,
   /** The client has acknowledgements for all its commands up to this sequence number. */
   settled: count,

@@ -4,10 +4,10 @@
  * encoding is independent of chat features: a kind is a number, and its details are a string.
  */
 
-import { SessionId } from '../../chat/ids';
-import { ALL_MESSAGE_KINDS, EventKind } from '../../chat/messages/event-kinds';
-import type { ChatEvent } from '../../chat/messages/events';
-import { Texts, textsTo } from '../../chat/messages/text';
+import { ALL_MESSAGE_KINDS, EventKind } from '../../chat/api/event-kinds';
+import type { ChatEvent } from '../../chat/values/events';
+import { SessionId } from '../../chat/values/ids';
+import { Texts, textsTo } from '../../chat/values/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 
 /** The maximum number of events in a run: consecutive events that are encoded together because only their texts differ. */

@@ -1,6 +1,6 @@
 /**
  * Limits on the size and structure of messages. Anything larger is not decoded. The limits of the chat are narrower
- * (chat/limits.ts).
+ * (chat/values/limits.ts).
  */
 
 /** The maximum size of a message payload. The largest legitimate one carries log entries at the maximum batch size. */

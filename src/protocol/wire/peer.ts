@@ -3,11 +3,11 @@
  * of Paxos, or requests or carries a status, a file of the store or a digest.
  */
 
-import { Rescue } from '../../chat/features/people';
-import { MemberChange, Ticket } from '../../chat/log/cluster';
-import { Tip } from '../../chat/log/epochs';
-import { LogId } from '../../chat/log/log-id';
-import { Refusal } from '../../chat/refusals';
+import { Rescue } from '../../chat/features/accounts/people';
+import { MemberChange, Ticket } from '../../chat/values/cluster';
+import { Tip } from '../../chat/values/epochs';
+import { LogId } from '../../chat/values/log-id';
+import { Refusal } from '../../chat/values/refusals';
 import {
   bytes,
   converted,

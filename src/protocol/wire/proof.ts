@@ -6,7 +6,7 @@
  */
 
 import { sha256 } from '#crypto';
-import type { SessionId } from '../../chat/ids';
+import type { SessionId } from '../../chat/values/ids';
 import { isSignature } from '../../lib/signer';
 
 export const SALT_BYTES = 16;

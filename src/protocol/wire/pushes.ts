@@ -1,5 +1,10 @@
 /** The messages between a server and the gateway that sends push notifications, the *sender* (ADR 46). */
-import { DESTINATION, MAX_NOTIFICATIONS, NEW_NOTIFICATION, NOTIFIED_MESSAGE } from '../../chat/features/push';
+import {
+  DESTINATION,
+  MAX_NOTIFICATIONS,
+  NEW_NOTIFICATION,
+  NOTIFIED_MESSAGE,
+} from '../../chat/features/notifications/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 

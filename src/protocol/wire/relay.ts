@@ -3,7 +3,7 @@
  * over that assignment. Each of them has a *channel*, which carries ordinary payloads (client.ts). A channel begins with its first
  * request, and a gateway process never reuses its number.
  */
-import { Name } from '../../chat/ids';
+import { Name } from '../../chat/values/ids';
 import { bytes, count, flag, listOf, type Of, optional, record, typed, union } from '../../lib/schema';
 
 /** The gateway has passed on all events up to `position`, and all changes of presence up to `presenceRound`. */

@@ -5,7 +5,7 @@
  */
 
 import { isUtf8 } from '#utf8';
-import { MAX_STRING_BYTES } from '../../chat/limits';
+import { MAX_STRING_BYTES } from '../../chat/values/limits';
 import { MAX_DEPTH } from './limits';
 
 /** Maps the first byte of a msgpack value to a fixed number of bytes to skip, or to one of the negative kinds below. */

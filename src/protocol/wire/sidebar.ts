@@ -1,5 +1,5 @@
 /** The messages that fetch a person's sidebar and keep it up to date (ADR 53). */
-import { SidebarRow } from '../../chat/rooms/sidebar-row';
+import { SidebarRow } from '../../chat/values/sidebar-row';
 import { count, flag, listOf, nameOrId, type Of, optional, typed } from '../../lib/schema';
 
 /** Requests one room's row, or else a page of rows. `from`: 0, or the last page's `next`. `watch` subscribes to changes. */

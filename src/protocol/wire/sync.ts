@@ -1,6 +1,6 @@
 /** The sync stream: a client subscribes to queries, and its server sends their rows and then the changes (ADR 65). */
 
-import { QueryCall, QueryResult } from '../../chat/queries';
+import { QueryCall, QueryResult } from '../../chat/api/queries';
 import { count, flag, listOf, type Of, record, text, typed } from '../../lib/schema';
 import { MAX_SUBSCRIBED } from './limits';
 

@@ -3,7 +3,7 @@ import { pushTo } from '../../lib/multimap';
 import type { Dealer } from '../../protocol/transport/transport';
 import { bundled, type Message } from '../../protocol/wire/bundles';
 import { type Addressee, encodeServer, NO_PAYLOAD, type ServerFrame } from '../../protocol/wire/frames';
-import { balancerOf, onWire } from './assigned';
+import { balancerOf, onWire } from '../state/assigned';
 
 export class BalancerOutbox {
   /** The unsent messages, by the index of their balancer. */

@@ -6,9 +6,9 @@
 import { EXIT } from '../../lib/exit';
 import type { BalancerSummary } from '../../protocol/wire/client';
 import { type Assignment, OLDEST_VERSION, PADDING, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
-import type { ServerContext } from '../context';
-import type { Housekeeping } from '../housekeeping';
-import { type AssignedClient, balancerOf } from './assigned';
+import type { Housekeeping } from '../housekeeping/housekeeping';
+import { type AssignedClient, balancerOf } from '../state/assigned';
+import type { ServerContext } from '../state/context';
 
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;

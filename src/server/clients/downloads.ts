@@ -1,11 +1,11 @@
 /** Decides who may download a file, and reads a byte range of it. */
 
-import type { Actor } from '../../chat/access/scopes';
-import { hasAccess, mayRead, maySee } from '../../chat/access/visibility';
-import { contentChunks, type StoredFile } from '../../chat/features/uploads';
-import type { PersonKey } from '../../chat/ids';
-import { typeOf } from '../../chat/messages/attachments';
+import { contentChunks, type StoredFile } from '../../chat/features/files/uploads';
+import { hasAccess, mayRead, maySee } from '../../chat/rules/visibility';
 import type { ChatState } from '../../chat/state/state';
+import { typeOf } from '../../chat/values/attachments';
+import type { PersonKey } from '../../chat/values/ids';
+import type { Actor } from '../../chat/values/scopes';
 import { isSignature } from '../../lib/signer';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import { TICKET, ticketBytes } from '../../protocol/wire/ticket';

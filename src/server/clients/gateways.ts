@@ -3,18 +3,18 @@
  * So a gateway moves with one `open`: its next server finds the hosted sessions in the state, and replays what they have missed.
  */
 
-import type { EventRun } from '../../chat/messages/events';
-import type { Session } from '../../chat/sessions/sessions';
-import { BRANDING, OWN_SETTINGS } from '../../chat/subscriptions';
+import { BRANDING, OWN_SETTINGS } from '../../chat/api/subscriptions';
+import type { Session } from '../../chat/state/sessions';
+import type { EventRun } from '../../chat/values/events';
 import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
 import { Throttle } from '../../lib/rate';
 import { type ClientCodec, createClientCodec, type ServerMessage, TOO_LARGE } from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 import { type AttachRequest, bytesOfItem, type FromGateway } from '../../protocol/wire/relay';
-import type { ServerContext } from '../context';
-import type { Housekeeping } from '../housekeeping';
-import { type AssignedClient, type AttachedGateway, address } from './assigned';
+import type { Housekeeping } from '../housekeeping/housekeeping';
+import { type AssignedClient, type AttachedGateway, address } from '../state/assigned';
+import type { ServerContext } from '../state/context';
 import type { PresenceUpdates } from './presence-updates';
 import { replayTo } from './replay';
 import type { Sync } from './sync';

@@ -8,22 +8,22 @@
  * own (`ServerContext.checks`), which is charged before the work is done.
  */
 
-import type { Actor } from '../../chat/access/scopes';
-import { countOfAll, type Group, messagesNeededBy } from '../../chat/commands';
-import { MESSAGE_KINDS } from '../../chat/features/messages';
-import { Settings } from '../../chat/features/settings';
-import type { PersonKey, SessionId } from '../../chat/ids';
-import type { ChatEvent, CheckedMessage } from '../../chat/messages/events';
-import { withoutErased } from '../../chat/messages/scrub';
-import { storedDetails } from '../../chat/notifications/notified';
-import { isExempt, payerOf } from '../../chat/quotas/budgets';
+import { countOfAll, type Group, messagesNeededBy } from '../../chat/api/commands';
+import { withoutErased } from '../../chat/api/scrub';
+import { MESSAGE_KINDS } from '../../chat/features/messages/messages';
+import { Settings } from '../../chat/features/settings/settings';
+import { isExempt, payerOf } from '../../chat/rules/budgets';
+import type { ChatEvent, CheckedMessage } from '../../chat/values/events';
+import type { PersonKey, SessionId } from '../../chat/values/ids';
+import { storedDetails } from '../../chat/values/notified';
+import type { Actor } from '../../chat/values/scopes';
 import { addCount } from '../../lib/multimap';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { messageAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
-import { MATCHING_COST } from './query-queue';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
+import { MATCHING_COST } from '../state/query-queue';
 import {
   entriesOf,
   mayNotify,

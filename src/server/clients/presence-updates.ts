@@ -3,17 +3,17 @@
  * them, and to their watchers. Updates are not events in the log. They are batched briefly and sent as one message per room.
  */
 
-import { maySee } from '../../chat/access/visibility';
-import { Profiles, profileRow } from '../../chat/features/profiles';
-import type { PersonKey } from '../../chat/ids';
-import { fold, isConversation } from '../../chat/names';
-import { listenersOf } from '../../chat/rooms/rooms';
+import { Profiles, profileRow } from '../../chat/features/profiles/profiles';
+import { maySee } from '../../chat/rules/visibility';
 import type { Applied } from '../../chat/state/applied';
+import { listenersOf } from '../../chat/state/rooms';
+import type { PersonKey } from '../../chat/values/ids';
+import { fold, isConversation } from '../../chat/values/names';
 import { setBounded } from '../../lib/bounded-map';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
-import type { ServerContext } from '../context';
-import type { AssignedClient, AttachedGateway } from './assigned';
+import type { AssignedClient, AttachedGateway } from '../state/assigned';
+import type { ServerContext } from '../state/context';
 
 const BATCH_INTERVAL_MS = 300;
 /** The maximum number of people in one batch of updates. The rest wait for the next batch. */

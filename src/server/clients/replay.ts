@@ -3,18 +3,18 @@
  * for this, and the rules of `read` decide who gets them.
  */
 
-import { mayReplay, missedRanges } from '../../chat/access/visibility';
-import { type EventRun, runOf } from '../../chat/messages/events';
-import { isConversation } from '../../chat/names';
-import { hasNotified } from '../../chat/notifications/notified';
-import { reasonFor } from '../../chat/notifications/notify';
+import { reasonFor } from '../../chat/notify';
+import { mayReplay, missedRanges } from '../../chat/rules/visibility';
+import { type EventRun, runOf } from '../../chat/values/events';
+import { isConversation } from '../../chat/values/names';
+import { hasNotified } from '../../chat/values/notified';
 import { pushTo } from '../../lib/multimap';
 import type { Cursor } from '../../protocol/wire/relay';
 import { readMissed } from '../../store/history/reading';
 import type { Work } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
-import { sizeOfRun, viewOf } from './delivery';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
+import { sizeOfRun, viewOf } from '../state/delivery';
 
 /** A replay blocks the server, so it is limited: in pages of the history, in bytes, and in events times their recipients. */
 const MAX_PAGES = 32;

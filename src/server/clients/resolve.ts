@@ -3,7 +3,6 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
-import type { Actor } from '../../chat/access/scopes';
 import {
   carriedBy,
   countOf,
@@ -12,20 +11,21 @@ import {
   type Group,
   type GroupCommand,
   type PlainCommand,
-} from '../../chat/commands';
-import { Settings } from '../../chat/features/settings';
-import { Threads, threadKey } from '../../chat/features/threads';
-import { mayMention } from '../../chat/notifications/mentions';
-import { resolveMentions } from '../../chat/notifications/named-mentions';
-import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notifications/notified';
-import { isReachable } from '../../chat/notifications/notify';
-import type { WhichRoom } from '../../chat/rooms/address';
-import { listenersOf } from '../../chat/rooms/rooms';
+} from '../../chat/api/commands';
+import { resolveMentions } from '../../chat/features/notifications/named-mentions';
+import { Threads, threadKey } from '../../chat/features/notifications/threads';
+import { Settings } from '../../chat/features/settings/settings';
+import { isReachable } from '../../chat/notify';
+import { listenersOf } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
+import { mayMention } from '../../chat/values/mentions';
+import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/values/notified';
+import type { WhichRoom } from '../../chat/values/room-address';
+import type { Actor } from '../../chat/values/scopes';
 import { toRow } from '../../lib/schema';
 import { editedMessage, messageAt, readPageWithLater } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'resolved' }>, 'type'>;
 type Store = Pick<ServerContext, 'chat' | 'history'>;

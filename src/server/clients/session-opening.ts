@@ -5,7 +5,7 @@
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
 
-import { explain, refuse } from '../../chat/refusals';
+import { explain, refuse } from '../../chat/values/refusals';
 import { TokenBucket } from '../../lib/rate';
 import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
 import { keyText } from '../../lib/signer';
@@ -22,9 +22,9 @@ import {
   SECRET_CHARS,
   sessionOf,
 } from '../../protocol/wire/proof';
-import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
-import { backoffMs } from './pending';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
+import { backoffMs } from '../state/pending';
 
 /** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
 const MAX_AT_ONCE_MS = 20;

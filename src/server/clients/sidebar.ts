@@ -1,33 +1,33 @@
 /** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
 
-import { alarmsOn } from '../../chat/access/alarms';
-import { mayStartMessages } from '../../chat/access/preconditions';
-import type { Actor } from '../../chat/access/scopes';
-import { mayRead } from '../../chat/access/visibility';
-import { attentionIn } from '../../chat/features/inbox';
-import { ErasedPeople } from '../../chat/features/people';
-import { closedThrough, markerOn } from '../../chat/features/read-markers';
-import { ignores } from '../../chat/features/settings';
-import type { PersonKey } from '../../chat/ids';
-import { isPostedMessage } from '../../chat/messages/event-kinds';
-import type { EventRun } from '../../chat/messages/events';
-import { replyDetailsIn } from '../../chat/messages/replies';
-import { withoutErased } from '../../chat/messages/scrub';
-import { utf8Length } from '../../chat/messages/text';
-import { isConversation } from '../../chat/names';
-import { levelOf } from '../../chat/notifications/notification-levels';
-import { storedDetails } from '../../chat/notifications/notified';
-import type { Person } from '../../chat/people/people';
-import type { Room } from '../../chat/rooms/rooms';
-import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/rooms/sidebar-row';
+import { isPostedMessage } from '../../chat/api/event-kinds';
+import { withoutErased } from '../../chat/api/scrub';
+import { ErasedPeople } from '../../chat/features/accounts/people';
+import { attentionIn } from '../../chat/features/notifications/inbox';
+import { closedThrough, markerOn } from '../../chat/features/notifications/read-markers';
+import { ignores } from '../../chat/features/settings/settings';
+import { alarmsOn } from '../../chat/rules/alarms';
+import { mayStartMessages } from '../../chat/rules/preconditions';
+import { mayRead } from '../../chat/rules/visibility';
 import type { Applied } from '../../chat/state/applied';
+import type { Person } from '../../chat/state/people';
+import type { Room } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
+import type { EventRun } from '../../chat/values/events';
+import type { PersonKey } from '../../chat/values/ids';
+import { isConversation } from '../../chat/values/names';
+import { levelOf } from '../../chat/values/notification-levels';
+import { storedDetails } from '../../chat/values/notified';
+import { replyDetailsIn } from '../../chat/values/replies';
+import type { Actor } from '../../chat/values/scopes';
+import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/values/sidebar-row';
+import { utf8Length } from '../../chat/values/text';
 import { type RangeSet, withRange } from '../../lib/range-set';
 import type { SidebarRequest } from '../../protocol/wire/sidebar';
 import { runsOf } from '../../store/history/block';
 import { eventAt, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** Counting stops after this many bytes of one room's history. A page ends once its rooms have cost as much together. */
 export const MAX_COUNTED_BYTES = 4 * 1024 * 1024;

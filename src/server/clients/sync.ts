@@ -3,24 +3,24 @@
  * report its changes. Queries about the people and rooms that a round has touched come first. A sweep finds all other changes.
  */
 
-import { carriedBy, type Entry } from '../../chat/commands';
-import type { QueryContext, Scope } from '../../chat/feature';
-import { Profiles } from '../../chat/features/profiles';
-import { ThreadReaders, Threads } from '../../chat/features/threads';
-import { isReader, type PersonKey } from '../../chat/ids';
-import { People } from '../../chat/people/people';
-import { answerQuery, QUERIES, type QueryCall, type QueryResult } from '../../chat/queries';
-import { payerOf } from '../../chat/quotas/budgets';
-import { Rooms } from '../../chat/rooms/rooms';
+import { carriedBy, type Entry } from '../../chat/api/commands';
+import { answerQuery, QUERIES, type QueryCall, type QueryResult } from '../../chat/api/queries';
+import { digestOf, keyOfCall, type Subscription } from '../../chat/api/subscriptions';
+import { ThreadReaders, Threads } from '../../chat/features/notifications/threads';
+import { Profiles } from '../../chat/features/profiles/profiles';
+import { payerOf } from '../../chat/rules/budgets';
+import type { QueryContext, Scope } from '../../chat/rules/feature';
 import type { Applied } from '../../chat/state/applied';
+import { People } from '../../chat/state/people';
+import { Rooms } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
-import { digestOf, keyOfCall, type Subscription } from '../../chat/subscriptions';
+import { isReader, type PersonKey } from '../../chat/values/ids';
 import { addCount, pushTo } from '../../lib/multimap';
 import { measureSteps } from '../../lib/steps';
 import type { SyncRequest, Update } from '../../protocol/wire/sync';
-import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
-import { MATCHING_COST, STEP_BYTES, type Start } from './query-queue';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
+import { MATCHING_COST, STEP_BYTES, type Start } from '../state/query-queue';
 
 const BATCH_INTERVAL_MS = 100;
 /** The minimum time between the starts of two sweeps. */

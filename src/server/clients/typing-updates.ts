@@ -3,14 +3,14 @@
  * drop them under load.
  */
 
-import { refuseResponse, roomOrConversation } from '../../chat/access/preconditions';
-import type { PersonKey } from '../../chat/ids';
-import { payerOf } from '../../chat/quotas/budgets';
-import type { WhichRoom } from '../../chat/rooms/address';
-import { listenersOf } from '../../chat/rooms/rooms';
+import { payerOf } from '../../chat/rules/budgets';
+import { refuseResponse, roomOrConversation } from '../../chat/rules/preconditions';
+import { listenersOf } from '../../chat/state/rooms';
+import type { PersonKey } from '../../chat/values/ids';
+import type { WhichRoom } from '../../chat/values/room-address';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
-import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
 
 const BATCH_INTERVAL_MS = 250;
 /** The maximum number of typing people per room in one batch. Readers have no use for more names. */

@@ -4,17 +4,17 @@
  * A lost chunk is not acknowledged, so its client resends it.
  */
 
-import { lengthOfChunk, uploadOf } from '../../chat/features/uploads';
-import type { PersonKey } from '../../chat/ids';
-import { isExempt, payerOf } from '../../chat/quotas/budgets';
-import { explain, refuse } from '../../chat/refusals';
+import { lengthOfChunk, uploadOf } from '../../chat/features/files/uploads';
+import { isExempt, payerOf } from '../../chat/rules/budgets';
+import type { PersonKey } from '../../chat/values/ids';
+import { explain, refuse } from '../../chat/values/refusals';
 import { formatBytes } from '../../lib/format';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
-import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
-import type { AssignedClient } from './assigned';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
 
 type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
 

@@ -16,8 +16,9 @@
  *
  * A segment is removed only if its replacement is on this disk and matches the hash in its name.
  */
-import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/messages/erasure';
-import type { SnapshotWalk } from '../../chat/state/snapshot';
+
+import type { SnapshotWalk } from '../../chat/snapshot';
+import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/state/erasure';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
 import { copiesOf, PART_COPIES, writeParts } from '../../store/data-folder/snapshot-parts';
 import { rewrite, startOfMerge } from '../../store/history/erasing';
@@ -25,7 +26,7 @@ import type { History } from '../../store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../store/history/segment';
 import { call, type Work } from '../../store/journal/file-tasks';
 import { type KeptFile, numberOf } from '../../store/journal/storage';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 const KEPT_SNAPSHOTS = 2;
 /** How many snapshots in a row may be skipped when checkpoints come due faster than they can be written. */
@@ -136,7 +137,7 @@ export class Checkpoints {
 
   /**
    * Call after each applied round. Starts a checkpoint if the log has grown enough, or if the round erases deleted text.
-   * @param work the cost of applying and delivering the round, in bytes (chat/quotas/work-budget.ts)
+   * @param work the cost of applying and delivering the round, in bytes (chat/rules/work-budget.ts)
    */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
     const { snapshotBytes, snapshotRounds } = this.context.options.limits.server;

@@ -8,12 +8,12 @@
  *                  reports its progress to the others with its next digest
  */
 
-import { type LastErasure, NEVER_ERASED } from '../../chat/messages/erasure';
+import { type LastErasure, NEVER_ERASED } from '../../chat/state/erasure';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { StoredServer } from '../../store/data-folder/load';
 import { call } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
 import type { Indexer } from '../search/indexer';
+import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
 
 export class Eraser {

@@ -5,7 +5,7 @@
 import type { History } from '../../store/history/history';
 import { Segment, type SegmentInfo } from '../../store/history/segment';
 import type { Work } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 export class Preload {
   private history: History | undefined;

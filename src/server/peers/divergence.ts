@@ -13,11 +13,11 @@
  * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
  */
 
-import { hasLogId } from '../../chat/log/log-id';
-import { Digest } from '../../chat/state/digest';
+import { Digest } from '../../chat/values/digest';
+import { hasLogId } from '../../chat/values/log-id';
 import type { Round, ServerId } from '../../paxos/ballot';
 import type { StateDigest } from '../../protocol/wire/peer';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** How often each server sends its digest, milliseconds. */
 const DIGEST_INTERVAL_MS = 1000;

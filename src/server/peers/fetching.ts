@@ -5,7 +5,7 @@
 
 import type { FileChunk, FileInfo } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** Backoff for a peer that did not respond or has a damaged copy, in request timeouts. */
 const BACKOFF_TIMEOUTS = 6;

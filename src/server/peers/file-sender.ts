@@ -7,8 +7,8 @@
 import type { RequestId } from '../../paxos/effects';
 import type { FetchChunk } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/file-tasks';
-import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
+import type { ServerContext } from '../state/context';
 import type { Restoring } from './restoring';
 
 const NOTHING = new Uint8Array(0);

@@ -11,11 +11,11 @@
  * founded at once. The names are random, so no log of an earlier restore names a folder of this one.
  */
 
-import { hasLogId, isRestored } from '../../chat/log/log-id';
-import { Digest } from '../../chat/state/digest';
+import { Digest } from '../../chat/values/digest';
+import { hasLogId, isRestored } from '../../chat/values/log-id';
 import type { Values } from '../../paxos/messages';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 import type { PeerLogs } from './peer-logs';
 
 /** A server that is still waiting after this long logs the reason, milliseconds. */

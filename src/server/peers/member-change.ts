@@ -4,7 +4,7 @@
  *
  *   the new servers catch up ─▶ all future members connect and report their disk and process IDs ─▶ propose ─▶ all of them vote
  */
-import { areOtherLogs } from '../../chat/log/log-id';
+import { areOtherLogs } from '../../chat/values/log-id';
 import type { Change } from '../../paxos/members';
 import type { MemberReport } from '../../protocol/wire/peer';
 

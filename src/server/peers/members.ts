@@ -2,12 +2,12 @@
  * A server's part in upgrades and membership changes. The leader enables a protocol version once all members support it. Each
  * server reports its readiness to `synod members`, and proposes the change that this command sends (member-change.ts).
  */
-import { hasLogId } from '../../chat/log/log-id';
+import { hasLogId } from '../../chat/values/log-id';
 import type { Change, Ticket } from '../../paxos/members';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import type { MemberReport } from '../../protocol/wire/peer';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** A server that has not joined the current members logs a warning after this long without a new round, milliseconds. */
 const LOST_MS = 10_000;

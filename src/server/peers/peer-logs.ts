@@ -10,17 +10,17 @@
  *   was restored         anything                                 are declined until the log has an ID (founding.ts)
  *
  * A log forks if some servers are rolled back to older copies and continue, and then a server with the original history returns.
- * The log ID is then the same, so the fork is detected by the epochs (chat/log/epochs.ts).
+ * The log ID is then the same, so the fork is detected by the epochs (chat/values/epochs.ts).
  *
  * Invariant: a server gives up its log only if a majority of the members has another one.
  */
 
-import type { Tip } from '../../chat/log/epochs';
-import { areOtherLogs, continues, hasLogId, isRestored } from '../../chat/log/log-id';
+import type { Tip } from '../../chat/values/epochs';
+import { areOtherLogs, continues, hasLogId, isRestored } from '../../chat/values/log-id';
 import { sameBallot } from '../../paxos/ballot';
 import type { Heartbeat } from '../../paxos/messages';
 import type { MessageOfServer } from '../../protocol/wire/peer';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** What a peer has reported about its log on the current connection. */
 interface PeerLog {

@@ -11,11 +11,11 @@
  *
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
-import { areSameLog } from '../../chat/log/log-id';
+import { areSameLog } from '../../chat/values/log-id';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
-import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
+import type { ServerContext } from '../state/context';
 import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */

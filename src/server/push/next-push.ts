@@ -1,23 +1,23 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
-import { isAlarmOn } from '../../chat/access/alarms';
-import { type Actor, asPerson } from '../../chat/access/scopes';
-import { mayRead } from '../../chat/access/visibility';
-import { hasRead } from '../../chat/features/inbox';
+import { hasRead } from '../../chat/features/notifications/inbox';
 import {
   ACTIVE_MS,
   MAX_RETRY_MS,
   type PushNotification,
   type Subscriber,
   type Subscription,
-} from '../../chat/features/push';
-import { Reminders } from '../../chat/features/reminders';
-import { Settings } from '../../chat/features/settings';
-import { levelOf } from '../../chat/notifications/notification-levels';
-import { isPaused } from '../../chat/notifications/quiet-hours';
-import type { Person } from '../../chat/people/people';
+} from '../../chat/features/notifications/push';
+import { Reminders } from '../../chat/features/notifications/reminders';
+import { isPaused } from '../../chat/features/settings/quiet-hours';
+import { Settings } from '../../chat/features/settings/settings';
+import { isAlarmOn } from '../../chat/rules/alarms';
+import { mayRead } from '../../chat/rules/visibility';
+import type { Person } from '../../chat/state/people';
 import type { ChatState } from '../../chat/state/state';
 import { personalKey } from '../../chat/state/table';
+import { levelOf } from '../../chat/values/notification-levels';
+import { type Actor, asPerson } from '../../chat/values/scopes';
 import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
 

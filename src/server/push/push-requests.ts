@@ -3,6 +3,7 @@
  * timers here: a gateway is sent `pushes-due` when a round may have changed the result of its query.
  */
 
+import { isPostedMessage } from '../../chat/api/event-kinds';
 import {
   ACTIVE_MS,
   MAX_SUBSCRIPTIONS_OF_ONE,
@@ -12,13 +13,12 @@ import {
   type Subscriber,
   type Subscription,
   touchedSubscribers,
-} from '../../chat/features/push';
-import type { PersonKey } from '../../chat/ids';
-import { isPostedMessage } from '../../chat/messages/event-kinds';
-import { type EventRun, eventsOf, runOf } from '../../chat/messages/events';
-import { clipped, Texts } from '../../chat/messages/text';
-import type { Person } from '../../chat/people/people';
+} from '../../chat/features/notifications/push';
 import type { Applied } from '../../chat/state/applied';
+import type { Person } from '../../chat/state/people';
+import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
+import type { PersonKey } from '../../chat/values/ids';
+import { clipped, Texts } from '../../chat/values/text';
 import { addCount } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -32,9 +32,9 @@ import {
 } from '../../protocol/wire/pushes';
 import { editedMessage, type Missed, readMissed } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
-import type { AssignedClient } from '../clients/assigned';
-import { presentViewOf } from '../clients/delivery';
-import type { ServerContext } from '../context';
+import type { AssignedClient } from '../state/assigned';
+import type { ServerContext } from '../state/context';
+import { presentViewOf } from '../state/delivery';
 import { type Due, dueOf, endedNotification, isLost } from './next-push';
 import { findNotifications, notifyingRanges } from './recipients';
 

@@ -1,18 +1,18 @@
-/** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notifications/notify.ts). */
+/** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notify.ts). */
 
-import { isAlarmOn } from '../../chat/access/alarms';
-import type { Actor } from '../../chat/access/scopes';
-import { mayRead } from '../../chat/access/visibility';
-import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
-import { ignores } from '../../chat/features/settings';
-import { isPostedMessage } from '../../chat/messages/event-kinds';
-import type { ChatEvent } from '../../chat/messages/events';
-import { isConversation } from '../../chat/names';
-import { levelOf } from '../../chat/notifications/notification-levels';
-import { reasonsOf, storedDetails } from '../../chat/notifications/notified';
-import { type Person, wasMember } from '../../chat/people/people';
-import { listenersOf, type Room } from '../../chat/rooms/rooms';
+import { isPostedMessage } from '../../chat/api/event-kinds';
+import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/notifications/push';
+import { ignores } from '../../chat/features/settings/settings';
+import { isAlarmOn } from '../../chat/rules/alarms';
+import { mayRead } from '../../chat/rules/visibility';
+import { type Person, wasMember } from '../../chat/state/people';
+import { listenersOf, type Room } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
+import type { ChatEvent } from '../../chat/values/events';
+import { isConversation } from '../../chat/values/names';
+import { levelOf } from '../../chat/values/notification-levels';
+import { reasonsOf, storedDetails } from '../../chat/values/notified';
+import type { Actor } from '../../chat/values/scopes';
 import type { PushesAnswer } from '../../protocol/wire/pushes';
 import type { Interval, Missed } from '../../store/history/reading';
 

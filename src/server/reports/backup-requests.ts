@@ -3,8 +3,8 @@ import type { RequestId } from '../../paxos/effects';
 import type { PaxosReply } from '../../paxos/messages';
 import type { Replica } from '../../paxos/replica';
 import type { PeerEnvelope } from '../../protocol/wire/peer';
-import type { ServerContext } from '../context';
 import type { FileSender } from '../peers/file-sender';
+import type { ServerContext } from '../state/context';
 
 /** The sender ID that marks a request from `synod backup`. */
 export const BACKUP = 0;

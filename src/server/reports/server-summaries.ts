@@ -2,7 +2,7 @@
 import type { PeerView, ReplicaView } from '../../paxos/view';
 import type { ServerSummary, SummaryState } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** A connected peer is shown as silent after this many election timeouts. Generous, as peers send little without a leader. */
 const SILENT_TIMEOUTS = 3;

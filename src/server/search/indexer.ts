@@ -8,18 +8,18 @@
  * that the index thread of a quiet chat can exit. A search triggers indexing at once.
  */
 
-import { hasLogId } from '../../chat/log/log-id';
-import { isOfFile } from '../../chat/messages/attachments';
-import type { StoredErasure } from '../../chat/messages/erasure';
-import { SEARCHED } from '../../chat/messages/event-kinds';
+import { SEARCHED } from '../../chat/api/event-kinds';
 import type { Applied } from '../../chat/state/applied';
+import type { StoredErasure } from '../../chat/state/erasure';
+import { isOfFile } from '../../chat/values/attachments';
+import { hasLogId } from '../../chat/values/log-id';
 import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
 import { readBlocks } from '../../store/history/damage';
 import { Events, type SegmentInfo } from '../../store/history/segment';
 import { isIndex } from '../../store/history/target-index';
 import type { Work } from '../../store/journal/file-tasks';
 import type { Find, IndexResult, IndexTask, Progress } from '../../store/search/tasks';
-import type { ServerContext } from '../context';
+import type { ServerContext } from '../state/context';
 
 /** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
 const STEP_EVENTS = 4096;

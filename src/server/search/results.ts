@@ -1,13 +1,13 @@
 /** The steps around a search index lookup: choosing the rooms that a person may search, and reading the text of each hit. */
 
-import type { Actor } from '../../chat/access/scopes';
-import { mayRead, maySee, visiblePerson } from '../../chat/access/visibility';
-import { namedLike } from '../../chat/features/profiles';
-import { decodeDetails } from '../../chat/messages/event-kinds';
-import type { EventRun } from '../../chat/messages/events';
-import { placesOf, searchedText, termsOf } from '../../chat/messages/search-words';
-import { AUDIT_ROOM } from '../../chat/names';
+import { decodeDetails } from '../../chat/api/event-kinds';
+import { namedLike } from '../../chat/features/profiles/profiles';
+import { mayRead, maySee, visiblePerson } from '../../chat/rules/visibility';
 import type { ChatState } from '../../chat/state/state';
+import type { EventRun } from '../../chat/values/events';
+import { AUDIT_ROOM } from '../../chat/values/names';
+import type { Actor } from '../../chat/values/scopes';
+import { placesOf, searchedText, termsOf } from '../../chat/values/search-words';
 import type { History } from '../../store/history/history';
 import { editedMessage } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';

@@ -1,5 +1,5 @@
 /** Checks that the stores of several servers agree on the log ID, and on the value and the snapshot of each round. */
-import { areOtherLogs } from '../../chat/log/log-id';
+import { areOtherLogs } from '../../chat/values/log-id';
 import { compareBallots } from '../../paxos/ballot';
 import type { Examined, HeldValue } from './examine';
 

@@ -3,9 +3,9 @@
  * stores of other servers.
  */
 
-import { Files } from '../../chat/features/uploads';
-import { keyOfFile } from '../../chat/messages/attachments';
-import { Digest } from '../../chat/state/digest';
+import { Files } from '../../chat/features/files/uploads';
+import { keyOfFile } from '../../chat/values/attachments';
+import { Digest } from '../../chat/values/digest';
 import { type Ballot, NO_BALLOT } from '../../paxos/ballot';
 import type { StoredState } from '../../paxos/effects';
 import { HistoryError } from '../history/bytes';

@@ -2,14 +2,14 @@
  * A snapshot file holds the chat state at a round, and the list of all history segments before that round. The list includes each
  * segment's hash, so two servers with the same snapshot have the same history.
  *
- *   chunks of the chat state (chat/state/snapshot.ts) · the head
+ *   chunks of the chat state (chat/snapshot.ts) · the head
  *
  * In a large chat, most chunks are separate files, which the head lists (snapshot-parts.ts).
  */
 
 import { ChatMachine } from '../../chat/machine';
-import { ReplacedText, StoredErasure } from '../../chat/messages/erasure';
-import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/state/snapshot';
+import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/snapshot';
+import { ReplacedText, StoredErasure } from '../../chat/state/erasure';
 import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../../lib/schema';
 import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';

@@ -6,8 +6,8 @@
  * they had before, and a row that is added or removed does not move the boundaries of distant parts.
  */
 
-import { Digest } from '../../chat/state/digest';
-import { type ChatImage, sizeOf, TABLES } from '../../chat/state/snapshot';
+import { type ChatImage, sizeOf, TABLES } from '../../chat/snapshot';
+import { Digest } from '../../chat/values/digest';
 import type { Schema } from '../../lib/schema';
 import { pack } from '../../protocol/wire/msgpack';
 import { call, type Work } from '../journal/file-tasks';

@@ -9,9 +9,9 @@
  */
 
 import { areUtf8 } from '#utf8';
-import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/messages/event-kinds';
-import type { EventRun } from '../../chat/messages/events';
-import { Texts } from '../../chat/messages/text';
+import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/api/event-kinds';
+import type { EventRun } from '../../chat/values/events';
+import { Texts } from '../../chat/values/text';
 import { invariant } from '../../lib/assert';
 import { countSteps } from '../../lib/steps';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';

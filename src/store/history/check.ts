@@ -2,7 +2,7 @@
  * Verifies a history: each segment must match the hash in its name, and no room may have a gap in its messages. Reads all
  * segments sequentially.
  */
-import type { Floor } from '../../chat/messages/erasure';
+import type { Floor } from '../../chat/state/erasure';
 import { call, type Work } from '../journal/file-tasks';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';

@@ -2,8 +2,8 @@
  * Salvages a history with damaged files. Everything readable is kept. Each unreadable message is replaced by a placeholder of
  * kind `lost`, so that its index is never reused.
  */
-import type { EventRun } from '../../chat/messages/events';
-import { Texts } from '../../chat/messages/text';
+import type { EventRun } from '../../chat/values/events';
+import { Texts } from '../../chat/values/text';
 import { call, unlessDamaged, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
 import { type Block, blocksIn, readBlock } from './block';

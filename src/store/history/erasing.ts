@@ -1,9 +1,9 @@
 /** Rewrites segments without deleted data (ADR 37). The result depends only on the log, so all servers get identical files. */
 
-import { isOfFile, keyOfFile } from '../../chat/messages/attachments';
-import { type Erasure, type MovedFloor, TOPIC } from '../../chat/messages/erasure';
-import type { EventRun } from '../../chat/messages/events';
-import { isSuperseded, scrub } from '../../chat/messages/scrub';
+import { isSuperseded, scrub } from '../../chat/api/scrub';
+import { type Erasure, type MovedFloor, TOPIC } from '../../chat/state/erasure';
+import { isOfFile, keyOfFile } from '../../chat/values/attachments';
+import type { EventRun } from '../../chat/values/events';
 import { lowest } from '../../lib/binary-search';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { type Block, blocksOfRuns, runsOf } from './block';

@@ -3,9 +3,9 @@
  * memory. Both are read through the same interface (reading.ts).
  */
 
-import { Erasure, type StoredErasure } from '../../chat/messages/erasure';
-import type { EventRun } from '../../chat/messages/events';
 import type { Applied } from '../../chat/state/applied';
+import { Erasure, type StoredErasure } from '../../chat/state/erasure';
+import type { EventRun } from '../../chat/values/events';
 import { invariant } from '../../lib/assert';
 import { setBounded } from '../../lib/bounded-map';
 import { CountingMap } from '../../lib/steps';

@@ -1,5 +1,5 @@
 /** Binary search over a room's messages by an increasing property, such as position or time. */
-import { type ChatEvent, eventsOf } from '../../chat/messages/events';
+import { type ChatEvent, eventsOf } from '../../chat/values/events';
 import type { Work } from '../journal/file-tasks';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
@@ -18,7 +18,7 @@ type Reached = (message: Pick<ChatEvent, 'position' | 'time'>) => boolean;
 
 /**
  * Finds the index of the first retained message that satisfies `isReached`, which must also hold for all later messages. Log time
- * can go backwards (server/log-clock.ts); the result is then any of the messages at which the predicate turns true.
+ * can go backwards (server/state/log-clock.ts); the result is then any of the messages at which the predicate turns true.
  * @returns the last message's index plus one if no message matches
  */
 export function* firstMessage({ room, messages, floor }: RoomSpan, history: History, isReached: Reached): Work<number> {

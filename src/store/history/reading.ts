@@ -1,8 +1,8 @@
 /** Reads pages of the history, from segment files and from memory. Events that are still in memory need no disk I/O. */
 
-import { keyOfFile } from '../../chat/messages/attachments';
-import { ALL_MESSAGE_KINDS } from '../../chat/messages/event-kinds';
-import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/messages/events';
+import { ALL_MESSAGE_KINDS } from '../../chat/api/event-kinds';
+import { keyOfFile } from '../../chat/values/attachments';
+import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/values/events';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { isDamagedFile } from '../journal/storage';
 import { type Block, runsOf } from './block';

@@ -13,9 +13,9 @@
  * sentinel entry in the format of a chunk.
  */
 
-import { ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/messages/event-kinds';
-import { type EventRun, lastPositionOf, sliceRun } from '../../chat/messages/events';
-import { Digest } from '../../chat/state/digest';
+import { ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/api/event-kinds';
+import { Digest } from '../../chat/values/digest';
+import { type EventRun, lastPositionOf, sliceRun } from '../../chat/values/events';
 import { lowest } from '../../lib/binary-search';
 import { addCount } from '../../lib/multimap';
 import { count, type Of, record, text } from '../../lib/schema';

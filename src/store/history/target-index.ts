@@ -8,11 +8,11 @@
  * list of all its `reply` events, which is stored in the same way.
  */
 
-import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/messages/event-kinds';
-import { changeMessages, type EventRun } from '../../chat/messages/events';
-import { replyDetailsIn } from '../../chat/messages/replies';
-import { afterEdit } from '../../chat/messages/scrub';
-import { Texts } from '../../chat/messages/text';
+import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/api/event-kinds';
+import { afterEdit } from '../../chat/api/scrub';
+import { changeMessages, type EventRun } from '../../chat/values/events';
+import { replyDetailsIn } from '../../chat/values/replies';
+import { Texts } from '../../chat/values/text';
 
 /**
  * Edits, reactions and replies are indexed by the message that they refer to. One index covers this many consecutive messages.

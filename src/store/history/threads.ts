@@ -1,8 +1,8 @@
 /** Reads threads: their summaries, and pages of their replies (ADR 52). */
 
-import { encodeDetails, replyIndexOf } from '../../chat/messages/event-kinds';
-import { type EventRun, sliceRun } from '../../chat/messages/events';
-import { MAX_COUNTED_REPLIES, replyDetailsIn, type ThreadSummary, withReply } from '../../chat/messages/replies';
+import { encodeDetails, replyIndexOf } from '../../chat/api/event-kinds';
+import { type EventRun, sliceRun } from '../../chat/values/events';
+import { MAX_COUNTED_REPLIES, replyDetailsIn, type ThreadSummary, withReply } from '../../chat/values/replies';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { runsOf } from './block';
 import type { History } from './history';

@@ -9,9 +9,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
-import type { StoredErasure } from '../../chat/messages/erasure';
-import type { ChatEvent } from '../../chat/messages/events';
-import { termsOf } from '../../chat/messages/search-words';
+import type { StoredErasure } from '../../chat/state/erasure';
+import type { ChatEvent } from '../../chat/values/events';
+import { termsOf } from '../../chat/values/search-words';
 import { attempt } from '../../lib/attempt';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords } from './rows';

@@ -1,12 +1,12 @@
 /** Turns blocks of the history into the rows that the search index stores. */
 
-import { Erasure } from '../../chat/messages/erasure';
-import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/messages/event-kinds';
-import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/messages/events';
-import { withoutCauses, withoutErased } from '../../chat/messages/scrub';
-import { searchedText, spacedWordsOf } from '../../chat/messages/search-words';
-import { fold } from '../../chat/names';
-import { Digest } from '../../chat/state/digest';
+import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/api/event-kinds';
+import { withoutCauses, withoutErased } from '../../chat/api/scrub';
+import { Erasure } from '../../chat/state/erasure';
+import { Digest } from '../../chat/values/digest';
+import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/values/events';
+import { fold } from '../../chat/values/names';
+import { searchedText, spacedWordsOf } from '../../chat/values/search-words';
 import { blocksIn, runsOf } from '../history/block';
 import type { IndexTask } from './tasks';
 

@@ -1,6 +1,6 @@
 /** The requests from a server to its search index, and their results (ADR 40). All can be posted to another thread. */
-import type { StoredErasure } from '../../chat/messages/erasure';
-import type { ParsedQuery } from '../../chat/messages/search-query';
+import type { StoredErasure } from '../../chat/state/erasure';
+import type { ParsedQuery } from '../../chat/values/search-query';
 
 /** How much of the log the search index covers. */
 export interface Progress {

@@ -1,6 +1,6 @@
 /** The admin page. It shows the chat's health and permissions, and leads to everything else that admins manage. */
 
-import { MAX_INVITATIONS } from '../../chat/limits';
+import { MAX_INVITATIONS } from '../../chat/values/limits';
 import { useHealth } from './cluster';
 import { Select } from './controls';
 import { DialogLink, Group, Placeholder } from './layout';

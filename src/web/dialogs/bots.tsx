@@ -1,7 +1,7 @@
 /** The dialog that lists the user's webhooks and bots. Admins see everybody's. */
 
-import { formatRooms } from '../../chat/names';
-import type { RowOf } from '../../chat/queries';
+import type { RowOf } from '../../chat/api/queries';
+import { formatRooms } from '../../chat/values/names';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
 import { Entry, List, normalizeName, Placeholder } from './layout';

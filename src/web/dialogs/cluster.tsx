@@ -1,7 +1,7 @@
 /** The dialogs about the cluster: the status of its servers and backups, and the audit log of admin actions. */
 
 import { useState } from 'preact/hooks';
-import { AUDIT_ROOM } from '../../chat/names';
+import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
 import { dateTimeOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';

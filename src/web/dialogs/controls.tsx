@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, ComponentProps, RenderableProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { needsConfirmation } from '../../chat/commands';
+import { needsConfirmation } from '../../chat/api/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import { useFocusOnMount } from '../view/filter';
 import { formatRefusalMessage } from './format';

@@ -1,10 +1,10 @@
 /** The dialog that lists the user's credentials: browsers, terminals, passkeys, the recovery code, IRC passwords and API tokens. */
 
 import { useEffect } from 'preact/hooks';
-import { queryOf, type RowsOf } from '../../chat/queries';
+import { queryOf, type RowsOf } from '../../chat/api/queries';
+import { load, NEXT_LINK } from '../core/storage';
 import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
-import { load, NEXT_LINK } from '../storage';
 import { useAnswer } from '../view/use-answer';
 import { Button, Field, Form } from './controls';
 import { formatDevice, relative } from './format';

@@ -1,7 +1,7 @@
 /** Pure text formatting for the dialogs. */
 
 import { sanitizeLine } from '../../client/text/sanitize';
-import { sentence } from '../notice-text';
+import { sentence } from '../core/notice-text';
 
 /** Formats a server's error message as a sanitized sentence. */
 export function formatRefusalMessage(message: string): string {

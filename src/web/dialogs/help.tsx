@@ -4,7 +4,7 @@ import type { CommandEntry } from '../../client/commands/entry';
 import type { HelpRow } from '../../client/commands/input';
 import { PEOPLE_FOR_ADMINS } from '../../client/commands/people';
 import { COMMANDS, helpOf } from '../../client/commands/table';
-import { CONTROL } from '../screen';
+import { CONTROL } from '../core/screen';
 import { Group } from './layout';
 import { useDialogContext } from './queries';
 

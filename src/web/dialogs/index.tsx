@@ -2,10 +2,10 @@
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { InvitedEvent } from '../../client/session/events';
-import type { Chat } from '../chat';
+import type { Dialog } from '../core/catalog';
+import type { Chat } from '../core/chat';
 import { Admin } from './admin';
 import { Bots } from './bots';
-import type { Dialog } from './catalog';
 import { Audit, Servers } from './cluster';
 import { Devices, SignOut } from './devices';
 import { Help } from './help';

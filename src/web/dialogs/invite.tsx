@@ -1,12 +1,12 @@
 /** The dialog for creating an invitation link, and for listing the unused ones. */
 
 import { useState } from 'preact/hooks';
-import type { ArgsOf } from '../../chat/queries';
-import { findRoom } from '../../client/model/rooms';
+import type { ArgsOf } from '../../chat/api/queries';
 import { errorEvent } from '../../client/session/events';
 import { endOfDay } from '../../client/text/dates';
 import { answerLines } from '../../client/text/events';
-import { sentence } from '../notice-text';
+import { findRoom } from '../../ui/rooms';
+import { sentence } from '../core/notice-text';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';

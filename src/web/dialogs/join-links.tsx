@@ -1,8 +1,8 @@
 /** The dialog in which admins create and revoke join links, and see who came by them. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { JOIN_LINKS } from '../../chat/limits';
-import { isConversation } from '../../chat/names';
+import { JOIN_LINKS } from '../../chat/values/limits';
+import { isConversation } from '../../chat/values/names';
 import { counted } from '../../lib/format';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';

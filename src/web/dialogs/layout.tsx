@@ -2,14 +2,14 @@
 
 import type { ComponentChildren, RenderableProps } from 'preact';
 import { useContext, useState } from 'preact/hooks';
-import { fold } from '../../chat/names';
+import { fold } from '../../chat/values/names';
 import { personFilter, profileOf } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
+import type { Dialog } from '../core/catalog';
+import { DIALOGS, isOffered } from '../core/catalog';
+import { Icon, type IconName } from '../core/icon';
 import { Avatar, Profiles } from '../view/avatar';
 import { Filter } from '../view/filter';
-import { Icon, type IconName } from '../view/icon';
-import type { Dialog } from './catalog';
-import { DIALOGS, isOffered } from './catalog';
 import { type Rows, useDialogContext } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */

@@ -1,7 +1,7 @@
 /** The dialog that shows each lock's holder and waiters. */
 
 import { useMemo, useState } from 'preact/hooks';
-import type { RowOf } from '../../chat/queries';
+import type { RowOf } from '../../chat/api/queries';
 import { whoOf } from '../../client/text/names';
 import { pushTo } from '../../lib/multimap';
 import { Avatar } from '../view/avatar';

@@ -2,10 +2,10 @@
 
 import type { ComponentProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { idOrName } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
+import { idOrName } from '../../ui/rooms';
+import { DialogButton } from '../core/catalog';
 import type { Person } from '../view/people';
-import { DialogButton } from './catalog';
 import { Button } from './controls';
 import { DialogLink, Entry, List, Placeholder } from './layout';
 import { Directory, personSummary } from './people';

@@ -2,14 +2,14 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ArgsOf, RowOf } from '../../chat/queries';
+import type { ArgsOf, RowOf } from '../../chat/api/queries';
 import { whoOf } from '../../client/text/names';
-import type { Chat } from '../chat';
+import { DialogButton } from '../core/catalog';
+import type { Chat } from '../core/chat';
 import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { presenceOf } from '../view/people';
 import { goTo as showRoom } from '../view/sidebar';
-import { DialogButton } from './catalog';
 import { Button } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogLink, Entry, Group, List, normalizeName } from './layout';

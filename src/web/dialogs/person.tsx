@@ -1,14 +1,14 @@
 /** A person's profile card, with the actions that the user may take on them, and their account for admins. */
 
 import { useRef } from 'preact/hooks';
-import { MAX_INVITATIONS } from '../../chat/limits';
-import { fold } from '../../chat/names';
-import { clockIn } from '../../chat/notifications/quiet-hours';
-import type { RowOf } from '../../chat/queries';
+import type { RowOf } from '../../chat/api/queries';
+import { clockIn } from '../../chat/features/settings/quiet-hours';
+import { MAX_INVITATIONS } from '../../chat/values/limits';
+import { fold } from '../../chat/values/names';
 import { whoOf } from '../../client/text/names';
 import { isIgnored } from '../../client/text/relevance';
+import { DialogButton, isGuest } from '../core/catalog';
 import { AffectedBots } from './bots';
-import { DialogButton, isGuest } from './catalog';
 import { Button, Field, SaveForm, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { Role } from './guests';

@@ -1,8 +1,8 @@
 /** Chooses the user's photo, and the chat's name and icon. */
 
 import { errorEvent } from '../../client/session/events';
-import { chatIcon, chatName } from '../branding';
-import type { Chat } from '../chat';
+import { chatIcon, chatName } from '../core/branding';
+import type { Chat } from '../core/chat';
 import { Button, Field, type Outcome, SaveForm } from './controls';
 import { Entry, Group } from './layout';
 import { useDialogContext } from './queries';

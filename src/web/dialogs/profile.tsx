@@ -1,15 +1,15 @@
 /** The dialogs for the user's own profile and notification settings. */
 
-import { MAX_PAUSE_MINUTES } from '../../chat/limits';
-import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
-import type { RowOf } from '../../chat/queries';
-import { formatPauseEnd } from '../../client/model/settings';
+import type { RowOf } from '../../chat/api/queries';
+import { MAX_PROFILE_UNITS } from '../../chat/values/display-names';
+import { MAX_PAUSE_MINUTES } from '../../chat/values/limits';
 import { clockOf, dateOf, endOfDay, localTimeZone } from '../../client/text/dates';
 import { formatStatus } from '../../client/text/names';
-import type { Chat } from '../chat';
-import { type PushState, pushState } from '../push';
+import { formatPauseEnd } from '../../ui/settings';
+import { isGuest } from '../core/catalog';
+import type { Chat } from '../core/chat';
+import { type PushState, pushState } from '../core/push';
 import { canNotify } from '../view/bell';
-import { isGuest } from './catalog';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Summary } from './layout';

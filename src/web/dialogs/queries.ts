@@ -2,11 +2,11 @@
 
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef } from 'preact/hooks';
-import { type ArgsOf, type QueryCall, type QueryKind, queryOf, type RowOf } from '../../chat/queries';
+import { type ArgsOf, type QueryCall, type QueryKind, queryOf, type RowOf } from '../../chat/api/queries';
 import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
 import { type Named, nameOf } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import type { Chat } from '../chat';
+import type { Chat } from '../core/chat';
 import { formatRefusalMessage } from './format';
 
 export interface DialogContext {

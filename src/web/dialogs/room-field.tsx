@@ -1,8 +1,8 @@
 /** The field that chooses the room which a new person, bot or webhook is let into. */
 
-import { isConversation } from '../../chat/names';
-import { NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { isConversation } from '../../chat/values/names';
 import { sanitizeLine } from '../../client/text/sanitize';
+import { NO_ROOM, roomsOf } from '../../ui/rooms';
 import { useDialogContext } from './queries';
 
 /** Preselects the current room only if it is public, and never for a guest, who would read its whole history. */

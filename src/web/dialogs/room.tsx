@@ -1,13 +1,13 @@
 /** The dialog for the current room's settings. The servers report what the user may change. */
 
-import { DAY_MS } from '../../chat/limits';
-import { isConversation } from '../../chat/names';
-import type { RowOf } from '../../chat/queries';
-import { leaveRoom } from '../../client/model/drafts';
-import { formatMemberCount } from '../../client/model/room';
-import { NO_ROOM } from '../../client/model/rooms';
+import type { RowOf } from '../../chat/api/queries';
+import { DAY_MS } from '../../chat/values/limits';
+import { isConversation } from '../../chat/values/names';
 import { counted } from '../../lib/format';
-import { focusRoom } from '../view/focus';
+import { leaveRoom } from '../../ui/drafts';
+import { formatMemberCount } from '../../ui/room';
+import { NO_ROOM } from '../../ui/rooms';
+import { focusRoom } from '../core/focus';
 import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';

@@ -1,13 +1,13 @@
 /** The dialogs for browsing rooms and for creating one. */
 
 import { useState } from 'preact/hooks';
-import type { CommandOf } from '../../chat/commands';
-import { isJoined } from '../../client/model/room';
-import { findRoom } from '../../client/model/rooms';
+import type { CommandOf } from '../../chat/api/commands';
 import { counted } from '../../lib/format';
-import type { Chat } from '../chat';
+import { isJoined } from '../../ui/room';
+import { findRoom } from '../../ui/rooms';
+import { DialogButton } from '../core/catalog';
+import type { Chat } from '../core/chat';
 import { Filter } from '../view/filter';
-import { DialogButton } from './catalog';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
 import { Entry, Group, List, normalizeName, Summary } from './layout';

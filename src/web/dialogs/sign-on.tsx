@@ -1,8 +1,8 @@
 /** The parts of dialogs about single sign-on. */
 
-import type { RowOf } from '../../chat/queries';
+import type { RowOf } from '../../chat/api/queries';
+import { deviceKey } from '../core/storage';
 import { startSignIn, useProvider } from '../sign-in/provider';
-import { deviceKey } from '../storage';
 import { Button, Field, SaveForm } from './controls';
 import { relative } from './format';
 import { Entry, Group } from './layout';

@@ -1,7 +1,7 @@
 /** The button for a lost or stolen credential. It first lists what was made with that, and lets the user keep some of it. */
 
 import { useRef, useState } from 'preact/hooks';
-import type { RowOf } from '../../chat/queries';
+import type { RowOf } from '../../chat/api/queries';
 import { toDate } from '../../lib/format';
 import { Button, Field } from './controls';
 import { facts, relative } from './format';

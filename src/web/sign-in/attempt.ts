@@ -6,9 +6,9 @@ import type { ErrorEvent } from '../../client/session/events';
 import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
-import { isAccessRevoked } from '../offline-copy-store';
-import { clientOptions, GatewaySockets } from '../socket';
-import { deviceKey, GATEWAYS, GREETING, load, PENDING_SIGN_INS } from '../storage';
+import { isAccessRevoked } from '../core/offline-copy-store';
+import { clientOptions, GatewaySockets } from '../core/socket';
+import { deviceKey, GATEWAYS, GREETING, load, PENDING_SIGN_INS } from '../core/storage';
 
 type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'fullName' | 'passkey' | 'signer'>>;
 

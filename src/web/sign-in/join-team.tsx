@@ -1,15 +1,15 @@
 /** The page of a join link, where a newcomer chooses a name and a username. */
 
 import { useState } from 'preact/hooks';
-import { chatName } from '../branding';
-import { sentence } from '../notice-text';
+import { chatName } from '../core/branding';
+import { sentence } from '../core/notice-text';
 import { Card } from '../view/welcome';
 import { signIn } from './attempt';
 import { OtherAccount } from './signed-out';
 
 const MAX_CHARS = 64;
 
-/** `maria-lopez` for "Maria Lopez". Importing chat/people/usernames.ts instead would add its Unicode tables to the web app's first load. */
+/** `maria-lopez` for "Maria Lopez". Importing chat/rules/usernames.ts instead would add its Unicode tables to the web app's first load. */
 function suggestUsername(name: string): string {
   const words = name.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu);
   return words?.join('-') ?? '';

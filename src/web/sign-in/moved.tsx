@@ -2,9 +2,9 @@
 
 import { useState } from 'preact/hooks';
 import { linkOf } from '../../client/session/invitations';
-import type { Chat } from '../chat';
-import { sentence } from '../notice-text';
-import { turnOffPush } from '../push';
+import type { Chat } from '../core/chat';
+import { sentence } from '../core/notice-text';
+import { turnOffPush } from '../core/push';
 
 export function Moved({ chat, url }: { chat: Chat; url: string }) {
   const [isBusy, setBusy] = useState(false);

@@ -2,11 +2,11 @@
 
 import { useState } from 'preact/hooks';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
-import type { Chat } from '../chat';
-import { sentence } from '../notice-text';
-import { load, save } from '../storage';
-import { focusRoom } from '../view/focus';
-import { IconButton } from '../view/icon';
+import type { Chat } from '../core/chat';
+import { focusRoom } from '../core/focus';
+import { IconButton } from '../core/icon';
+import { sentence } from '../core/notice-text';
+import { load, save } from '../core/storage';
 import { createPasskey, hasPasskeys } from './passkey';
 
 const SKIPPED = 'passkey skipped';

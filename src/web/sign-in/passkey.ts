@@ -5,8 +5,8 @@ import { type AckEvent, type ErrorEvent, errorEvent } from '../../client/session
 import { systemClock } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { passkeyChallenge } from '../../protocol/wire/proof';
-import type { Chat } from '../chat';
-import { deviceName } from '../socket';
+import type { Chat } from '../core/chat';
+import { deviceName } from '../core/socket';
 import { keyForSignIn, signIn } from './attempt';
 
 /** The COSE numbers of ES256, EdDSA and RS256. */

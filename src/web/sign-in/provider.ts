@@ -5,8 +5,8 @@ import { type ErrorEvent, errorEvent } from '../../client/session/events';
 import type { DeviceKey } from '../../client/session/identity';
 import { keyText } from '../../lib/signer';
 import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
-import { deviceName } from '../socket';
-import { deviceKey, load, PENDING_SIGN_INS, save } from '../storage';
+import { deviceName } from '../core/socket';
+import { deviceKey, load, PENDING_SIGN_INS, save } from '../core/storage';
 
 /** Several tabs may be signing in at once. */
 const MAX_PENDING = 8;
@@ -29,7 +29,7 @@ export function useProvider() {
   return provider;
 }
 
-/** Leaves for the provider. @param consent links the account (`vouch` in chat/features/identities.ts) @returns why it failed */
+/** Leaves for the provider. @param consent links the account (`vouch` in chat/features/accounts/identities.ts) @returns why it failed */
 export async function startSignIn(signer: DeviceKey, consent = ''): Promise<ErrorEvent | undefined> {
   const started = await post<{ url: string; state: string; origin: string }>('start', { key: keyText(signer.key) });
   if ('message' in started) return started;

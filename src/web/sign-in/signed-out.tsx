@@ -2,9 +2,9 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import type { ErrorEvent } from '../../client/session/events';
-import { chatName } from '../branding';
-import { sentence } from '../notice-text';
-import { NEXT_LINK, save } from '../storage';
+import { chatName } from '../core/branding';
+import { sentence } from '../core/notice-text';
+import { NEXT_LINK, save } from '../core/storage';
 import { Card, Ending } from '../view/welcome';
 import { keyForSignIn, signIn } from './attempt';
 import { hasPasskeys, signInWithPasskey } from './passkey';

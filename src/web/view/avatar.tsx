@@ -6,7 +6,7 @@ import type { ProfileLookup } from '../../client/session/profiles';
 import { colourNumber } from '../../client/text/events';
 import { type Named, nameParts, profileOf, shownNick } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
-import { Icon } from './icon';
+import { Icon } from '../core/icon';
 
 /** The background colours of avatars, each with a text colour that has enough contrast. */
 const COLOURS = [

@@ -1,19 +1,19 @@
 /** The buttons below a message. Most are left out of the Tab order, because the message's menu offers the same actions. */
 
 import { useContext } from 'preact/hooks';
-import type { Command } from '../../chat/commands';
-import type { ByName } from '../../chat/rooms/address';
+import type { Command } from '../../chat/api/commands';
+import type { ByName } from '../../chat/values/room-address';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { nameOf } from '../../client/text/names';
 import { badgesFor, isOwn, withoutIgnored } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
-import type { Chat } from '../chat';
-import type { Pane } from '../drafts';
+import type { Chat } from '../core/chat';
+import type { Pane } from '../core/drafts';
+import { Icon } from '../core/icon';
 import { Avatar, Profiles } from './avatar';
 import { momentOf } from './day';
-import { Icon } from './icon';
 import { boundsOf } from './menu';
 import { pickReaction, showThread } from './message-menu';
 

@@ -1,14 +1,14 @@
 /** The room's bell with its menu, and the banner that offers notifications. */
 
-import type { Level } from '../../chat/notifications/notification-levels';
-import type { ChatModel } from '../../client/model/model';
-import { formatPauseEnd, isFavourite } from '../../client/model/settings';
-import type { Chat } from '../chat';
-import type { Choice } from '../choice';
-import { sentence } from '../notice-text';
-import { load, save } from '../storage';
-import { focusRoom } from './focus';
-import { IconButton, type IconName } from './icon';
+import type { Level } from '../../chat/values/notification-levels';
+import type { ChatModel } from '../../ui/model';
+import { formatPauseEnd, isFavourite } from '../../ui/settings';
+import type { Chat } from '../core/chat';
+import type { Choice } from '../core/choice';
+import { focusRoom } from '../core/focus';
+import { IconButton, type IconName } from '../core/icon';
+import { sentence } from '../core/notice-text';
+import { load, save } from '../core/storage';
 import { opensMenu } from './menu';
 
 const LEVELS: readonly (readonly [Level, IconName, string])[] = [

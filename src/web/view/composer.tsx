@@ -1,26 +1,26 @@
 /** The message input of a room or a thread. The browser handles the editing, and the model supplies the completions. */
 
 import { Component, createRef } from 'preact';
-import { isConversation } from '../../chat/names';
-import { accept, menuFor, suggestionsFor } from '../../client/model/completion';
-import { withDraft } from '../../client/model/drafts';
-import { inputNotes } from '../../client/model/input-notes';
-import { lastMessageOf } from '../../client/model/messages';
-import type { ChatModel, Menu } from '../../client/model/model';
-import { setInRoom } from '../../client/model/thread';
+import { isConversation } from '../../chat/values/names';
 import { isInCodeBlock } from '../../client/text/code';
 import { namedLabel } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { type Chat, chooseFiles } from '../chat';
-import { type Draft, type Pane, REPLIES_ONLY } from '../drafts';
-import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
-import type { Part, Replacement } from '../formatting';
-import { CONTROL, isTouch } from '../screen';
+import { accept, menuFor, suggestionsFor } from '../../ui/completion';
+import { withDraft } from '../../ui/drafts';
+import { inputNotes } from '../../ui/input-notes';
+import { lastMessageOf } from '../../ui/messages';
+import type { ChatModel, Menu } from '../../ui/model';
+import { setInRoom } from '../../ui/thread';
+import { type Chat, chooseFiles } from '../core/chat';
+import { type Draft, type Pane, REPLIES_ONLY } from '../core/drafts';
+import { EMOJI_NAMES, loadEmojiNames } from '../core/emoji-names';
+import { focusInput } from '../core/focus';
+import type { Part, Replacement } from '../core/formatting';
+import { Icon, IconButton } from '../core/icon';
+import { CONTROL, isTouch } from '../core/screen';
 import { Avatar } from './avatar';
 import { WaitingFile } from './files';
-import { focusInput } from './focus';
-import { Icon, IconButton } from './icon';
 import { boundsOf } from './menu';
 import { beginEdit, messageAt } from './message-menu';
 
@@ -31,7 +31,7 @@ const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
 /** Loaded after the first render, to keep it out of the initial bundle. */
-let formatting: typeof import('../formatting') | undefined;
+let formatting: typeof import('../core/formatting') | undefined;
 
 export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
@@ -59,7 +59,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
 
   override componentDidMount(): void {
     this.props.chat.drafts.inputs.add(this.fill);
-    import('../formatting').then((loaded) => (formatting = loaded)).catch(() => {});
+    import('../core/formatting').then((loaded) => (formatting = loaded)).catch(() => {});
     this.fill();
   }
 

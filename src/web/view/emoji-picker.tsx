@@ -3,9 +3,9 @@
 import { useMemo, useState } from 'preact/hooks';
 import { emojiNamed } from '../../client/text/emoji';
 import { EMOJI_GROUPS } from '../../lib/generated/emoji-groups';
-import { load, save } from '../storage';
+import { onArrows } from '../core/focus';
+import { load, save } from '../core/storage';
 import { Filter } from './filter';
-import { onArrows } from './focus';
 
 /** Must match the number of grid columns in the style sheet. */
 const COLUMNS = 8;

@@ -1,16 +1,16 @@
 /** Renders a message's file, the files that wait in an input, and the progress of uploads. */
 
 import { useEffect, useRef } from 'preact/hooks';
-import type { Attachment } from '../../chat/messages/attachments';
-import { formatUpload } from '../../client/model/uploads';
+import type { Attachment } from '../../chat/values/attachments';
 import type { MessageEvent } from '../../client/session/events';
 import { formatBytes } from '../../lib/format';
-import type { AttachedFile } from '../attachments';
-import type { Chat } from '../chat';
-import type { Pane } from '../drafts';
-import { downloadLink } from '../file-login';
-import { focusInput } from './focus';
-import { Icon, IconButton } from './icon';
+import { formatUpload } from '../../ui/uploads';
+import type { AttachedFile } from '../core/attachments';
+import type { Chat } from '../core/chat';
+import type { Pane } from '../core/drafts';
+import { downloadLink } from '../core/file-login';
+import { focusInput } from '../core/focus';
+import { Icon, IconButton } from '../core/icon';
 
 /** The maximum size of an inline image, in CSS pixels. */
 const [MAX_WIDTH, MAX_HEIGHT] = [480, 300];

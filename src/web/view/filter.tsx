@@ -1,6 +1,6 @@
 import type { ComponentProps } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { isTouch } from '../screen';
+import { isTouch } from '../core/screen';
 
 /** Returns a ref that focuses the input on mount if `focusOnMount`, except on touch screens, where that would open the keyboard. */
 export function useFocusOnMount(focusOnMount = false) {

@@ -1,16 +1,16 @@
 /** The room's header: its name, topic and buttons. */
 
-import { isConversation, isGroup } from '../../chat/names';
-import { countsOf, inboxCount } from '../../client/model/attention';
-import { formatMemberCount } from '../../client/model/room';
-import { NO_ROOM, roomsOf } from '../../client/model/rooms';
-import { chatName } from '../branding';
-import type { Chat } from '../chat';
-import type { Choice } from '../choice';
-import { dialogChoices } from '../dialogs/catalog';
-import { screenSize } from '../screen';
+import { isConversation, isGroup } from '../../chat/values/names';
+import { countsOf, inboxCount } from '../../ui/attention';
+import { formatMemberCount } from '../../ui/room';
+import { NO_ROOM, roomsOf } from '../../ui/rooms';
+import { chatName } from '../core/branding';
+import { dialogChoices } from '../core/catalog';
+import type { Chat } from '../core/chat';
+import type { Choice } from '../core/choice';
+import { Icon, IconButton } from '../core/icon';
+import { screenSize } from '../core/screen';
 import { Bell, bellChoices } from './bell';
-import { Icon, IconButton } from './icon';
 import { withLinks, withRooms } from './markdown';
 import { opensMenu } from './menu';
 import { showPanel } from './panel';

@@ -1,19 +1,19 @@
 /** The inbox panel: unread direct conversations and threads, and messages that notify the user. */
 
 import type { VNode } from 'preact';
-import { rootOf } from '../../chat/messages/replies';
-import { isConversation } from '../../chat/names';
-import { countsOf, markDone } from '../../client/model/attention';
-import { markEverythingRead } from '../../client/model/read-markers';
+import { isConversation } from '../../chat/values/names';
+import { rootOf } from '../../chat/values/replies';
 import type { InboxEvent, ListedMessage, MessageEvent } from '../../client/session/events';
 import { formatUnreadMessages } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import { withMentionNames } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import type { Chat } from '../chat';
-import type { Choice } from '../choice';
+import { countsOf, markDone } from '../../ui/attention';
+import { markEverythingRead } from '../../ui/read-markers';
+import type { Chat } from '../core/chat';
+import type { Choice } from '../core/choice';
+import { Icon } from '../core/icon';
 import { momentOf } from './day';
-import { Icon } from './icon';
 import { opensMenu } from './menu';
 import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';

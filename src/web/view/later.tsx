@@ -2,7 +2,7 @@
 
 import type { MessageEvent } from '../../client/session/events';
 import { dateTimeOf, parseFutureTime } from '../../client/text/dates';
-import type { Chat } from '../chat';
+import type { Chat } from '../core/chat';
 import { canNotify } from './bell';
 import { Modal } from './modal';
 

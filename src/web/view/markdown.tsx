@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
-import { parseLink } from '../../client/commands/history-location';
+import { parseLink } from '../../client/text/history-location';
 import { splitAtLinks, splitAtRooms, withScheme } from '../../client/text/links';
 import type { Block, Span } from '../../client/text/markdown';
 import { mentionText } from '../../client/text/names';

@@ -1,10 +1,10 @@
 /** A pop-up menu, positioned next to the button that opened it. */
 
 import type { ComponentChildren } from 'preact';
-import type { Chat } from '../chat';
-import type { Choice } from '../choice';
-import { onArrows } from './focus';
-import { Icon } from './icon';
+import type { Chat } from '../core/chat';
+import type { Choice } from '../core/choice';
+import { onArrows } from '../core/focus';
+import { Icon } from '../core/icon';
 import { Modal } from './modal';
 
 interface Props {

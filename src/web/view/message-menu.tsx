@@ -1,19 +1,19 @@
 /** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
-import { linkTo } from '../../client/commands/history-location';
-import { answeredBy } from '../../client/model/message-changes';
-import { openThread } from '../../client/model/thread';
 import type { MessageEvent } from '../../client/session/events';
+import { linkTo } from '../../client/text/history-location';
 import { copiedOf } from '../../client/text/markdown';
 import { plainQuotation } from '../../client/text/quotation';
 import { badgesFor } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
-import type { Chat } from '../chat';
-import type { Choice } from '../choice';
-import { moderates } from '../dialogs/catalog';
-import { isTouch } from '../screen';
-import { focusInput, focusSoon } from './focus';
-import { IconButton, type IconName } from './icon';
+import { answeredBy } from '../../ui/message-changes';
+import { openThread } from '../../ui/thread';
+import { moderates } from '../core/catalog';
+import type { Chat } from '../core/chat';
+import type { Choice } from '../core/choice';
+import { focusInput, focusSoon } from '../core/focus';
+import { IconButton, type IconName } from '../core/icon';
+import { isTouch } from '../core/screen';
 import { boundsOf, Menu } from './menu';
 import { Modal } from './modal';
 

@@ -2,7 +2,7 @@
 
 import type { ComponentProps } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Chat } from '../chat';
+import type { Chat } from '../core/chat';
 import { messageAt } from './message-menu';
 
 const PRESS_MS = 450;

@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { Chat } from '../chat';
-import { Icon, IconButton } from './icon';
+import type { Chat } from '../core/chat';
+import { Icon, IconButton } from '../core/icon';
 import { withLinks } from './markdown';
 
 /** The minimum distance from the edge of the screen, in CSS pixels. */

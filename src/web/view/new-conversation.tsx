@@ -1,10 +1,10 @@
 /** The dialog for starting a direct conversation with one or more people. */
 
 import { useState } from 'preact/hooks';
-import { MAX_IN_CONVERSATION } from '../../chat/limits';
+import { MAX_IN_CONVERSATION } from '../../chat/values/limits';
 import { namesOf, personFilter, whoOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
-import type { Chat } from '../chat';
+import type { Chat } from '../core/chat';
 import { Avatar, Nick } from './avatar';
 import { Filter } from './filter';
 import { Modal } from './modal';

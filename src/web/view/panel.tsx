@@ -2,20 +2,20 @@
 
 import type { ComponentChildren, RenderableProps } from 'preact';
 import { useContext } from 'preact/hooks';
-import { formatUnreadReplies } from '../../chat/messages/replies';
-import { openItem, settleItem } from '../../client/model/attention';
-import { findRoom } from '../../client/model/rooms';
+import { formatUnreadReplies } from '../../chat/values/replies';
 import type { ListedMessage } from '../../client/session/events';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import { withMentionNames } from '../../client/text/names';
-import type { Chat } from '../chat';
-import type { Panel as PanelLayer } from '../navigation';
-import { screenSize } from '../screen';
+import { openItem, settleItem } from '../../ui/attention';
+import { findRoom } from '../../ui/rooms';
+import type { Chat } from '../core/chat';
+import { focusRoom, focusSoon, onArrows } from '../core/focus';
+import { Icon, IconButton, type IconName } from '../core/icon';
+import type { Panel as PanelLayer } from '../core/navigation';
+import { screenSize } from '../core/screen';
 import { Avatar, Nick, Profiles } from './avatar';
 import { momentOf } from './day';
-import { focusRoom, focusSoon, onArrows } from './focus';
-import { Icon, IconButton, type IconName } from './icon';
 import { showThread } from './message-menu';
 import { RoomName } from './room-name';
 

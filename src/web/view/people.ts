@@ -1,10 +1,10 @@
 /** Lookups among the people whom the web app has loaded: the members of the rooms that were shown. */
 
-import { fold } from '../../chat/names';
-import type { RowOf } from '../../chat/queries';
-import type { ChatModel } from '../../client/model/model';
-import { roomsOf } from '../../client/model/rooms';
-import type { Chat } from '../chat';
+import type { RowOf } from '../../chat/api/queries';
+import { fold } from '../../chat/values/names';
+import type { ChatModel } from '../../ui/model';
+import { roomsOf } from '../../ui/rooms';
+import type { Chat } from '../core/chat';
 import { useAnswer } from './use-answer';
 
 /** What the lists of members and the directory both say about a person. */

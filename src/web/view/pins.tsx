@@ -1,9 +1,9 @@
 /** The panel that lists the pinned messages. A click on a message shows it in the room. */
 
-import { answeredBy, pinnedMessages } from '../../client/model/message-changes';
-import { idOrName } from '../../client/model/rooms';
-import type { Chat } from '../chat';
-import { sentence } from '../notice-text';
+import { answeredBy, pinnedMessages } from '../../ui/message-changes';
+import { idOrName } from '../../ui/rooms';
+import type { Chat } from '../core/chat';
+import { sentence } from '../core/notice-text';
 import { Empty, MessageCard, Panel } from './panel';
 
 export function PinsView({ chat }: { chat: Chat }) {

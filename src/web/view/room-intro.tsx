@@ -1,10 +1,10 @@
-import { fold, isConversation, nicksIn } from '../../chat/names';
-import { NO_ROOM } from '../../client/model/rooms';
+import { fold, isConversation, nicksIn } from '../../chat/values/names';
 import { namesOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
-import type { Chat } from '../chat';
-import { DialogButton } from '../dialogs/catalog';
-import { Icon } from './icon';
+import { NO_ROOM } from '../../ui/rooms';
+import { DialogButton } from '../core/catalog';
+import type { Chat } from '../core/chat';
+import { Icon } from '../core/icon';
 
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function RoomIntro({ chat }: { chat: Chat }) {

@@ -2,8 +2,8 @@
 
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { findRoom } from '../../client/model/rooms';
-import type { Chat } from '../chat';
+import { findRoom } from '../../ui/rooms';
+import type { Chat } from '../core/chat';
 
 /** Anybody can post thousands of names, so only this many are looked up within `CACHE_MS`. */
 const MAX_LOOKUPS = 32;

@@ -1,9 +1,9 @@
 import { useContext } from 'preact/hooks';
-import { isConversation, nicksIn } from '../../chat/names';
+import { isConversation, nicksIn } from '../../chat/values/names';
 import { guestMark, nameOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
+import { Icon } from '../core/icon';
 import { Avatar, Profiles } from './avatar';
-import { Icon } from './icon';
 
 interface Props {
   readonly name: string;

@@ -1,11 +1,11 @@
 /** The search panel: the input, filters and results. */
 
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { NO_ROOM } from '../../client/model/rooms';
-import { continueSearch, foundItems, hasMore, startSearch } from '../../client/model/search';
 import { formatFound } from '../../client/text/events';
-import type { Chat } from '../chat';
-import { isTouch } from '../screen';
+import { NO_ROOM } from '../../ui/rooms';
+import { continueSearch, foundItems, hasMore, startSearch } from '../../ui/search';
+import type { Chat } from '../core/chat';
+import { isTouch } from '../core/screen';
 import { Filter } from './filter';
 import { Empty, MessageCard, Panel } from './panel';
 

@@ -1,12 +1,12 @@
 /** The thread panel, which has its own message input. */
 
 import type { ComponentChildren } from 'preact';
-import { roomLabel } from '../../chat/names';
-import { toggleFollow } from '../../client/model/thread';
-import type { Chat } from '../chat';
+import { roomLabel } from '../../chat/values/names';
+import { toggleFollow } from '../../ui/thread';
+import type { Chat } from '../core/chat';
+import { Icon } from '../core/icon';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
-import { Icon } from './icon';
 import { Panel } from './panel';
 import { JoinPrompt } from './room-intro';
 

@@ -1,10 +1,10 @@
 /** The bar over a room that leads to unread messages which scrolling down would not show: those above the view, and in threads. */
 
-import { countsOf } from '../../client/model/attention';
-import { goToFirstUnread } from '../../client/model/goto';
-import { jumpToLatest } from '../../client/model/read-markers';
-import type { Chat } from '../chat';
-import { Icon } from './icon';
+import { countsOf } from '../../ui/attention';
+import { goToFirstUnread } from '../../ui/goto';
+import { jumpToLatest } from '../../ui/read-markers';
+import type { Chat } from '../core/chat';
+import { Icon } from '../core/icon';
 import { showPanel } from './panel';
 
 export function UnreadBar({ chat }: { chat: Chat }) {

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ErrorEvent } from '../../client/session/events';
 import type { Query } from '../../client/session/queries';
 import type { AnswerTo } from '../../client/session/requests';
-import type { Chat } from '../chat';
+import type { Chat } from '../core/chat';
 
 /** Debounce delay for a query that changes as the user types. */
 const DEBOUNCE_MS = 150;

@@ -1,16 +1,16 @@
 /** The full-screen image viewer. The arrow keys or a swipe move through the images of the room's loaded messages. */
 
 import { useRef, useState } from 'preact/hooks';
-import type { Attachment } from '../../chat/messages/attachments';
+import type { Attachment } from '../../chat/values/attachments';
 import type { MessageEvent } from '../../client/session/events';
 import { isIgnored } from '../../client/text/relevance';
 import { formatBytes } from '../../lib/format';
-import type { Chat } from '../chat';
-import { downloadLink } from '../file-login';
+import type { Chat } from '../core/chat';
+import { downloadLink } from '../core/file-login';
+import { Icon, IconButton } from '../core/icon';
 import { Avatar, Nick } from './avatar';
 import { momentOf } from './day';
 import { isPicture } from './files';
-import { Icon, IconButton } from './icon';
 import { Modal } from './modal';
 
 const SWIPE_PX = 60;

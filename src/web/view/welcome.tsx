@@ -1,7 +1,7 @@
 /** The screens shown outside a session: accepting an invitation, waiting for a connection, and a failed start. */
 
 import type { ComponentChildren } from 'preact';
-import { chatName } from '../branding';
+import { chatName } from '../core/branding';
 import { Avatar, Nick } from './avatar';
 
 export function Card({ title, children }: { title: string; children: ComponentChildren }) {

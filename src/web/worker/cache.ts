@@ -1,7 +1,7 @@
 /** Caches the web app's files for offline use, one whole version at a time. Uploaded files are never cached: they may be deleted. */
 
 import { contentSecurityPolicy } from '../../protocol/wire/greeting';
-import { HOSTS_CACHE, loadHosts } from '../saved-hosts';
+import { HOSTS_CACHE, loadHosts } from '../core/saved-hosts';
 import { download, isDown } from './downloads';
 
 /** Injected by the build. `version` is derived from the contents of the files. */

@@ -1,5 +1,5 @@
 /** Fetches uploaded files from a host that works. Their URLs stay those of the web app's origin, whose host may be gone. */
-import { loadHosts } from '../saved-hosts';
+import { loadHosts } from '../core/saved-hosts';
 
 const OWN_URL = new URL('.', location.href).href;
 /** How long a host may take to begin its response before the others are probed. */

@@ -1,8 +1,8 @@
 /** Describes how commands, events and tables are stored. A recorded data folder has examples of only some of them. */
-import { Entry } from '../../../src/chat/commands';
-import { numbered } from '../../../src/chat/feature';
-import { FEATURES } from '../../../src/chat/features';
-import { ChatFacts, TABLES } from '../../../src/chat/state/snapshot';
+import { Entry } from '../../../src/chat/api/commands';
+import { FEATURES } from '../../../src/chat/api/features';
+import { numbered } from '../../../src/chat/rules/feature';
+import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
 import type { Schema } from '../../../src/lib/schema';
 
 /** Each table, and each member of a union or an enumeration, has its own line. So appending one changes no other line. */

@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFi
 import path from 'node:path';
 import { ROOT } from '../../../src/lib/version';
 import { openFiles } from '../../../src/store/journal/server-storage';
-import { Cluster, synod } from '../cluster';
+import { Cluster, synod } from '../../support/harness/cluster';
 
-const RELEASE = path.join(ROOT, 'test/releases/0.3.0');
+const RELEASE = path.join(ROOT, 'test/e2e/releases/recorded/0.3.0');
 const WAY_FORWARD = /^.*format 19, .*synod export.*synod import.*\n$/;
 
 let cluster: Cluster;

@@ -34,7 +34,7 @@ export function recordProgram(folder: string): void {
 
 /** Unpacks the release that package.json names into a folder. @returns its executable, and the versions that it uses */
 export function installRelease(folder: string) {
-  const packed = readFileSync(path.join(ROOT, 'test/releases', VERSION, FILE));
+  const packed = readFileSync(path.join(ROOT, 'test/e2e/releases/recorded', VERSION, FILE));
   const { protocol, format, files }: Program = JSON.parse(String(brotliDecompressSync(packed)));
   const at = (name: string) => path.join(folder, 'release', name);
   mkdirSync(at('dist/program'), { recursive: true });

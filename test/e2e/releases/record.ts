@@ -1,10 +1,10 @@
-/** Makes the files of a release in test/releases: a team uses the chat, which is then exported and stopped. */
+/** Makes the files of a release in test/e2e/releases/recorded: a team uses the chat, which is then exported and stopped. */
 
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../../src/lib/version';
 import { LOCK } from '../../../src/store/journal/folder';
-import { addPasskey } from '../../passkey';
+import { addPasskey } from '../../support/passkey';
 import { storedLayouts } from './layouts';
 import { recordProgram } from './program';
 import { KEYS, TeamChat } from './team-chat';

@@ -1,20 +1,20 @@
 /**
- * What each release left in test/releases (record.ts). Every later version imports its export and opens its data folder, and then everything is used again.
+ * What each release left in test/e2e/releases/recorded (record.ts). Every later version imports its export and opens its data folder, and then everything is used again.
  * SYNOD_REWRITE=1 adds the files of a new version. It never replaces any.
  */
 
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { DAY_MS } from '../../../src/chat/limits';
+import { DAY_MS } from '../../../src/chat/values/limits';
 import { ROOT, VERSION } from '../../../src/lib/version';
-import { passkeyProof } from '../../passkey';
-import { person } from '../../people';
-import { until } from '../../protocol/transport/until';
+import { until } from '../../support/harness/until';
+import { passkeyProof } from '../../support/passkey';
+import { person } from '../../support/people';
 import { storedLayouts } from './layouts';
 import { type Credentials, FILE, GUEST_UNTIL, recordRelease } from './record';
 import { KEYS, TeamChat } from './team-chat';
 
-const RELEASES = path.join(ROOT, 'test/releases');
+const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
 /** The current version may be recorded only by this run. */
 const VERSIONS = [...new Set([...readdirSync(RELEASES), VERSION])];
 /** Each version, and the file from which the chat starts. The data folder of 0.3.0 is refused (old-data.test.ts). */
@@ -22,7 +22,7 @@ const SOURCES = VERSIONS.flatMap((version): [string, string][] =>
   (version === '0.3.0' ? ['export.jsonl'] : ['export.jsonl', 'data-folder']).map((source) => [version, source]),
 );
 
-test('test/releases has the files recorded for the current version', async () => {
+test('test/e2e/releases/recorded has the files recorded for the current version', async () => {
   const folder = path.join(RELEASES, VERSION);
   if (process.env.SYNOD_REWRITE && !existsSync(folder)) await recordRelease(folder);
   expect(readdirSync(folder)).toEqual([

@@ -7,10 +7,10 @@ import { Client, type ConnectOptions } from '../../../src/client/session/client'
 import { freshRandom, thisMachine } from '../../../src/lib/machine';
 import { createZeroMqTransport } from '../../../src/protocol/transport/zeromq';
 import { SIGN_IN_HEADER, signedAnswer } from '../../../src/protocol/wire/sign-in';
-import { freePorts } from '../../harness/ports';
-import { ORIGIN } from '../../passkey';
-import { person, personKey } from '../../people';
-import { Cluster, synod } from '../cluster';
+import { Cluster, synod } from '../../support/harness/cluster';
+import { freePorts } from '../../support/harness/ports';
+import { ORIGIN } from '../../support/passkey';
+import { person, personKey } from '../../support/people';
 
 /** The numbers of the keys, for `person`. */
 export const KEYS = {

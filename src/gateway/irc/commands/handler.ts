@@ -1,7 +1,7 @@
 /** Types and helpers for the handlers of IRC commands. */
 
-import { conversationName } from '../../../chat/names';
-import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf, type RowsOf } from '../../../chat/api/queries';
+import { conversationName } from '../../../chat/values/names';
 import type { Refusal } from '../../../client/session/events';
 import type { Connection } from '../connection';
 import type { Tags } from '../message';

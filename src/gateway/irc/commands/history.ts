@@ -1,6 +1,6 @@
 /** The IRC commands for history, search and read markers: CHATHISTORY, SEARCH and MARKREAD. */
 
-import { fold, isConversation } from '../../../chat/names';
+import { fold, isConversation } from '../../../chat/values/names';
 import type { RoomEvent } from '../../../client/session/events';
 import { RecentMessages } from '../../../client/text/recent-messages';
 import { toDate } from '../../../lib/format';

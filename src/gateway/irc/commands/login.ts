@@ -1,13 +1,13 @@
 /** The IRC commands for registration, login and leaving: CAP, NICK, USER, PASS, AUTHENTICATE and QUIT. */
 
-import { shorten } from '../../../chat/messages/text';
-import { badNick, fold, nickName } from '../../../chat/names';
-import { explain } from '../../../chat/refusals';
+import { badNick, fold, nickName } from '../../../chat/values/names';
+import { explain } from '../../../chat/values/refusals';
+import { shorten } from '../../../chat/values/text';
+import { plain } from '../../../client/text/irc';
 import { userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
-import { plain } from '../text';
 import { type Call, type Commands, refuse } from './handler';
 
 /** SASL splits a long response into parts of this many characters. A shorter part is the last one. */

@@ -1,12 +1,13 @@
 /** The IRC commands that send and delete messages: PRIVMSG, NOTICE, TAGMSG, multiline BATCH and REDACT. */
 
-import type { Command } from '../../../chat/commands';
-import { type MessageKind, refuseTags } from '../../../chat/features/messages';
-import { safeName } from '../../../chat/messages/attachments';
-import { fold, isService } from '../../../chat/names';
-import { explain } from '../../../chat/refusals';
+import type { Command } from '../../../chat/api/commands';
+import { type MessageKind, refuseTags } from '../../../chat/features/messages/messages';
+import { safeName } from '../../../chat/values/attachments';
+import { fold, isService } from '../../../chat/values/names';
+import { explain } from '../../../chat/values/refusals';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
+import { plain, readText } from '../../../client/text/irc';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
 import { indexOfId } from '../ids';
@@ -15,7 +16,6 @@ import { ERR, RPL } from '../numerics';
 import { CONCAT, SPLITS } from '../relay';
 import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
-import { plain, readText } from '../text';
 import { type Call, type Commands, HOW_TO_LOG_IN, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './handler';
 
 /** A multiline batch that the client is still sending. */

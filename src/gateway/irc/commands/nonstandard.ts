@@ -1,14 +1,14 @@
 /** Commands for features that standard IRC lacks: devices, notifications and locks. All but WEBPUSH answer with notices. */
 
-import { LEVELS } from '../../../chat/notifications/notification-levels';
-import { type ArgsParameter, type QueryKind, queryOf } from '../../../chat/queries';
+import { type ArgsParameter, type QueryKind, queryOf } from '../../../chat/api/queries';
+import { LEVELS } from '../../../chat/values/notification-levels';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { parseInput } from '../../../client/commands/input';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
+import { plain } from '../../../client/text/irc';
 import type { Connection } from '../connection';
 import { parseTags } from '../message';
 import { ERR } from '../numerics';
-import { plain } from '../text';
 import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './handler';
 
 export const NONSTANDARD_COMMANDS: Commands = {

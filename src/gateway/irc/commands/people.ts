@@ -1,17 +1,17 @@
 /** The IRC commands about people and presence, such as WHO, WHOIS, AWAY and MONITOR. */
 
-import type { MemberRow, PersonRow } from '../../../chat/features/membership';
-import { MAX_PROFILE_NICKS, MAX_WATCHED } from '../../../chat/limits';
-import { fold, isConversation } from '../../../chat/names';
-import { cleanProfileText } from '../../../chat/people/display-names';
-import type { ArgsOf, RowOf } from '../../../chat/queries';
+import type { ArgsOf, RowOf } from '../../../chat/api/queries';
+import type { MemberRow, PersonRow } from '../../../chat/features/rooms/membership';
+import { cleanProfileText } from '../../../chat/values/display-names';
+import { MAX_PROFILE_NICKS, MAX_WATCHED } from '../../../chat/values/limits';
+import { fold, isConversation } from '../../../chat/values/names';
+import { plain } from '../../../client/text/irc';
 import { whoOf } from '../../../client/text/names';
 import { hostOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import { targetOf } from '../relay';
 import type { Reply } from '../reply';
-import { plain } from '../text';
 import { type Call, type Commands, findPerson, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
 
 /** How many nicks one command may name. */

@@ -1,10 +1,20 @@
 /** Rooms: joining and leaving, who is there, topic and modes, inviting and removing people. */
 
-import type { CommandOf } from '../../../chat/commands';
-import type { MemberRow } from '../../../chat/features/membership';
-import { badRoom, conversationName, fold, isGroup, maskOf, matches, nicksIn, roomName } from '../../../chat/names';
-import { explain } from '../../../chat/refusals';
+import type { CommandOf } from '../../../chat/api/commands';
+import type { MemberRow } from '../../../chat/features/rooms/membership';
+import {
+  badRoom,
+  conversationName,
+  fold,
+  isGroup,
+  maskOf,
+  matches,
+  nicksIn,
+  roomName,
+} from '../../../chat/values/names';
+import { explain } from '../../../chat/values/refusals';
 import type { Refusal } from '../../../client/session/events';
+import { plain } from '../../../client/text/irc';
 import { whoOf } from '../../../client/text/names';
 import { deferred } from '../../../lib/deferred';
 import type { Profile } from '../cache';
@@ -12,7 +22,6 @@ import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import { MODES, targetOf } from '../relay';
 import type { Reply } from '../reply';
-import { plain } from '../text';
 import { type Call, type Commands, findPerson, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
 import { sendReadMarker } from './history';
 

@@ -1,8 +1,8 @@
 /** The welcome messages, and the IRC commands about the server itself, such as PING, MOTD and VERSION. */
 
-import { MAX_WATCHED } from '../../../chat/limits';
-import { matches } from '../../../chat/names';
-import { MAX_PROFILE_UNITS } from '../../../chat/people/display-names';
+import { MAX_PROFILE_UNITS } from '../../../chat/values/display-names';
+import { MAX_WATCHED } from '../../../chat/values/limits';
+import { matches } from '../../../chat/values/names';
 import { whoOf } from '../../../client/text/names';
 import { hexOf, toDate } from '../../../lib/format';
 import type { Connection } from '../connection';

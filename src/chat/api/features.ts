@@ -1,0 +1,79 @@
+/** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
+
+import { bots } from '../features/accounts/bots';
+import { confirmations } from '../features/accounts/confirmations';
+import { guests } from '../features/accounts/guests';
+import { identities } from '../features/accounts/identities';
+import { invitations } from '../features/accounts/invitations';
+import { joinLinks } from '../features/accounts/join-links';
+import { people } from '../features/accounts/people';
+import { signOnSetup } from '../features/accounts/sign-on-setup';
+import { devices } from '../features/credentials/devices';
+import { passkeys } from '../features/credentials/passkeys';
+import { terminals } from '../features/credentials/terminals';
+import { pictures } from '../features/files/pictures';
+import { uploads } from '../features/files/uploads';
+import { messageChanges } from '../features/messages/message-changes';
+import { messages } from '../features/messages/messages';
+import { pins } from '../features/messages/pins';
+import { reactions } from '../features/messages/reactions';
+import { inbox } from '../features/notifications/inbox';
+import { notifications } from '../features/notifications/levels';
+import { push } from '../features/notifications/push';
+import { readMarkers } from '../features/notifications/read-markers';
+import { reminders } from '../features/notifications/reminders';
+import { threads } from '../features/notifications/threads';
+import { lookups } from '../features/profiles/lookups';
+import { nicks } from '../features/profiles/nicks';
+import { profiles } from '../features/profiles/profiles';
+import { away } from '../features/profiles/status';
+import { alerts } from '../features/programs/alerts';
+import { consumers } from '../features/programs/consumers';
+import { locks } from '../features/programs/locks';
+import { membership } from '../features/rooms/membership';
+import { moderation } from '../features/rooms/moderation';
+import { retention } from '../features/rooms/retention';
+import { roomLifecycle } from '../features/rooms/room-lifecycle';
+import { roomOptions } from '../features/rooms/room-options';
+import { topic } from '../features/rooms/topic';
+import { settings } from '../features/settings/settings';
+
+export const FEATURES = [
+  messages,
+  membership,
+  readMarkers,
+  topic,
+  away,
+  nicks,
+  devices,
+  roomOptions,
+  moderation,
+  retention,
+  invitations,
+  reactions,
+  people,
+  roomLifecycle,
+  messageChanges,
+  notifications,
+  uploads,
+  bots,
+  consumers,
+  locks,
+  push,
+  pins,
+  inbox,
+  threads,
+  settings,
+  profiles,
+  identities,
+  passkeys,
+  guests,
+  joinLinks,
+  terminals,
+  pictures,
+  lookups,
+  alerts,
+  confirmations,
+  signOnSetup,
+  reminders,
+] as const;

@@ -1,0 +1,137 @@
+/** The queries of all features, and their answers. */
+
+import {
+  converted,
+  type Fields,
+  fromExactJson,
+  fromRow,
+  isCount,
+  listOf,
+  numberedUnion,
+  record,
+  SchemaError,
+  toRow,
+  typed,
+  type ValuesOf,
+} from '../../lib/schema';
+import { countScan, countSteps, measureSteps } from '../../lib/steps';
+import { type DateOf, numbered, type QueryContext, type QueryDescription } from '../rules/feature';
+import { GUEST_QUERIES } from '../rules/guest-rights';
+import { MAX_RESULT_BYTES } from '../values/limits';
+import { explain, refuse } from '../values/refusals';
+import { utf8Length } from '../values/text';
+import { FEATURES } from './features';
+
+type Described = (typeof FEATURES)[number]['queries'][number];
+export type QueryKind = Described['what'];
+export type RowOf<What extends QueryKind> = ValuesOf<Extract<Described, { readonly what: What }>['row']>;
+export type RowsOf<What extends QueryKind> = readonly RowOf<What>[];
+export type QueryResult = {
+  [What in QueryKind]: { readonly what: What; readonly rows: RowsOf<What> };
+}[QueryKind];
+export type ArgsOf<What extends QueryKind> = object & ValuesOf<Extract<Described, { readonly what: What }>['args']>;
+/** The arguments as a function's last parameter, which may be left out if the query requires none. */
+export type ArgsParameter<What extends QueryKind> = object extends ArgsOf<What> ? [ArgsOf<What>?] : [ArgsOf<What>];
+/** A query with its arguments. */
+export type QueryCall = { [What in QueryKind]: { readonly what: What; readonly args: ArgsOf<What> } }[QueryKind];
+
+type AnyQuery = QueryDescription<QueryKind, Fields, Fields>;
+const BY_NUMBER = numbered(FEATURES.map(({ queries }) => queries as readonly unknown[] as AnyQuery[]));
+export const QUERIES = new Map([...BY_NUMBER.values()].map((one) => [one.what, one]));
+export const PUBLIC_QUERIES = [...QUERIES.values()].filter(({ isForGateways }) => !isForGateways);
+
+/** Builds the request for a query. */
+export function queryOf<What extends QueryKind>(what: What, args?: ArgsOf<What>) {
+  return { type: 'query', what, args: args ?? {} } as { readonly type: 'query' } & QueryCall;
+}
+
+/** Why a query does not match its declaration; undefined if it does. */
+export function problemIn({ what, args }: QueryCall): string | undefined {
+  const fields = QUERIES.get(what)?.args;
+  if (!fields) return 'what has to be the name of a query';
+  try {
+    // JSON takes only names, so whether the query takes an ID is left to the check of its row.
+    const ids = ['room', 'nick', 'owner'].flatMap((key) => (isCount(Object(args)[key]) ? [[key, '']] : []));
+    fromExactJson(fields, ids.length > 0 ? { ...args, ...Object.fromEntries(ids) } : args);
+    fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);
+  } catch (error) {
+    if (error instanceof SchemaError) return error.message;
+    throw error;
+  }
+}
+
+/** A union with one member for each query, discriminated by `what`. */
+function unionOf<Value extends { readonly what: QueryKind }>(fieldsOf: (query: AnyQuery) => Fields) {
+  return converted(
+    numberedUnion(new Map(Array.from(BY_NUMBER, ([number, one]) => [number, typed(one.what, fieldsOf(one))]))),
+    ({ type, ...fields }) => ({ what: type, ...fields }) as Value,
+    (value) => ({ ...value, type: value.what }),
+  );
+}
+
+export const QueryCall = unionOf<QueryCall>(({ args }) => ({ args: record(args) }));
+export const QueryResult = unionOf<QueryResult>(({ row }) => ({ rows: listOf(record(row)) }));
+
+/** Building, measuring and encoding one row of a result takes about as long as this many lookups. */
+const ROW_STEPS = 12;
+/** An argument may name a hidden person or room, so it pays in advance like this many items of a scan. */
+const ARGUMENT_ITEMS = 4;
+
+/** Why a query has no result. */
+export interface QueryRefusal {
+  readonly code: 'not-found' | 'too-many-rows';
+  readonly message: string;
+}
+
+/**
+ * Answers a query. Clients count and filter the rows, so a result that is too large is refused, and never truncated.
+ * @returns the result or refusal, and the work that it took, in steps (lib/steps.ts)
+ */
+export function answerQuery(
+  call: QueryCall,
+  context: QueryContext,
+): { readonly answer: QueryResult | QueryRefusal; readonly steps: number } {
+  const [answer, steps] = measureSteps(() => answerOf(call, context));
+  return { answer, steps };
+}
+
+function answerOf({ what, args }: QueryCall, context: QueryContext): QueryResult | QueryRefusal {
+  if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
+    return { code: 'not-found', message: explain(refuse('not-for-guests')).message };
+  const { answer, abridged, advice } = QUERIES.get(what) as AnyQuery;
+  countScan(ARGUMENT_ITEMS * Object.values(args).flat().length);
+  const all = answer(context, args);
+  if (typeof all === 'string') return { code: 'not-found', message: all };
+  countSteps(ROW_STEPS * all.length);
+  if (fitsInResponse(all)) return { what, rows: all } as QueryResult;
+  const rows: typeof all | undefined = abridged
+    ? all.map((row) => ({ ...row, [abridged]: row[abridged] && '…' }))
+    : undefined;
+  const message = `the list of ${what} has ${all.length} rows, too many to send${advice ? `; ${advice}` : ''}`;
+  return rows && fitsInResponse(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message };
+}
+
+function fitsInResponse(rows: readonly object[]): boolean {
+  let bytes = 0;
+  return rows.every((row) => {
+    bytes += maxEncodedBytes(row);
+    return bytes <= MAX_RESULT_BYTES;
+  });
+}
+
+/** An upper bound on the encoded size. Each value counts at least 3 bytes, which keeps a result within the wire's `MAX_VALUES`. */
+function maxEncodedBytes(value: unknown): number {
+  if (typeof value === 'string') return 4 + utf8Length(value);
+  if (typeof value === 'number') return value < 2 ** 32 ? 5 : 9;
+  return Object.values(value ?? {}).reduce((sum: number, part) => sum + maxEncodedBytes(part), 3);
+}
+
+/** Whether a search or a page is full, so that further rows may exist. */
+export function mayHaveMore({ what, rows }: QueryResult): boolean {
+  return rows.length === QUERIES.get(what)?.maxRows;
+}
+
+/** Formats a query result as human-readable lines. */
+export function formatQueryResult({ what, args, rows }: QueryCall & QueryResult, dateOf: DateOf): readonly string[] {
+  return QUERIES.get(what)?.format(rows, args, dateOf) ?? [];
+}

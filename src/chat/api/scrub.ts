@@ -1,0 +1,89 @@
+/** Strips erased content from events (ADR 37), and what guests may not read. */
+
+import { type Erasure, type ReplacedText, TOPIC } from '../state/erasure';
+import { changeMessages, type EventRun, sliceRun } from '../values/events';
+import { storedDetails } from '../values/notified';
+import { replyDetailsIn } from '../values/replies';
+import { Texts, utf8Length } from '../values/text';
+import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, replyIndexOf, WITH_ERASED_TEXT } from './event-kinds';
+
+const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
+
+/**
+ * Applies an erasure to a run of events. A deleted message becomes a tombstone without text. Its edits and reactions are dropped.
+ * An edited message gets its latest text. Earlier edits and topics are dropped.
+ * @param room the room's key. Pass it for events read through a secondary index, whose `run.room` is the index's key instead
+ * @param mayGrow false: an edit that is longer than its message leaves only an ellipsis there. Readers get its text from the edit
+ * @returns a list with just the original run if nothing changes
+ */
+export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow = true): readonly EventRun[] {
+  if (!erasure.concerns(room)) return [run];
+  const { position, index, texts, target = 0, author } = run;
+  const floor = erasure.floorOf(room) ?? { position: 0, index: 0 };
+  const isOfErased = position <= erasure.erasedThrough(author);
+  if (!ALL_MESSAGE_KINDS.has(run.kind)) {
+    const isBelow = position <= floor.position;
+    const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasMessage(room, target));
+    if (isBelow || isSuperseded(erasure, run, room) || (losesTarget && !outlivesTarget(run.kind))) return [];
+    if (run.kind === 'reply') {
+      const replyIndex = replyIndexOf(run);
+      if (isOfErased || replyIndex <= floor.index || erasure.hasMessage(room, replyIndex)) return [];
+    }
+    const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
+    return [losesText ? { ...run, texts: BLANK.texts } : run];
+  }
+  const below = Math.max(0, floor.index + 1 - index);
+  if (below >= texts.count) return [];
+  const kept = sliceRun(run, below, texts.count);
+  if (!isPostedMessage(run) || run.kind === 'deleted') return [kept];
+  return changeMessages(kept, (at) => {
+    if (isOfErased || erasure.hasMessage(room, at)) return tombstoneOf(run);
+    const edit = erasure.replacedAt(room, at);
+    return edit && changeBy(edit, sliceRun(run, at - index, at - index + 1), mayGrow);
+  });
+}
+
+/** Whether an event is an edit or a topic that a later one has replaced. */
+export function isSuperseded(
+  erasure: Erasure,
+  { kind, position, target = TOPIC, texts }: EventRun,
+  room: string,
+): boolean {
+  if (kind !== 'edit' && (kind !== 'topic' || texts.bytes.length === 0)) return false;
+  return position < (erasure.replacedAt(room, target)?.latest ?? 0);
+}
+
+type Content = Pick<EventRun, 'texts' | 'details'>;
+
+/** The text and details that a message has after an edit. */
+export function afterEdit(message: Content, edit: Content): Content {
+  const { mentions, everyone, notified } = storedDetails(edit);
+  return {
+    texts: edit.texts,
+    details: JSON.stringify({ ...storedDetails(message), edited: true, mentions, everyone, notified }),
+  };
+}
+
+/** @returns undefined if the message already has the edit's content, so that its segment need not be written again */
+function changeBy({ text, details }: ReplacedText, message: Content, mayGrow: boolean): Content | undefined {
+  const fits =
+    mayGrow || utf8Length(text) + details.length <= message.texts.bytes.length + (message.details?.length ?? 0);
+  const change = afterEdit(message, { texts: Texts.of([fits ? text : '…']), details: (fits && details) || undefined });
+  return change.details === message.details && change.texts.at(0) === message.texts.at(0) ? undefined : change;
+}
+
+/** A deleted reply stays in its thread, so that its tombstone does not appear in the room. */
+function tombstoneOf(run: EventRun): Partial<EventRun> {
+  const details = run.target ? JSON.stringify(replyDetailsIn(run.details)) : '{}';
+  return details === '{}' ? BLANK : { ...BLANK, details };
+}
+
+/** These runs as readers may see them, with all erased content removed. */
+export function withoutErased(runs: readonly EventRun[], erasures: readonly Erasure[]): readonly EventRun[] {
+  return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => scrub(one, run))), runs);
+}
+
+/** A notice of `announceStopped` as a room with guests would have got it. */
+export function withoutCauses(notice: string): string {
+  return notice.replace(/^(The \w+ \S+ has stopped working): .*/gm, '$1.');
+}

@@ -1,0 +1,21 @@
+/** When guests are removed from the chat. An end date is a day in the calendar, so it is in the log's wall-clock time. */
+
+import { count, record } from '../../../lib/schema';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { PersonKey } from '../../values/ids';
+
+/** `until`: milliseconds since the epoch. A guest without an end date has no row. */
+export const GuestEndDates = table('guestEndDates', {
+  row: record({ key: PersonKey, until: count }),
+  key: ({ key }) => key,
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personForgotten: ['key'] },
+});
+
+/** The guests whose end date has passed. @param monotonicTime now, on the log's monotonic clock */
+export function endedGuests(state: ChatState, monotonicTime: number): readonly PersonKey[] {
+  const now = state.time + monotonicTime - state.monotonicTime;
+  const endDates = state.table(GuestEndDates).rows();
+  return endDates.flatMap(({ key, until }) => (until < now ? [key] : []));
+}

@@ -1,0 +1,467 @@
+/** Admin commands and queries for accounts: set a role, recover an account, remove or erase a person, and list people (ADR 36). */
+
+import { firstOf } from '../../../lib/first-of';
+import { counted } from '../../../lib/format';
+import {
+  count,
+  flag,
+  listOf,
+  nameOrId,
+  type Of,
+  oneOf,
+  optional,
+  record,
+  text,
+  textLike,
+  type ValuesOf,
+  withDefault,
+} from '../../../lib/schema';
+import { invitationsLeft } from '../../rules/allowances';
+import { type Application, type Author, type Request, roomOfKey } from '../../rules/application';
+import {
+  announceStopped,
+  isWorkingBot,
+  ownedBy,
+  removeStrayBots,
+  roomsOfAll,
+  watchForMuting,
+  workingBotsOf,
+} from '../../rules/bot-owners';
+import { OwnBudgets } from '../../rules/budgets';
+import { event, feature, listed, type QueryContext, query } from '../../rules/feature';
+import { addHostToken } from '../../rules/host-admin';
+import { exemptFromChecks, Identities, recoverIdentity } from '../../rules/identity-state';
+import { findPerson, findPresent, refuseNick } from '../../rules/nicks';
+import { onlyAdminsMay, refuseCode } from '../../rules/preconditions';
+import { forget } from '../../rules/temporary-accounts';
+import { hasAccess } from '../../rules/visibility';
+import { type Credential, isOriginalSignOn } from '../../state/credentials';
+import { ErasedAuthors } from '../../state/erasure';
+import { type EditablePerson, isBot, newPerson, type Person, PersonState, Role } from '../../state/people';
+import { conversationKey } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { singleRow } from '../../state/table';
+import { VERSION_0_5 } from '../../values/cluster';
+import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../../values/ids';
+import { PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
+import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../../values/names';
+import { explain, type Refusal, refuse } from '../../values/refusals';
+import { deviceLinkOf, endDeviceLink, isLinkEnded } from '../credentials/device-links';
+import { DEVICE_ROW, deviceRows, formatDeviceUse } from '../credentials/devices';
+import { isWayIn } from '../credentials/passkeys';
+import { cancelLinksOf, endJoinLinks, revoke, suspendInvitees, withDescendants } from '../credentials/revocation';
+import { issue, renewDeviceAllowance } from '../credentials/sign-in';
+import { endClaimsOf } from '../programs/locks';
+import { type AdminResult, adminCommand, reason } from '../rooms/moderation';
+import { GuestEndDates } from './guest-end-dates';
+import { LINK_MS } from './invitations';
+
+/** When a person is erased, at most this many rooms and conversations get an event about it. */
+const MAX_NOTIFIED_ROOMS = 768;
+const MAX_LISTED_ERASURES = 256;
+const ERASURE = { person: count, position: count };
+
+/** The latest erasures of people. Nothing records all the rooms in which a person wrote, so clients subscribe to this list. */
+export const ErasedPeople = singleRow('erasures', record({ latest: listOf(record(ERASURE), MAX_LISTED_ERASURES) }), {
+  latest: [],
+});
+
+const setRole = adminCommand(
+  'role',
+  { who: nameOrId, role: oneOf(['admin', 'member']) },
+  (request, { who, role }): AdminResult => {
+    const { application, state } = request;
+    const found = findPerson(state, who);
+    if (!found) return refuse('no-such-person', who);
+    const refusal =
+      refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
+    return refusal ?? changeRole(application, request.author, found, role);
+  },
+).publish('make somebody an admin or a member; for admins');
+
+/** @returns the text for the audit room */
+export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
+  const { state } = application;
+  // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
+  if (role === 'member' && found.role === 'admin') cancelLinksOf(application, found.key);
+  const bots = ownedBy(state, found.key);
+  const announceMuted = watchForMuting(application, bots);
+  state.updatePerson(state.editPerson(found.key), { role });
+  application.onAttentionChanged(found.key);
+  state.table(GuestEndDates).delete(found.key);
+  announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
+  if (role === 'admin') state.editPerson(found.key).muted = undefined;
+  else removeStrayBots(application, roomsOfAll(bots));
+  return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
+}
+
+/** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
+const recover = adminCommand('recover', { nick: nameOrId, code: text }, (request, { nick, code }): AdminResult => {
+  const { application, state, person, author } = request;
+  const found = findPerson(state, nick);
+  if (!found) return refuse('no-such-person', nick);
+  if (found.key === person.key) return refuse('recovering-self');
+  const refusal = refuseNonMember(found) ?? refuseCode(state, code);
+  if (refusal) return refusal;
+  // The invitees of an admin are not suspended here, because they may be the whole team. That admin can report the device later.
+  if (found.role !== 'admin')
+    suspendInvitees(application, found, withDescendants(state, found, state.everHeldBy(found.key)));
+  const by = person.key === HOST_ADMIN ? undefined : request.credential;
+  return recoverPerson(application, state.editPerson(found.key), code, author, by);
+});
+
+const REMOVAL = { who: nameOrId, text: reason };
+
+/** The account of an anonymous user, or of an invitee who never joined, is deleted. */
+const removePerson = adminCommand('remove-person', REMOVAL, (request, { who, text }) =>
+  removeNamed(request, who, text, removeWithLinks),
+).publish('remove somebody from the chat, and end the open join links; their messages and username stay; for admins');
+
+const removeKeepingLinks = {
+  ...adminCommand('remove-keeping-links', REMOVAL, (request, { who, text }) =>
+    removeNamed(request, who, text, remove),
+  ).publish('like remove-person, but the join links of other admins stay open'),
+  since: VERSION_0_5,
+};
+
+function removeNamed(request: Request, who: string | number, text: string, perform: typeof remove): AdminResult {
+  const { state } = request;
+  const found = findPresent(state, who);
+  if (!('key' in found)) return found;
+  return refuseLastAdmin(state, found) ?? perform(request, state.editPerson(found.key), text);
+}
+
+/** Whoever was in the team may have been given any join link, and could return with it under another name. */
+function removeWithLinks(request: Request, person: EditablePerson, text: string): string {
+  const wasInTeam = person.state === 'active' && !refuseNonMember(person);
+  if (wasInTeam) endJoinLinks(request.application, request.author, person, 'all');
+  return remove(request, person, text);
+}
+
+/** Removes a person from the chat. @returns the text for the audit room */
+export function remove(request: Request, person: EditablePerson, text: string): string {
+  const { application, state, author } = request;
+  if (isWorkingBot(state, person) && person.inviter !== request.person.key)
+    announceStopped(application, author, [person], () => `${author.nick} removed it`);
+  announceOwnerGone(application, author, person, 'was removed');
+  const bots = ownedBy(state, person.key).map(({ key }) => key);
+  const accounts = new Set([person.key, ...bots]);
+  state.trigger('release', accounts);
+  endClaimsOf(application, accounts);
+  expel(application, person, `was removed by ${author.nick}`, { ...refuse('removed-by', author.nick), note: text });
+  return `removed ${person.nick}`;
+}
+
+/** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param refusal what the person is told */
+export function expel(application: Application, person: EditablePerson, why: string, refusal: Refusal): void {
+  const { state } = application;
+  if (person.until > 0) return forget(application, person, why, refusal);
+  lockOut(application, person, refusal);
+  person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
+  person.away = '';
+  person.awayUntil = undefined;
+  person.consumers = [];
+  application.removeEverywhere(person, why);
+  state.updatePerson(person, { role: person.role === 'admin' ? 'member' : person.role, state: 'removed' });
+  state.trigger('personRemoved', person);
+  if (!isBot(person)) return;
+  // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
+  if (state.isAdmin(person.inviter)) state.table(OwnBudgets).put({ key: person.key });
+}
+
+/**
+ * Posts notices that a person's bots stop working. Call it before their tokens are revoked. @param what happened to the owner,
+ * such as "was removed"
+ */
+export function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
+  const why = (bot: Person) =>
+    `its owner, ${nick}, ${what}. An admin can restore it with /${bot.role} renew ${bot.nick}`;
+  announceStopped(application, by, workingBotsOf(application.state, key), why);
+}
+
+const erasePerson = adminCommand(
+  'erase-person',
+  { who: nameOrId, confirmed: withDefault(flag, false) },
+  (request, { who, confirmed }): AdminResult => {
+    const { application, state } = request;
+    const found = findPerson(state, who);
+    if (!found) return refuse('no-such-person', who);
+    const { key, nick, number } = found;
+    const written = state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages);
+    if (key === request.person.key) return refuse('erasing-self');
+    if (!confirmed) {
+      const bots = workingBotsOf(state, key).map((bot) => bot.nick);
+      return refuse('confirm-erasure', nick, written, bots);
+    }
+    // Emit an event in the person's rooms, so that programs stop showing the person's messages.
+    const rooms = new Set(state.memberships(key).map(({ room }) => room));
+    for (const room of [...rooms].slice(0, MAX_NOTIFIED_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
+      if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
+    }
+    if (found.state !== 'removed') removeWithLinks(request, state.editPerson(key), '');
+    if (state.people.has(key)) state.editPerson(key).messages = 0;
+    state.table(ErasedAuthors).put({ author: number, through: state.position });
+    state.trigger('personErased', found);
+    const latest = [...state.table(ErasedPeople).of().latest, { person: number, position: state.position }];
+    state.table(ErasedPeople).put({ latest: latest.slice(-MAX_LISTED_ERASURES) });
+    return `erased ${nick} with ${counted(written, 'message')}`;
+  },
+).publish('remove somebody, and erase all their messages, edits and reactions; needs confirmed; for admins');
+
+const erased = event('erased', {
+  details: { person: count },
+  format: ({ nick }) => `all messages of ${nick} were erased`,
+});
+
+const erasures = query('erasures', {
+  summary: 'the numbers of the people who were erased last, and the positions up to which their messages are gone',
+  row: ERASURE,
+  scope: () => '',
+  answer: ({ state }) => state.table(ErasedPeople).of().latest,
+  format: (rows) => listed('erased people', rows, ({ person }) => `number ${person}`),
+});
+
+/** A request authorized by a server's key: make `nick` an admin with a new one-time code, or issue a host admin token (host-admin.ts). */
+export const Rescue = record({
+  nick: Name,
+  code: textLike(CODE_HASH, 'the hash of a one-time code'),
+  /** If set, the request succeeds only while the cluster has no admin and nobody has joined with this nick. */
+  isFirst: optional(flag),
+});
+export type Rescue = Of<typeof Rescue>;
+
+/** Returns why a request made with a server's key is refused, or undefined if it is allowed. */
+export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
+  if (nick === HOST_ADMIN_NICK) return refuseCode(state, code);
+  const found = findPerson(state, nick);
+  if (isFirst && state.hasAdmin) return refuse('has-admin');
+  if (isFirst && found && found.state !== 'invited') return refuse('nick-in-use', found.nick);
+  return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
+}
+
+/** How many messages the audit room has. */
+export function auditedMessages({ roomsByKey }: ChatState): number {
+  return roomsByKey.get(AUDIT_ROOM)?.messages ?? 0;
+}
+
+/** Recovers an account like `recover`, and makes the person an admin. If nobody has the nick, the person is created first. */
+export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
+  const { state, round, monotonicTime } = application;
+  if (audited !== auditedMessages(state) || refuseRescue(state, rescue)) return;
+  if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
+  const author = withoutCommand('server-key');
+  const found = findPerson(state, rescue.nick);
+  const key = found?.key ?? syntheticKey('link', rescue.code.slice(0, 16), round, audited);
+  if (!found)
+    state.addPerson({
+      ...newPerson(key, nickName(rescue.nick, state.limits) as string),
+      until: monotonicTime + LINK_MS,
+    });
+  const person = state.editPerson(key);
+  const done = recoverPerson(application, person, rescue.code, author);
+  exemptFromChecks(state, key);
+  changeRole(application, author, person, 'admin');
+  application.audit(author, `${done} as an admin`);
+}
+
+/** @param by the credential of the admin who does it; undefined if a server's key was used @returns the text for the audit room */
+function recoverPerson(
+  application: Application,
+  person: EditablePerson,
+  code: string,
+  author: Author,
+  by?: Credential,
+): string {
+  const { state, monotonicTime } = application;
+  const who = by ? author.nick : 'somebody with the key of a server';
+  const { key, nick, state: before } = person;
+  announceOwnerGone(application, author, person, 'had their account recovered');
+  lockOut(application, person, refuse('account-recovered', nick, by ? author.nick : ''));
+  // A thief may have used up the allowance.
+  renewDeviceAllowance(state, person);
+  recoverLink(application, author, person);
+  issue(application, by, { kind: 'invitation', owner: key, hash: code, expiry: state.expiryIn(LINK_MS) });
+  if (person.until > 0) person.until = monotonicTime + LINK_MS;
+  if (before === 'invited') {
+    // Replace the recorded inviter, who could otherwise issue another login link and take over this account.
+    state.updatePerson(person, { inviter: by?.owner ?? '' });
+    return `invited ${nick}`;
+  }
+  state.updatePerson(person, { state: 'active' });
+  const leftAt = person.past.at(-1)?.to ?? 0;
+  for (const { room, wasPrivate } of person.formerRooms) {
+    if (isPrivate(state, room) && !wasPrivate) continue;
+    const found = state.roomsByKey.get(room);
+    // Rejoin only a room created before the person left. A newer one is a different room that has reused the key.
+    if (found && !found.isDeleted && found.since < leftAt) application.enter(person, state.editRoom(room));
+  }
+  person.formerRooms = [];
+  const conversation = conversationKey(key, by?.owner ?? key);
+  const text = `${who} has recovered the account of ${nick}: all earlier devices and passwords have stopped working`;
+  const notifier = { ...author, session: NO_SESSION, seq: 0 };
+  application.addEvent(roomOfKey(state, conversation, conversation), notifier, { kind: 'notice', text });
+  return before === 'removed' ? `let ${nick} back in` : `recovered the account of ${nick}`;
+}
+
+/**
+ * Ends an identity that a thief may have linked, with the admin's role that the provider gave for it. Its suspension ends too, unless the
+ * link is older than a theft: then its owner has probably left, and must not get back in by saying that they have lost a device.
+ */
+function recoverLink(application: Application, author: Author, person: Person): void {
+  const { state } = application;
+  const link = deviceLinkOf(state, person.key);
+  if (!link) return recoverIdentity(state, person.key);
+  const { inAdminGroup, standing } = state.table(Identities).of(person.key);
+  if (isLinkEnded(state, person.key) || (standing.isSuspended && link.since < state.time - THEFT_MS)) return;
+  endDeviceLink(state, person.key);
+  application.audit(author, `unlinked ${person.nick} from single sign-on, because a thief may have linked it`);
+  if (inAdminGroup && person.role === 'admin' && !refuseLastAdmin(state, person))
+    application.audit(author, changeRole(application, author, person, 'member'));
+}
+
+/** Ends the person's sessions, and revokes their devices, the links that they created, and the tokens of their bots. */
+export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
+  const { state } = application;
+  for (const row of state.credentialsOf(person.key))
+    if (!isOriginalSignOn(row) || row.isUnconfirmed) revoke(application, row, refusal);
+  state.endCode(person);
+  cancelLinksOf(application, person.key);
+  for (const { key } of workingBotsOf(state, person.key))
+    lockOut(application, state.editPerson(key), refuse('owner-locked-out', person.nick));
+}
+
+function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
+  return roomsByKey.get(room)?.options.includes('invite-only') ?? false;
+}
+
+export function refuseNonMember({ nick, role }: Person): Refusal | undefined {
+  if (isBot({ role })) return refuse('not-a-person', nick, role);
+  return role === 'anonymous' ? refuse('only-anonymous', nick) : undefined;
+}
+
+export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
+  // Count only other admins who have access and a device. The rest may need a login link from this admin, which this change would cancel.
+  const canTakeOver = (other: string) =>
+    other !== key &&
+    hasAccess(state, other) &&
+    state.credentialsOf(other).some((row) => isWayIn(state, state.people.get(other) as Person, row));
+  if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
+  return refuse('last-admin', nick);
+}
+
+/** Refuses to promote an invitee whose link a non-admin created, because that member could use the link and become admin. */
+function refusePromotion(state: ChatState, { key, nick, state: now }: Person): Refusal | undefined {
+  const codeBy = state.codeOf(key)?.creator ?? '';
+  if (now === 'removed') return refuse('promoting-removed', nick);
+  if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
+  return refuse('inviter-has-link', nick, state.nickOf(codeBy));
+}
+
+// ---- Who is who ---------------------------------------------------------------------------------------------------
+
+/**
+ * One account in a listing. `inviter` is a nick, `lastUse` is when any of its devices was last used, and `linkUntil` is when
+ * its unused login link or code expires. Each is '' or 0 if there is none.
+ */
+const ACCOUNT_ROW = {
+  name: text,
+  person: count,
+  role: Role,
+  state: PersonState,
+  online: flag,
+  muted: flag,
+  inviter: text,
+  lastUse: count,
+  linkUntil: count,
+};
+type AccountRow = ValuesOf<typeof ACCOUNT_ROW>;
+
+function accountRow(chat: ChatState, person: Person): AccountRow {
+  const { key, nick: name, number, role, state, muted, inviter } = person;
+  const link = chat.codeOf(key);
+  return {
+    ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== undefined },
+    inviter: inviter && chat.nickOf(inviter),
+    lastUse: Math.max(0, ...chat.credentialsOf(key).map(({ lastUse }) => lastUse)),
+    linkUntil: link && chat.isUsable(link) ? chat.expiryOf(link) : 0,
+  };
+}
+
+function formatAccount(row: AccountRow, dateOf: (time: number) => string): string {
+  const { name, role, state, online, muted, inviter, lastUse, linkUntil } = row;
+  const parts = [
+    state === 'removed' ? 'removed' : role,
+    muted && 'silenced',
+    online ? 'here' : lastUse > 0 ? `last here ${dateOf(lastUse)}` : state === 'invited' && 'has not joined',
+    linkUntil > 0 && `link open until ${dateOf(linkUntil)}`,
+    inviter !== '' && `${isBot(row) ? 'owned' : 'invited'} by ${inviter}`,
+  ];
+  return `${name}: ${parts.filter(Boolean).join(', ')}`;
+}
+
+/** Admins may query accounts. So may the device of the future first admin, before it has an account. */
+function maySee({ state, actor }: QueryContext): boolean {
+  return state.actsAsAdmin(actor) || state.isFirstAdmin(actor.device);
+}
+const notAdmin = ({ state, actor }: QueryContext) => onlyAdminsMay(state, actor, 'see account details');
+
+const accounts = query('accounts', {
+  summary: 'a page of all accounts by username, starting after the given one; for admins',
+  args: { after: optional(text) },
+  row: ACCOUNT_ROW,
+  maxRows: PEOPLE_ROWS,
+  answer: (context, args) => {
+    if (!maySee(context)) return notAdmin(context);
+    const [{ state }, after] = [context, fold(args.after ?? '')];
+    const later = state.nicks.holdersWith('').filter(({ folded }) => folded > after);
+    return firstOf(later, PEOPLE_ROWS, (a, b) => (a.folded < b.folded ? -1 : 1)).map(({ key }) =>
+      accountRow(state, state.people.get(key) as Person),
+    );
+  },
+  format: (rows, _, dateOf) => [
+    ...listed('people', rows, (row) => formatAccount(row, dateOf)),
+    ...(rows.length === PEOPLE_ROWS ? [`more: /people list ${rows.at(-1)?.name}`] : []),
+  ],
+});
+
+const account = query('account', {
+  summary: "somebody's account, with their devices and the people whom they invited; for admins",
+  args: { nick: nameOrId },
+  row: {
+    ...ACCOUNT_ROW,
+    formerNicks: listOf(text),
+    invited: listOf(text),
+    invitationsLeft: count,
+    devices: listOf(record(DEVICE_ROW)),
+  },
+  answer: (context, { nick }) => {
+    if (!maySee(context)) return notAdmin(context);
+    const [{ state }, person] = [context, findPerson(context.state, nick)];
+    if (!person) return explain(refuse('no-such-person', nick)).message;
+    const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
+    return [
+      {
+        ...accountRow(state, person),
+        formerNicks: person.formerNicks,
+        invited,
+        invitationsLeft: invitationsLeft(state, person),
+        devices: deviceRows(state, person.key),
+      },
+    ];
+  },
+  format: (rows, _, dateOf) =>
+    rows.flatMap((row) => [
+      formatAccount(row, dateOf),
+      ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
+      `has invited: ${row.invited.join(', ') || 'nobody'}`,
+      ...(row.invitationsLeft > 0 ? [`invitations left: ${row.invitationsLeft}`] : []),
+      ...listed('devices', row.devices, (device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
+    ]),
+});
+
+export const people = feature({
+  commands: [setRole, recover, removePerson, erasePerson, removeKeepingLinks],
+  events: [erased],
+  queries: [accounts, account, erasures],
+  tables: [ErasedPeople],
+});

@@ -1,0 +1,269 @@
+/** How people list, add and remove their credentials. A new one registers with a code when it opens its first session (open-session.ts). */
+
+import { firstOf } from '../../../lib/first-of';
+import { counted } from '../../../lib/format';
+import { count, flag, listOf, oneOf, optional, text, type ValuesOf } from '../../../lib/schema';
+import type { Request } from '../../rules/application';
+import { announceStopped, ownedBy } from '../../rules/bot-owners';
+import { command, feature, listed, type QueryContext, query, type Result } from '../../rules/feature';
+import { Identities, signInRules } from '../../rules/identity-state';
+import { tell, tellAdmins } from '../../rules/notices';
+import { refuseCode } from '../../rules/preconditions';
+import { type Credential, CredentialKind, Credentials, SCOPES } from '../../state/credentials';
+import { isBot, type Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { VERSION_0_5 } from '../../values/cluster';
+import { Name, type PersonKey } from '../../values/ids';
+import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
+import { explain, refuse } from '../../values/refusals';
+import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
+import { isLastWayIn } from './passkeys';
+import { tellQuietly } from './quiet-notices';
+import { holderOf, revoke, suspendInvitees, withDescendants } from './revocation';
+import { issue, labelOf, refuseDevice } from './sign-in';
+
+/** The minimum length of a key prefix that selects a device. */
+const MIN_KEY = 4;
+/** How long a one-time code for adding a device is valid. */
+export const CODE_MS = 10 * 60 * 1000;
+const LISTED_ADDITIONS = 20;
+
+/** Allows one more device to join for `CODE_MS`. `code`: the hash of the one-time code that the device must present; '' cancels it. */
+const invite = command(
+  'invite',
+  { code: text },
+  ({ application, state, person, credential }, { code: hash }): Result => {
+    if (hash === '') return void state.endCode(person);
+    const refusal = refuseDevice(state, person, 0) ?? refuseCode(state, hash);
+    if (refusal) return refusal;
+    issue(application, credential, { kind: 'device code', owner: person.key, hash, expiry: state.expiryIn(CODE_MS) });
+  },
+);
+
+/** Declares a command that adds an IRC password or HTTP token to the sender's account. `code` is the hash of the secret. */
+function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultName: string) {
+  const fields = { name: Name, code: text, full: optional(flag) };
+  return command(`add-${kind}`, fields, ({ application, state, person, credential }, { name, code, full }): Result => {
+    const refusal = refuseDevice(state, person) ?? refuseCode(state, code);
+    if (refusal) return refusal;
+    const scope = full ? 'full' : 'chat';
+    issue(application, credential, { kind, owner: person.key, name: name || defaultName, hash: code, scope });
+  });
+}
+
+// ---- Removing -----------------------------------------------------------------------------------------------------
+
+/** `device`: `*` for all other devices. `since`, in milliseconds since the epoch, and `keep` spare some of what was made with it. */
+const SELECTION = { device: text, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
+
+function findOne(rows: readonly Credential[], wanted: string): Credential | undefined {
+  const byKey = rows.filter(({ key }) => wanted.length >= MIN_KEY && key.startsWith(wanted));
+  return (
+    rows.find(({ id, key }) => String(id) === wanted || (key !== '' && key === wanted)) ??
+    rows.findLast(({ name }) => name === wanted) ??
+    (byKey.length === 1 ? byKey[0] : undefined)
+  );
+}
+
+/**
+ * The removed credentials from which `row` descends, if they were in use during the theft. A thief can replace the stolen device with
+ * one of a similar name, which its owner then reports. @param trusted IDs at which to stop @param since when the theft began, or 0
+ */
+function removedMakersOf(
+  state: ChatState,
+  row: Credential,
+  trusted: ReadonlySet<unknown>,
+  since: number,
+): readonly Credential[] {
+  // A confirmation gives a credential a newer parent, which did not make it.
+  const untrustedParentOf = ({ id, parent }: Credential) =>
+    parent >= id || trusted.has(parent) ? undefined : state.table(Credentials).get(String(parent));
+  const makers: Credential[] = [];
+  for (let maker = untrustedParentOf(row); maker?.owner === row.owner; maker = untrustedParentOf(maker))
+    makers.push(maker);
+  const began = since || state.time - THEFT_MS;
+  return makers.filter(({ isRevoked, lastUse }) => isRevoked && lastUse >= began && state.isEnabled(VERSION_0_5));
+}
+
+/** The selected credentials, and in `tree` also what was made with them. Revoked ones count, because a thief may have signed out. */
+function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: ValuesOf<typeof SELECTION>) {
+  const { device: wanted, since = 0, keep = [] } = selection;
+  const { person, device } = actor;
+  const all = state.everHeldBy(person);
+  const kept = new Set([...keep, state.credentialWithKey(device)?.id]);
+  const tokens = listedOf(state, person).filter(({ creator }) => creator === person);
+  const one = findOne(all, wanted) ?? findOne(tokens, wanted);
+  const roots = wanted === '*' ? all.filter(({ kind, id }) => kind === 'device' && !kept.has(id)) : one ? [one] : [];
+  const owner = state.people.get(person);
+  const suspects = [...roots, ...(one?.owner === person ? removedMakersOf(state, one, kept, since) : [])];
+  const tree = owner ? withDescendants(state, owner, suspects, (row) => kept.has(row.id) || row.since < since) : [];
+  const scanned = all.length + tree.length + state.inviteesOf(person).size;
+  return { roots, tree, affected: tree.filter(({ isRevoked }) => !isRevoked), scanned };
+}
+
+const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }, (request, given): Result => {
+  const { application, state, person, credential, author } = request;
+  const { roots, tree, affected, scanned } = select(request, given);
+  application.work.chargeScan(person.key, scanned);
+  const ended = given.stolen ? affected : roots.filter(({ isRevoked }) => !isRevoked);
+  if ((given.stolen ? roots : ended).length === 0) return given.device === '*' ? undefined : refuse('no-such-device');
+  if (ended.includes(credential) && isLastWayIn(state, person, credential)) return refuse('only-device');
+  if (given.stolen === undefined && affected.length > ended.length) return refuse('removal-needs-reason', given.device);
+  if (given.stolen && ended.includes(credential)) return refuse('reporting-own-device');
+  const own = ended.filter((row) => holderOf(state, row) === person.key);
+  const bots = own.map(({ owner }) => state.people.get(owner) as Person).filter(isBot);
+  const why = ({ role, nick }: Person) => `${person.nick} has lost a device. /${role} renew ${nick} restores it`;
+  announceStopped(application, author, bots, why);
+  if (given.stolen && ended.length > 0) {
+    const report = `reported a device as lost or stolen, which ended ${counted(ended.length, 'credential')}`;
+    application.audit(author, report);
+    if (state.isEnabled(VERSION_0_5)) tellQuietly(application, person.key, `You have ${report}.`, [credential.key]);
+    else tell(application, person.key, `You have ${report}.`);
+  }
+  suspendInvitees(application, person, ended);
+  for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
+  if (given.stolen) disownIdentity(request, tree);
+}).publish(
+  'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
+);
+
+/**
+ * Ends an identity that was linked with a stolen credential. Somebody who is about to leave must not escape the provider's checks that
+ * way, so an older link, a required one and an admin's are left to the admins.
+ */
+function disownIdentity({ application, state, person }: Request, stolen: readonly Credential[]): void {
+  const link = deviceLinkOf(state, person.key);
+  const latest = state.everHeldBy(person.key).findLast(({ kind }) => kind === 'single sign-on');
+  const identity = state.table(Identities).get(person.key);
+  if (!link || !stolen.some(({ id }) => id === latest?.id) || !identity?.dueAt) return;
+  const isKept = link.since < state.time - THEFT_MS || signInRules(state).isRequired || identity.inAdminGroup;
+  (isKept ? dropLinkedAddress : endDeviceLink)(state, person.key);
+  const outcome = isKept
+    ? `The provider still decides over their access. If the identity is not theirs, use /people recover ${person.nick}`
+    : 'The provider no longer checks them, until they link their account again';
+  tellAdmins(
+    application,
+    `${person.nick} has lost the device that linked their account to single sign-on. ${outcome}.`,
+  );
+}
+
+/** How a credential is listed for the person who made it. */
+function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
+  const holder = holderOf(state, row);
+  return holder === person ? labelOf(state, row).replaceAll('`', '"') : `account of ${state.nickOf(holder)}`;
+}
+
+/** What a person has made includes their invitees and join links, which a credential that only chats has no need to know. */
+function onlyChats({ state, actor }: QueryContext): boolean {
+  return state.credentialWithKey(actor.device)?.scope === 'chat';
+}
+const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made';
+
+/** Another person is listed once, with the ID of the credential by which they came. Keeping that spares all of theirs. */
+const madeWithDevice = query('made-with', {
+  summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',
+  args: SELECTION,
+  row: { id: count, name: text, since: count, isPerson: flag },
+  advice: 'say since when the device has been missing',
+  answer: (context, selection) => {
+    if (onlyChats(context)) return NEEDS_FULL_SCOPE;
+    const [{ state, person }, { roots, tree, affected }] = [context, select(context, selection)];
+    if (roots.length === 0) return explain(refuse('no-such-device')).message;
+    const unlisted = new Set(affected.map((row) => holderOf(state, row)));
+    return tree.flatMap((row) => {
+      const [{ id, since }, holder] = [row, holderOf(state, row)];
+      const isPerson = holder !== person;
+      if (isPerson ? !unlisted.delete(holder) : row.isRevoked) return [];
+      return [{ id, name: nameFor(state, person, row), since, isPerson }];
+    });
+  },
+  format: (rows, _, dateOf) =>
+    listed('what would end', rows, ({ id, name, since, isPerson }) => {
+      return `${id}: ${name}, added ${dateOf(since, true)}${isPerson ? '; suspended until an admin confirms it' : ''}`;
+    }),
+});
+
+const resume = command('resume-device', { device: text }, ({ state, person }, { device }): Result => {
+  const found = findOne(listedOf(state, person.key), device);
+  return found ? state.table(Credentials).merge({ id: found.id, isSuspended: false }) : refuse('no-such-device');
+}).publish('let a credential of yours work again after single sign-on had suspended you');
+
+// ---- Listing ------------------------------------------------------------------------------------------------------
+
+/** A person's credentials, and the suspended tokens of their bots. */
+function listedOf(state: ChatState, person: PersonKey): readonly Credential[] {
+  const tokens = ownedBy(state, person).flatMap(({ key, nick }) =>
+    state.credentialsOf(key).map((row) => ({ ...row, name: nick })),
+  );
+  return [...state.credentialsOf(person), ...tokens.filter(({ isSuspended }) => isSuspended)];
+}
+
+/** `since`: when it was added. `lastUse`: when it last connected or disconnected; 0 if never. `key` is '' if it has none. */
+export const DEVICE_ROW = {
+  ...{ id: count, kind: CredentialKind, scope: oneOf(SCOPES), name: text, key: text },
+  ...{ since: count, lastUse: count, online: flag, suspended: flag },
+};
+type DeviceRow = ValuesOf<typeof DEVICE_ROW>;
+
+export function deviceRows(state: ChatState, person: PersonKey, rows = listedOf(state, person)): readonly DeviceRow[] {
+  const online = new Set(state.sessionsOf(person).flatMap((session) => (session.online ? [session.device] : [])));
+  return rows.map(({ id, kind, scope, name, key, since, lastUse, isSuspended, isUnconfirmed }) => {
+    const suspended = isSuspended || isUnconfirmed;
+    return { id, kind, scope, name, key, since, lastUse, online: online.has(key), suspended };
+  });
+}
+
+export function formatDeviceUse(row: DeviceRow, dateOf: (time: number) => string): string {
+  const use = row.online ? 'in use now' : row.lastUse === 0 ? 'never used' : `last used ${dateOf(row.lastUse)}`;
+  return `${row.suspended ? 'suspended, ' : ''}${use}, added ${dateOf(row.since)}${row.scope === 'chat' ? ', only chats' : ''}`;
+}
+
+const ownDevices = query('devices', {
+  summary:
+    'your credentials, oldest first; `current` marks the one that asks; with `removed`, the removed ones that have made others',
+  args: { removed: optional(flag) },
+  row: { ...DEVICE_ROW, current: flag },
+  advice: 'ask an admin to recover your account',
+  answer: ({ state, person, actor }, { removed }) => {
+    const isParent = ({ id }: Credential) => state.table(Credentials).count('parent', id) > 0;
+    const rows = removed ? state.revokedOf(person).filter(isParent) : listedOf(state, person);
+    return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === actor.device }));
+  },
+  format: (rows, { removed }, dateOf) =>
+    listed(removed ? 'your removed devices' : 'your devices', rows, (row) => {
+      return `${row.name}${row.current ? ' (this one)' : ''}: ${formatDeviceUse(row, dateOf)}, ID ${row.id}`;
+    }),
+});
+
+/** Invitations, bots and webhooks raise no alarm, so this list is where their owner sees one that a thief has made. */
+const additions = query('additions', {
+  since: VERSION_0_5,
+  summary:
+    'the latest credentials, links, bots and accounts that were made with your credentials, newest first; ended ones come last',
+  row: { id: count, name: text, madeWith: text, since: count, ended: flag },
+  advice: 'use a device',
+  maxRows: LISTED_ADDITIONS,
+  answer: (context) => {
+    if (onlyChats(context)) return NEEDS_FULL_SCOPE;
+    const { state, person } = context;
+    const made = state.everHeldBy(person).flatMap(({ id }) => state.table(Credentials).find('parent', id));
+    return firstOf(made, LISTED_ADDITIONS, (a, b) => Number(a.isRevoked) - Number(b.isRevoked) || b.id - a.id).map(
+      (row) => ({
+        id: row.id,
+        name: nameFor(state, person, row),
+        madeWith: nameFor(state, person, state.table(Credentials).of(String(row.parent))),
+        since: row.since,
+        ended: row.isRevoked,
+      }),
+    );
+  },
+  format: (rows, _, dateOf) =>
+    listed('recently added', rows, ({ name, madeWith, since, ended }) => {
+      return `${dateOf(since, true)}: ${name}, with your ${madeWith}${ended ? ' (ended)' : ''}`;
+    }),
+});
+
+export const devices = feature({
+  commands: [invite, remove, addSecret('password', 'IRC password'), addSecret('token', 'token'), resume],
+  queries: [ownDevices, madeWithDevice, additions],
+});

@@ -1,0 +1,39 @@
+/** What join links have besides their row in `Credentials`. The commands are in chat/features/accounts/join-links.ts, and newcomers use a link in open-session.ts. */
+
+import { count, flag, listOf, type Of, record, text, textLike } from '../../../lib/schema';
+import type { Credential } from '../../state/credentials';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { CODE_HASH } from '../../values/ids';
+import { JOIN_LINKS } from '../../values/limits';
+
+const JoinLink = record({
+  number: count,
+  code: textLike(CODE_HASH, 'the hash of a code'),
+  maxUses: count,
+  /** The rooms to start in, by key. */
+  rooms: listOf(record({ room: text, wasPrivate: flag }), JOIN_LINKS.maxRooms),
+  /** The numbers of the people who came by the link. */
+  joined: listOf(count, JOIN_LINKS.maxUses),
+});
+export type JoinLink = Of<typeof JoinLink>;
+
+/** Links that have ended stay until their place is needed, so that admins still see who came by them. */
+export const JoinLinks = table('joinLinks', {
+  row: JoinLink,
+  key: ({ code }) => code,
+  bounds: () => ({ rows: JOIN_LINKS.maxLinks, joined: JOIN_LINKS.maxUses }),
+});
+
+export function statusOfLink(state: ChatState, link: Credential) {
+  if (link.isRevoked) return 'revoked';
+  return link.usesLeft === 0 ? 'used up' : state.isUsable(link) ? 'open' : 'expired';
+}
+
+/** The keys of the rooms that a newcomer starts in. A link does not open a room that was made private after its creation. */
+export function roomsOfLink(state: ChatState, { rooms }: JoinLink): readonly string[] {
+  return rooms.flatMap(({ room, wasPrivate }) => {
+    const options = state.roomsByKey.get(room)?.options;
+    return !options || options.includes('archived') || (options.includes('invite-only') && !wasPrivate) ? [] : [room];
+  });
+}

@@ -1,0 +1,83 @@
+/** Resolves mentions that are typed as the chat shows them, such as `@Maria Lopez` (ADR 57). Applying a round must not use this. */
+
+import { visibleNumbered, visiblePerson } from '../../rules/visibility';
+import type { Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { MAX_PROFILE_UNITS, simplify } from '../../values/display-names';
+import type { PersonKey } from '../../values/ids';
+import { findMentions, isWordEnd } from '../../values/mentions';
+import type { Actor } from '../../values/scopes';
+import { Profiles } from '../profiles/profiles';
+
+/** How many names and namesakes are looked up for one text. After that, only usernames count. */
+const MAX_NAME_LOOKUPS = 1024;
+/** A Korean syllable is simplified to as many as three letters. */
+const MAX_LETTERS = 3 * MAX_PROFILE_UNITS;
+/** Matches a capitalized last word, as in `Bob van Dyke`. It may be no surname, so the sender is told that `bob` was passed over. */
+const SURNAME = /\s\p{Lu}\S+$/u;
+
+/**
+ * Finds the mentions by username, display name or full name. The longest counts, except that an exactly spelled username always does,
+ * and one in another case unless the sender adds a surname. Otherwise somebody could call themselves "bob please", and get Bob's mentions.
+ * @param sender undefined for an import, which sees everybody
+ * @param missed receives each name that fits nobody or several, with the people whom it fits
+ */
+export function resolveMentions(
+  state: ChatState,
+  sender: Actor | undefined,
+  text: string,
+  missed?: Map<string, readonly Person[]>,
+): ReturnType<typeof findMentions> {
+  const { byName, forms } = state.table(Profiles).customIndex;
+  let lookups = byName.size > 0 ? MAX_NAME_LOOKUPS : 0;
+
+  function longestName(phrase: string, minLength: number): readonly [string, readonly Person[]] {
+    const ends: [to: number, keys: ReadonlySet<PersonKey>][] = [];
+    // Simplifying each beginning of the phrase would take quadratic time.
+    for (let [from, to, letters] = [0, 1, '']; to <= phrase.length && lookups > 0; to += 1) {
+      if (!phrase[to - 1]?.trim() || !isWordEnd(phrase, to)) continue;
+      letters += simplify(phrase.slice(from, to)).replaceAll(' ', '');
+      if (letters.length > MAX_LETTERS) break;
+      [from, lookups] = [to, lookups - 1];
+      const keys = byName.get(letters);
+      if (keys && to >= minLength) ends.unshift([to, keys]);
+    }
+    for (const [to, keys] of ends) {
+      const name = simplify(phrase.slice(0, to));
+      const all = [...keys].flatMap((key) => (forms.get(key)?.simple.includes(name) && state.people.get(key)) || []);
+      const visible = all.filter(({ number }) => sender === undefined || visibleNumbered(state, sender, number));
+      lookups -= visible.length;
+      const present = visible.filter((one) => one.state !== 'removed');
+      if (visible.length > 0) return [phrase.slice(0, to), present.length > 0 ? present : visible];
+    }
+    return ['', []];
+  }
+
+  const holderOf = (nick: string) =>
+    sender === undefined ? state.personNamed(nick) : visiblePerson(state, sender, nick);
+  return findMentions(
+    text,
+    (nick) => holderOf(nick)?.number,
+    (phrase, from, byNick) => {
+      const mention = ({ number }: Person, typed: string) => ({ person: number, from, to: from + 1 + typed.length });
+      const nick = byNick ? text.slice(from + 1, byNick.to) : '';
+      const holder = byNick && holderOf(nick);
+      // This is how an ambiguous name is shown.
+      const withName = `${nick} (${state.table(Profiles).of(holder?.key).name})`;
+      if (holder && phrase.startsWith(withName)) return mention(holder, withName);
+      const isExact = holder?.nick === nick;
+      const [name, people] = longestName(phrase, nick.length + Number(isExact));
+      // Only a name that everybody sees can override a username in another case. A full name could do so unnoticed.
+      const isShown = people.some(({ key }) => forms.get(key)?.simple[0] === simplify(name));
+      if (holder && (isExact || !SURNAME.test(name) || !isShown)) {
+        if (people.some((one) => one !== holder)) missed?.set(name, people);
+        return mention(holder, people.includes(holder) ? name : nick);
+      }
+      if (holder && !people.includes(holder)) missed?.set(name, [holder]);
+      if (people.length === 1) return mention(people[0] as Person, name);
+      const typed = name || /^\p{L}(?:[-._]?[\p{L}\p{N}\p{M}])*/u.exec(phrase)?.[0];
+      if (typed) missed?.set(typed, people);
+      return undefined;
+    },
+  );
+}

@@ -1,0 +1,326 @@
+/**
+ * Web Push (ADR 46): devices subscribe, and one gateway sends the pushes. The state holds the subscriptions, their pending
+ * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
+ * notify whom is computed outside the state machine (server/push).
+ */
+
+import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
+import { Alarms, alarmsOn, isAlarmOn } from '../../rules/alarms';
+import type { Application, Request } from '../../rules/application';
+import { command, feature, gatewayCommand, isGatewaySession, query, type Result } from '../../rules/feature';
+import { isBot, People } from '../../state/people';
+import { conversationKey } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { singleRow, table } from '../../state/table';
+import { VERSION_0_5 } from '../../values/cluster';
+import { PersonKey, SessionId } from '../../values/ids';
+import { refuse } from '../../values/refusals';
+import { Settings } from '../settings/settings';
+
+/** The maximum length of a push service's endpoint URL. */
+const MAX_ENDPOINT_UNITS = 1024;
+/** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
+export const MAX_NOTIFICATIONS = 32;
+/** The maximum number of subscriptions that one command may add a notification to. This bounds the command's work. */
+export const MAX_NOTIFIED = 256;
+
+/** A subscription's endpoint, encryption keys and payload format. */
+export const DESTINATION = {
+  endpoint: textTo(MAX_ENDPOINT_UNITS),
+  /** The keys of RFC 8291, in base64url. */
+  p256dh: textTo(87),
+  auth: textTo(22),
+  /** The payload format: for the web app, for an IRC client, or for an IRC client that supports message deletion (REDACT). */
+  form: oneOf(['web', 'irc', 'irc-redact']),
+};
+
+/** Identifies a message that notifies somebody. `room`: the room's key. */
+export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };
+type NotifiedMessage = ValuesOf<typeof NOTIFIED_MESSAGE>;
+/** A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to`: the numbers of the subscriptions. */
+export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
+
+// ---- State --------------------------------------------------------------------------------------------------------
+
+/** How many subscriptions a person may have. A further one evicts another (`evictedBy`). */
+export const MAX_SUBSCRIPTIONS_OF_ONE = 8;
+/** The maximum number of subscriptions in the cluster. Admins may exceed it. */
+export const MAX_SUBSCRIPTIONS = 10_000;
+/** How many notifications from one room a subscription keeps, the newest ones. */
+export const MAX_NOTIFICATIONS_OF_ROOM = 8;
+/** A person counts as active for this long after interacting with a device. */
+export const ACTIVE_MS = 2 * 60_000;
+/** The initial backoff after a failed push. It doubles with each further failure. */
+const FIRST_RETRY_MS = 2000;
+export const MAX_RETRY_MS = 10 * 60_000;
+/** After this many consecutive failures, which take about a day, a subscription's pending notifications are dropped. */
+const MAX_FAILURES = 150;
+
+const ENDPOINT = /^https:\/\/[!-~]+$/;
+const P256DH = /^B[\w-]{86}$/;
+const AUTH = /^[\w-]{22}$/;
+
+const PushNotification = record({ ...NOTIFIED_MESSAGE, isShown: flag, isDeleted: flag, isReminder: flag });
+export type PushNotification = Of<typeof PushNotification>;
+
+const Subscription = record({
+  number: count,
+  device: PersonKey,
+  ...DESTINATION,
+  /** The position of the last message queued for this subscription. Prevents duplicates when a new gateway rereads the log. */
+  through: count,
+  /** The number of consecutive failed pushes. */
+  failures: count,
+  /** When to retry a failed push, by the log's wall-clock time. */
+  retryAt: count,
+  /** The pending notifications, in log order. */
+  notifications: listOf(PushNotification, MAX_NOTIFICATIONS),
+});
+export type Subscription = Of<typeof Subscription>;
+
+export const Subscriber = record({
+  person: PersonKey,
+  /** On which device and when (log time) the person was last active. `on`: false once they have put that device away. */
+  active: record({ session: textTo(16), device: textTo(43), at: count, on: flag }),
+  subscriptions: listOf(Subscription, MAX_SUBSCRIPTIONS_OF_ONE),
+});
+export type Subscriber = Of<typeof Subscriber>;
+
+/** The gateway that sends pushes. `vapid`: its public signing key. Notifications were added for all messages up to `position`. */
+export const PushSender = singleRow('pushSender', record({ session: textTo(16), vapid: textTo(87), position: count }), {
+  session: '',
+  vapid: '',
+  position: 0,
+});
+
+const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
+
+/** The people who have at least one subscription. */
+export const Pushes = table('subscribers', {
+  row: Subscriber,
+  key: ({ person }) => person,
+  indexes: { subscription: ({ subscriptions }) => subscriptions.map(({ number }) => number) },
+  unique: ['subscription'],
+  cost: ({ subscriptions }) => subscriptions.length,
+  bounds: () => ({ rows: MAX_SUBSCRIPTIONS }),
+  deleteOn: { personForgotten: ['key'] },
+});
+
+/** Returns the updated subscription, or undefined to remove it. */
+type Update = (subscription: Subscription) => Subscription | undefined;
+
+function updateSubscriptions(state: ChatState, person: PersonKey, update: Update): undefined {
+  const pushes = state.table(Pushes);
+  const subscriptions = pushes.get(person)?.subscriptions.flatMap((one) => update(one) ?? []) ?? [];
+  return subscriptions.length > 0 ? pushes.merge({ person, subscriptions }) : pushes.delete(person);
+}
+
+/** Does nothing if the subscription no longer exists. */
+function updateSubscription(state: ChatState, number: number, update: Update): void {
+  const { person = '' } = state.table(Pushes).first('subscription', number) ?? {};
+  updateSubscriptions(state, person, (one) => (one.number === number ? update(one) : one));
+}
+
+/**
+ * The subscribers for whom a push may have become due in the last round. A person's row is written when they go offline, leave a
+ * room, or send any command but a post.
+ */
+export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
+  const pushes = state.table(Pushes);
+  const changes = [...pushes.changes, ...state.table(People).changes, ...state.table(Settings).changes];
+  return changes.map(({ key }) => key).filter((key) => pushes.has(key));
+}
+
+// ---- Commands -----------------------------------------------------------------------------------------------------
+
+/**
+ * Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. `vapid`: the
+ * public key for which the push service created the endpoint.
+ */
+const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (request, wanted): Result => {
+  const { state, person, actor, credential } = request;
+  const [pushes, sender] = [state.table(Pushes), state.table(PushSender)];
+  const { endpoint, p256dh, auth, form, vapid } = wanted;
+  if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
+  if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
+  if (vapid === '' || vapid !== sender.of().vapid) return refuse('unknown-push-key');
+  const device = credential.key;
+  const { active = NEVER_ACTIVE, subscriptions: before = [] } = pushes.get(person.key) ?? {};
+  const same = before.find((one) => one.endpoint === endpoint);
+  const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
+  const staying = before.filter((one) => one !== same && !isReplaced(one));
+  const evicted = staying.length < MAX_SUBSCRIPTIONS_OF_ONE ? undefined : evictedBy(request, staying);
+  const others = staying.filter((one) => one !== evicted);
+  if (others.length === before.length && pushes.used >= MAX_SUBSCRIPTIONS && !state.actsAsAdmin(actor))
+    return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
+  if (pushes.used === 0) sender.merge({ position: state.position });
+  const kept = same ?? {
+    number: state.newNumber(),
+    through: state.position,
+    failures: 0,
+    retryAt: 0,
+    notifications: [],
+  };
+  const subscription = { ...kept, device, endpoint, p256dh, auth, form };
+  pushes.put({ person: person.key, active, subscriptions: [...others, subscription] });
+});
+
+/** The sender's own oldest subscription, or else the oldest of a device without an alarm, so that a thief cannot silence one. */
+function evictedBy({ state, actor, application }: Request, all: readonly Subscription[]): Subscription | undefined {
+  if (!state.isEnabled(VERSION_0_5)) return all[0];
+  application.work.chargeScan(actor.person, all.length * state.table(Alarms).count('owner', actor.person));
+  const room = conversationKey(actor.person, actor.person);
+  const hasNoAlarm = ({ device }: Subscription) => alarmsOn(state, { ...actor, device }, room).length === 0;
+  return all.find(({ device }) => device === actor.device) ?? all.find(hasNoAlarm) ?? all.at(-1);
+}
+
+const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, ({ state, person }, one): Result => {
+  return updateSubscriptions(state, person.key, (known) => (known.endpoint === one.endpoint ? undefined : known));
+});
+
+/**
+ * Makes the gateway the cluster's only sender of push notifications, unless another gateway already is. Also records that the
+ * gateway has processed the log up to `position`.
+ */
+const sendPushes = gatewayCommand(
+  'send-pushes',
+  { vapid: textTo(87), position: count },
+  ({ state }, { vapid, position }, session): Result => {
+    if ((presentSender(state) || session) !== session) return refuse('not-push-sender');
+    const [pushes, before] = [state.table(Pushes), state.table(PushSender).of()];
+    // A push service accepts only the key for which it created the endpoint.
+    if (vapid !== before.vapid) pushes.deleteAll(pushes.rows());
+    const reached = Math.max(before.position, Math.min(position, state.position));
+    state.table(PushSender).put({ session, vapid, position: reached });
+  },
+);
+
+const addNotification = gatewayCommand(
+  'add-notification',
+  NEW_NOTIFICATION,
+  ({ state, work }, added, session): Result => {
+    if (presentSender(state) !== session) return refuse('not-push-sender');
+    work.addOutcomes(added.to.length);
+    for (const number of added.to) updateSubscription(state, number, (one) => withNotification(state, one, added));
+  },
+);
+
+/**
+ * A gateway's report on one push attempt. `shown` is the notification now on the device's screen (0 for none), and `ended`
+ * lists those to remove from the queue. Notifications are identified by the log positions of their messages.
+ */
+const REPORT = {
+  subscription: count,
+  result: oneOf(['done', 'failed', 'gone']),
+  shown: count,
+  ended: listOf(count, MAX_NOTIFICATIONS),
+};
+const pushed = gatewayCommand('pushed', REPORT, ({ state, time }, report, session): Result => {
+  if (presentSender(state) !== session) return refuse('not-push-sender');
+  updateSubscription(state, report.subscription, (one) => afterPush(one, report, time));
+});
+
+/** A log entry: a push subscriber interacted with this session's device (`on`), or put it away. */
+export const Active = typed('active', { session: SessionId, on: flag });
+export type Active = Of<typeof Active>;
+
+/**
+ * A stop is ignored unless this session was recently active: otherwise a screen that turns off long after its last use would
+ * update the time of the person's last activity.
+ */
+export function applyActive({ state, work, time: at }: Application, { session, on }: Active): void {
+  work.addOutcomes(1);
+  const { person = '', device = '' } = state.sessions.get(session) ?? {};
+  const active = state.table(Pushes).get(person)?.active;
+  const wasHere = active?.on && active.session === session && at - active.at < ACTIVE_MS;
+  if (active && (on || wasHere)) state.table(Pushes).merge({ person, active: { session, device, at, on } });
+}
+
+const ownPush = query('push', {
+  summary: 'the VAPID key, and whether this device gets pushes; no row if no gateway has ever sent any',
+  row: { vapid: text, subscribed: flag },
+  answer: ({ state, person, actor: { device } }) => {
+    const pushes = state.table(Pushes);
+    const { vapid } = state.table(PushSender).of();
+    const subscribed = pushes.get(person)?.subscriptions.some((one) => one.device === device) ?? false;
+    return vapid === '' ? [] : [{ vapid, subscribed }];
+  },
+  format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}push notifications`],
+});
+
+export const push = feature({
+  commands: [subscribe, unsubscribe, sendPushes, addNotification, pushed],
+  queries: [ownPush],
+  tables: [Pushes, PushSender],
+  triggers: {
+    deviceLockedOut: (state, key, device) =>
+      updateSubscriptions(state, key, (one) => (one.device === device ? undefined : one)),
+  },
+});
+
+// ---- The sender ---------------------------------------------------------------------------------------------------
+
+/** The session of the gateway that currently sends pushes; '' if there is none, or if it is offline. */
+export function presentSender(state: ChatState): SessionId {
+  const { session } = state.table(PushSender).of();
+  return state.sessions.get(session)?.online && isGatewaySession(state, session) ? session : '';
+}
+
+function withNotification(
+  state: ChatState,
+  subscription: Subscription,
+  added: ValuesOf<typeof NEW_NOTIFICATION>,
+): Subscription {
+  const { room, index, position, time, isDeleted } = added;
+  const { notifications: before, through } = subscription;
+  if (isDeleted)
+    return {
+      ...subscription,
+      notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)),
+    };
+  if (position <= through) return subscription;
+  return { ...enqueued(state, subscription, { room, index, position, time }, false), through: position };
+}
+
+/** @param message its `time` is that of the reminder */
+export function pushReminder(state: ChatState, person: PersonKey, message: NotifiedMessage): void {
+  updateSubscriptions(state, person, (one) => enqueued(state, one, message, true));
+}
+
+function enqueued(
+  state: ChatState,
+  subscription: Subscription,
+  message: NotifiedMessage,
+  isReminder: boolean,
+): Subscription {
+  const { room, position } = message;
+  const before = subscription.notifications.filter((one) => one.position !== position);
+  // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
+  const ofRoom = before.filter((one) => one.room === room);
+  const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
+  const isNoAlarm = (one: PushNotification) => {
+    const { person = '' } = state.table(Pushes).first('subscription', subscription.number) ?? {};
+    return !isAlarmOn(state, { person, device: subscription.device }, one);
+  };
+  const dropped = crowd.find(({ isShown }) => isShown) ?? crowd.find(isNoAlarm) ?? crowd.at(-1);
+  const notification = { ...message, isShown: false, isDeleted: false, isReminder };
+  return { ...subscription, notifications: [...before.filter((one) => one !== dropped), notification] };
+}
+
+function afterPush(
+  subscription: Subscription,
+  report: ValuesOf<typeof REPORT>,
+  time: number,
+): Subscription | undefined {
+  const { result, shown, ended } = report;
+  const { failures } = subscription;
+  if (result === 'gone') return undefined;
+  if (result === 'failed' && failures < MAX_FAILURES) {
+    const retryAt = time + Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** failures);
+    return { ...subscription, failures: failures + 1, retryAt };
+  }
+  const left =
+    result === 'failed' ? [] : subscription.notifications.filter(({ position }) => !ended.includes(position));
+  const notifications = left.map((one) => (one.position === shown ? { ...one, isShown: true } : one));
+  return { ...subscription, failures: 0, retryAt: 0, notifications };
+}

@@ -1,0 +1,84 @@
+/**
+ * Alerts: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
+ * what to say (tools/monitor/announcer.ts). The log records it, so that no later leader says it again.
+ */
+
+import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import { feature, query } from '../../rules/feature';
+import { tellAdmins } from '../../rules/notices';
+import { onlyAdminsMay } from '../../rules/preconditions';
+import type { ChatState } from '../../state/state';
+import { singleRow, table } from '../../state/table';
+import { shorten } from '../../values/text';
+
+/** An alert that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
+export const FORGET_MS = 12 * 3_600_000;
+export const MAX_ANNOUNCED = 64;
+
+const Label = textTo(1024);
+/** The failing checks that the admins know of; empty once they were told that it is over. */
+const Announced = listOf(record({ name: Label, isProblem: flag }), MAX_ANNOUNCED);
+
+/** `key`: a host, or a subject such as the disks. `changedAt`: the time of the last message (`text`), on the log's monotonic clock. */
+const Alert = record({ key: Label, announced: Announced, incidents: count, changedAt: count, text });
+export type Alert = Of<typeof Alert>;
+
+/** Sends `text` to all admins. It is ignored unless `after` is the alert's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
+export const Announce = typed('announce', { key: Label, after: count, announced: Announced, text });
+export type Announce = Of<typeof Announce>;
+
+/** A backup has all rounds below `round`. With 0 there is none, and the entry starts the grace period for the first. */
+export const BackedUp = typed('backed-up', { round: count });
+export type BackedUp = Of<typeof BackedUp>;
+
+/** `at`: when the backup ended, on the log's monotonic clock. `time`: the same since the epoch. */
+export const LastBackup = singleRow('lastBackup', record({ round: count, at: count, time: count }), {
+  round: 0,
+  at: 0,
+  time: 0,
+});
+
+/** Members can cause no rows: only servers add them, one for each host or subject. */
+export const Alerts = table('alerts', {
+  row: Alert,
+  key: ({ key }) => key,
+  bounds: (limits) => ({ rows: 0, text: limits.textBytes }),
+});
+
+export function recordBackup(state: ChatState, round: number): void {
+  const last = state.table(LastBackup);
+  if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime, time: state.time });
+}
+
+export function applyAnnounce(application: Application, entry: Announce): void {
+  const { state, monotonicTime: now } = application;
+  const { key, after, announced, text } = entry;
+  const table = state.table(Alerts);
+  if (after !== (table.get(key)?.changedAt ?? 0)) return;
+  table.deleteAll(table.rows().filter((one) => one.announced.length === 0 && now - one.changedAt >= FORGET_MS));
+  const { incidents = 0, changedAt = 0, announced: before = [] } = table.get(key) ?? {};
+  const begun = before.length === 0 ? 1 : 0;
+  table.put({
+    key,
+    announced,
+    text: shorten(text, state.limits.textBytes),
+    incidents: incidents + begun,
+    changedAt: Math.max(now, changedAt + 1),
+  });
+  tellAdmins(application, text);
+}
+
+const health = query('health', {
+  summary: 'the time of the last backup, or 0, and the alerts that are not resolved; for admins',
+  row: { lastBackup: count, alerts: listOf(text) },
+  answer: ({ state, actor }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and alerts');
+    const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(Alerts).rows()];
+    return [{ lastBackup: round && time, alerts: all.flatMap((one) => (one.announced.length > 0 ? one.text : [])) }];
+  },
+  format: (rows, _, dateOf) =>
+    rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
+});
+
+export const alerts = feature({ queries: [health], tables: [Alerts, LastBackup] });

@@ -1,0 +1,47 @@
+/** Whether a person's notifications are paused. The result depends on the time zone database, so the state machine must not use it. */
+
+import { DAY_MS } from '../../values/limits';
+import type { OwnSettings } from './settings';
+
+/** Formatters are slow to create. The keys are the lower-case names of zones that exist, so there are a few hundred at most. */
+const clocks = new Map<string, Intl.DateTimeFormat>();
+
+/** Formats a time of day in this zone as `07:05`; undefined if there is no such zone. */
+export function clockIn(timeZone: string): Intl.DateTimeFormat | undefined {
+  const key = timeZone.toLowerCase();
+  try {
+    if (!clocks.has(key))
+      clocks.set(
+        key,
+        new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }),
+      );
+    return clocks.get(key);
+  } catch {
+    return undefined;
+  }
+}
+
+export function isTimeZone(name: string): boolean {
+  return clockIn(name) !== undefined;
+}
+
+/** Whether a pause or the quiet hours hold back pushes, bells and desktop notifications. @param time milliseconds since the epoch */
+export function isPaused(
+  { pausedUntil, quietHours, timeZone }: Pick<OwnSettings, 'pausedUntil' | 'quietHours' | 'timeZone'>,
+  time: number,
+): boolean {
+  if (time < pausedUntil) return true;
+  const clock = quietHours && clockIn(quietHours.timeZone ?? timeZone);
+  if (!quietHours || !clock) return false;
+  const { from, to, resumedAt } = quietHours;
+  const sinceStart = (timeOfDay: string) => (msOf(timeOfDay) - msOf(from) + DAY_MS) % DAY_MS;
+  const lastStart = (at: number) => at - sinceStart(clock.format(at));
+  if (time - lastStart(time) >= sinceStart(to)) return false;
+  // Daylight saving time can shift a computed start by an hour.
+  return resumedAt === undefined || Math.abs(lastStart(time) - lastStart(resumedAt)) > DAY_MS / 2;
+}
+
+/** @param timeOfDay such as `07:05` */
+function msOf(timeOfDay: string): number {
+  return 60_000 * (60 * Number(timeOfDay.slice(0, 2)) + Number(timeOfDay.slice(3)));
+}

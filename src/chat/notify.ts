@@ -1,0 +1,174 @@
+/** Decides whom a post or an edit notifies, and records that in its event, in the inboxes and in its thread (ADR 51). */
+
+import { ALL_MESSAGE_KINDS, isPostedMessage } from './api/event-kinds';
+import { Inbox, setOutsiders, setRecipients, settleAnswered, WHOLE_ROOM } from './features/notifications/inbox';
+import { readerOf, readersOf, setReader, touchThread, updateReplies } from './features/notifications/threads';
+import type { Application } from './rules/application';
+import { mayStartMessages } from './rules/preconditions';
+import { mayRead } from './rules/visibility';
+import { isBot, type Person, wasMember } from './state/people';
+import { listenersOf, type Room } from './state/rooms';
+import type { ChatState } from './state/state';
+import type { EventRun } from './values/events';
+import type { PersonKey } from './values/ids';
+import { isConversation } from './values/names';
+import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDetails } from './values/notified';
+import { type Actor, asPerson } from './values/scopes';
+
+/** Whether a person is in a room or conversation and may read it. */
+export function isReachable(state: ChatState, person: Person | undefined, room: string): person is Person {
+  return (
+    person !== undefined &&
+    (isConversation(room) || person.rooms.has(room)) &&
+    mayRead(state, asPerson(person.key), room)
+  );
+}
+
+/** Finds the parent of an `early` reply in this round. If an earlier round has it, the reply stays `early`, and must be resent. */
+export function withParent({ state, runs }: Application, sender: PersonKey, resolution: Resolution): Resolution {
+  if (!resolution.early) return resolution;
+  const { room: name, index } = resolution.early;
+  const room = state.roomsByKey.get(state.resolveRoom(sender, name) ?? '');
+  if (!room || index > room.messages || !isReachable(state, state.people.get(sender), room.key))
+    return { ...resolution, early: undefined };
+  const parent = runs.findLast((run) => run.room === room.key && run.index <= index && ALL_MESSAGE_KINDS.has(run.kind));
+  if (!parent) return resolution;
+  const root = storedDetails(parent).root ?? parent.target ?? index;
+  return { ...resolution, early: undefined, thread: { root, answered: parent.author, writers: [parent.author] } };
+}
+
+/**
+ * Notifies people of the message or edit that was just added, which `resolution` describes. It finds whom the text names, updates
+ * the thread's followers, fills the inboxes, and records the result in the event.
+ */
+export function notify(application: Application, actor: Actor, resolution: Resolution): void {
+  const { state, runs, work } = application;
+  const sender = state.people.get(actor.person) as Person;
+  const run = runs.at(-1) as EventRun;
+  const { room, author, target = 0 } = run;
+  const { edited, thread } = resolution;
+  if (edited ? run.kind !== 'edit' : !isPostedMessage(run)) return;
+  // `@channel` or `@here` would turn a member's reply into an announcement.
+  const mayNotifyAll = mayStartMessages(state, state.roomsByKey.get(room) as Room, actor);
+  const everyone = mayNotifyAll ? resolution.everyone : undefined;
+  const sent = storedDetails(run);
+  // A reply that notifies the whole room is shown there, or reading the room would dismiss it unseen.
+  const details = everyone && sent.threadOnly ? { ...sent, threadOnly: false } : sent;
+  const index = edited ? target : run.index;
+  const { position = run.position, threadOnly = details.threadOnly === true } = edited ?? {};
+  // The root is 0 if the message is no reply.
+  const root = edited?.root ?? (target && (thread?.root ?? target));
+  const canReach = (person: number) => isReachable(state, state.personNumbered(person), room);
+  const others = (people: Iterable<number>) => [...new Set(people)].filter((one) => one !== author && canReach(one));
+  const listeners = listenersOf(state.roomsByKey.get(room) as Room);
+  const numbersOf = (keys: readonly string[]) => keys.map((key) => state.people.get(key)?.number ?? 0);
+  const earlier = state.table(Inbox).ofMessage({ room, index });
+  const inInboxOf = new Set(earlier.flatMap(({ to }) => to));
+
+  const mentions = resolution.mentions.filter(({ person }) =>
+    person === WHOLE_ROOM ? mayNotifyAll : canReach(person),
+  );
+  const mention = others(mentions.map(({ person }) => person));
+  const keyword = others(resolution.keyword);
+  // Correcting a message with `@here` must not notify those who have come online since.
+  const here =
+    everyone !== 'here'
+      ? []
+      : others(edited?.everyone ? inInboxOf : numbersOf(listeners.filter((key) => state.isOnline(key))));
+  const alreadyNotified = new Set([...inInboxOf, ...(edited?.named ?? []), ...(edited?.reply ?? [])]);
+  const isNew = (person: number) => !alreadyNotified.has(person) && edited?.everyone !== 'channel';
+
+  const newlyNamed = [...mention, ...keyword].filter(isNew);
+  let reply = others(edited?.reply ?? []);
+  if (root > 0 && (!edited || newlyNamed.length > 0)) {
+    const open = { room, root };
+    touchThread(state, open);
+    const follow = (person: number) => {
+      const by = isBot(sender) ? 0 : author;
+      if (!readerOf(state, open, person)?.on)
+        setReader(state, { room, root, person, on: true, read: edited ? run.index : index - 1, by });
+    };
+    // Those who have unfollowed the thread follow it again only if the reply addresses them.
+    const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
+    for (const person of others(implied)) if (!readerOf(state, open, person)) follow(person);
+    for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)])) follow(person);
+    if (!edited) {
+      follow(author);
+      if (threadOnly) updateReplies(state, open, { index, author });
+      reply = others(readersOf(state, open).flatMap(({ on, person }) => (on ? person : [])));
+    }
+  }
+
+  // An edit that adds `@channel` lists each member, because some have read the message, or were already notified of it.
+  const members =
+    edited && everyone === 'channel' ? others(edited.everyone === everyone ? inInboxOf : numbersOf(listeners)) : [];
+  const named = [...mention, ...here, ...keyword, ...members];
+  const to = [...new Set([...named, ...reply, ...(everyone === 'channel' ? [WHOLE_ROOM] : [])])];
+  // A direct message is listed in the inbox with its conversation, unless it stays in a thread.
+  if (threadOnly || !isConversation(room)) {
+    const facts = { author, isOfBot: isBot(sender), hasMentions: mentions.length > 0, root, threadOnly };
+    const wasLate = new Set(earlier.flatMap(({ late }) => late));
+    const late = edited ? others(to).filter((person) => isNew(person) || wasLate.has(person)) : [];
+    const answered = new Set(earlier.length > 0 ? earlier.flatMap(({ addressed }) => addressed) : [thread?.answered]);
+    const addressed = threadOnly ? others([...named, ...reply.filter((person) => answered.has(person))]) : [];
+    setRecipients(state, { room, index, position, ...facts, to, late, addressed });
+    const outsiders = resolution.mentions.flatMap(({ person }) =>
+      person === WHOLE_ROOM || canReach(person) ? [] : person,
+    );
+    if (!isConversation(room)) setOutsiders(state, { room, index, position, ...facts, to: [...new Set(outsiders)] });
+  }
+  if (!edited && root > 0) settleAnswered(application, sender, { room, index: target }, root);
+
+  const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
+  replaceDetails(application, {
+    ...details,
+    root: edited || root === target ? undefined : root,
+    mentions: mentions.length > 0 ? mentions : undefined,
+    everyone,
+    notified:
+      to.length > 0 ? Object.fromEntries(Object.entries(lists).filter(([, { length }]) => length > 0)) : undefined,
+  });
+  work.chargeRecipients(sender.key, Math.max(to.length, inInboxOf.size, mentions.length));
+  if (everyone === 'here') work.chargeScan(sender.key, listeners.length);
+}
+
+/** Replaces the details of the event that was just added. */
+function replaceDetails({ state, runs }: Application, recorded: StoredDetails): void {
+  const run = runs.at(-1) as EventRun;
+  const details = JSON.stringify(recorded);
+  if (details === '{}') return;
+  runs[runs.length - 1] = { ...run, details };
+  // The copy of an edit that will replace the stored message needs these details too.
+  const replaced = run.kind === 'edit' && state.unerased.replacedAt(run.room, run.target as number);
+  if (replaced) state.unerased.addReplaced({ ...replaced, details });
+}
+
+type Recorded = Pick<EventRun, 'room' | 'position' | 'author' | 'details'>;
+
+/** An event has many readers, so its details are parsed once. */
+const parsed = new WeakMap<Recorded, { shared: StoredDetails; reasons: ReadonlyMap<number, Reason> }>();
+
+function parse(event: Recorded) {
+  const known = parsed.get(event);
+  if (known) return known;
+  const { notified, ...shared } = storedDetails(event);
+  const result = { shared, reasons: reasonsOf(notified) };
+  parsed.set(event, result);
+  return result;
+}
+
+/** Why a stored message or edit notifies a person; undefined if it does not. */
+export function reasonFor(event: Recorded, person: Person | undefined): Reason | undefined {
+  if (!person || person.number === event.author) return undefined;
+  const { shared, reasons } = parse(event);
+  const reason = reasons.get(person.number);
+  if (shared.everyone !== 'channel' || reason === 'mention') return reason;
+  return isConversation(event.room) || wasMember(person, event.room, event.position) ? 'everyone' : reason;
+}
+
+/** The details of a stored event for one reader, who learns only whether it notifies themselves. */
+export function detailsFor(event: Recorded, reader: Person | undefined): string | undefined {
+  const json = JSON.stringify({ ...parse(event).shared, notifies: reasonFor(event, reader) });
+  // Empty details would reveal that the text has somebody's keyword.
+  return json === '{}' ? undefined : json;
+}

@@ -1,0 +1,46 @@
+/**
+ * Who may invite (ADR 48). Admins invite anybody. A member has an allowance, which is spent for good when an invitee joins, as a
+ * member or as a guest. A removal gives nothing back, because the removed person's files and rooms remain.
+ */
+
+import type { Person } from '../state/people';
+import { Permissions } from '../state/permissions';
+import type { ChatState } from '../state/state';
+import { MAX_INVITATIONS } from '../values/limits';
+import { asPerson } from '../values/scopes';
+import { mayRead } from './visibility';
+
+/** How many accounts wait for an invitation link of this person to be used. */
+export function openInvitations(state: ChatState, { key }: Person): number {
+  return [...state.inviteesOf(key)].filter((one) => state.people.get(one)?.until).length;
+}
+
+/** How many of the person's invitees have joined. */
+export function spentInvitations(state: ChatState, person: Person): number {
+  return state.inviteesOf(person.key).size - openInvitations(state, person);
+}
+
+/** How many more people may join at a member's invitation, including those with an open link. 0 for other roles. */
+export function invitationsLeft(state: ChatState, person: Person): number {
+  if (person.role !== 'member' || onlyAdminsInvite(state)) return 0;
+  const usual =
+    state.table(Permissions).of().invite === 'members' ? MAX_INVITATIONS : state.limits.invitationsPerMember;
+  return Math.max(0, (person.allowance ?? usual) - spentInvitations(state, person));
+}
+
+export function onlyAdminsInvite(state: ChatState): boolean {
+  return state.table(Permissions).of().invite === 'admins';
+}
+
+export function needsNoAllowance(state: ChatState, { key, role }: Person): boolean {
+  return state.isAdmin(key) || (role === 'member' && state.isUnlimited(key) && !onlyAdminsInvite(state));
+}
+
+/** Whether an unused link would open a private room to the member who made it, and who could use it themselves. */
+export function leaksToInviter(state: ChatState, { until, inviter }: Person, room: string): boolean {
+  return until > 0 && state.people.get(inviter)?.role === 'member' && !mayRead(state, asPerson(inviter), room);
+}
+
+export function mayInvite(state: ChatState, person: Person): boolean {
+  return needsNoAllowance(state, person) || invitationsLeft(state, person) > 0;
+}

@@ -1,0 +1,152 @@
+/**
+ * A bot's owner holds its token, and so can read whatever the bot reads. A bot with a token may therefore stay in a private room
+ * only while its owner is in the room too, or is an admin. A webhook reads nothing, and stays when its owner leaves, so that no
+ * alert is lost.
+ */
+
+import { pushTo } from '../../lib/multimap';
+import { type EditablePerson, endMembership, isBot, type Person } from '../state/people';
+import type { Room } from '../state/rooms';
+import type { ChatState } from '../state/state';
+import { type PersonKey, withoutCommand } from '../values/ids';
+import { asPerson } from '../values/scopes';
+import type { Application, Author } from './application';
+import { refuseInRoom } from './preconditions';
+import { mayOwnerRead, mayRead } from './visibility';
+
+/** When one command removes many bots from rooms, at most this many get a leave event. The others leave silently. */
+export const MAX_BOT_LEAVE_EVENTS = 512;
+/** When a command disables bots, at most this many of their rooms get a notice about it. */
+const MAX_ANNOUNCED_ROOMS = 1024;
+/** The maximum number of bots named in one notice about disabled bots. */
+const MAX_ANNOUNCED_BOTS = 4;
+
+/** Whether the account is a bot or webhook whose token has not been revoked. */
+export function isWorkingBot(state: ChatState, person: Person): boolean {
+  return isBot(person) && state.credentialsOf(person.key).length > 0;
+}
+
+/** Whether this bot would let its owner read a private room that they may not enter. */
+export function isStray(state: ChatState, bot: Person, room: Room): boolean {
+  return bot.role === 'bot' && isWorkingBot(state, bot) && !mayOwnerRead(state, bot, room);
+}
+
+/**
+ * Removes bots from private rooms that their owners cannot read. Call it when a room becomes private, somebody leaves it, or a
+ * bot's owner changes or loses their role.
+ */
+export function removeStrayBots(application: Application, rooms: Iterable<string>): void {
+  const { state } = application;
+  const closed = [...rooms].filter((key) => state.roomsByKey.get(key)?.options.includes('invite-only'));
+  removeBots(application, closed, (bot, room) => isStray(state, bot, room));
+}
+
+/**
+ * Called when a bot gets a new token. Drops the bot's past memberships in rooms that its owner cannot read. A bot stays in its
+ * rooms while its token is revoked, so the owner could otherwise use the new token to learn the rooms' names from that period.
+ */
+export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
+  if (!state.isAdmin(bot.inviter))
+    bot.past = bot.past.filter(({ room }) => mayRead(state, asPerson(bot.inviter), room));
+}
+
+/** Removes the bots and webhooks of a kicked person from the room as well. */
+export function removeBotsOf(application: Application, owner: Person, { key }: Room): void {
+  removeBots(application, [key], ({ inviter }) => inviter === owner.key);
+}
+
+/** A person's bots and webhooks, except removed ones. Sorted, so that the order is the same on every server. */
+export function ownedBy(state: ChatState, owner: PersonKey): readonly Person[] {
+  const all = [...state.botsOf(owner)].sort().map((key) => state.people.get(key) as Person);
+  return all.filter((bot) => bot.state !== 'removed');
+}
+
+/** A person's bots and webhooks that have a valid token. */
+export function workingBotsOf(state: ChatState, owner: PersonKey): readonly Person[] {
+  return ownedBy(state, owner).filter((one) => isWorkingBot(state, one));
+}
+
+/** The keys of the rooms that these people are in, sorted. */
+export function roomsOfAll(people: readonly Person[]): readonly string[] {
+  return [...new Set(people.flatMap(({ rooms }) => [...rooms.keys()]))].sort();
+}
+
+/**
+ * Posts a notice in each room of these bots and webhooks, saying that they have stopped working. Otherwise the room's members
+ * would mistake the absence of alerts for good news.
+ * @param why the reason, which is appended to a notice such as `The webhook pager has stopped working: `
+ * @param roomsOf the keys of the rooms to notify about a bot; by default all rooms that it is in
+ */
+export function announceStopped(
+  application: Application,
+  by: Author,
+  bots: readonly Person[],
+  why: (bot: Person) => string,
+  roomsOf = allRoomsOf,
+): void {
+  const { state } = application;
+  const byRoom = new Map<string, Person[]>();
+  // Webhooks come first, because a missing alert matters most, and the number of notices is limited.
+  for (const bot of bots.toSorted((a, b) => Number(b.role === 'webhook') - Number(a.role === 'webhook')))
+    for (const room of roomsOf(bot)) pushTo(byRoom, room, bot);
+  for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
+    const hasGuests = application.hasGuests(state.editRoom(room));
+    // `withoutCauses` relies on this wording.
+    const sentences = stopped
+      .slice(0, MAX_ANNOUNCED_BOTS)
+      .map((bot) => `The ${bot.role} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);
+    if (stopped.length > sentences.length)
+      sentences.push(`${stopped.length - sentences.length} more have stopped, too.`);
+    const notice = { kind: 'notice', text: sentences.join('\n') } as const;
+    application.addEvent(state.editRoom(room), withoutCommand(by.nick, by.number), notice);
+  }
+}
+
+/**
+ * Call before changing who may post. Accounts other than bots and webhooks with a valid token are ignored.
+ * @returns a function to call after the change, which posts a notice in each room where one of them can no longer post
+ */
+export function watchForMuting(
+  application: Application,
+  accounts: readonly Person[],
+  roomsOf = allRoomsOf,
+): (by: Author, why: string) => void {
+  const { state } = application;
+  const canPost = (bot: Person, room: string) =>
+    !refuseInRoom(state, state.roomsByKey.get(room) as Room, asPerson(bot.key));
+  const bots = accounts.filter((one) => isWorkingBot(state, one));
+  const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
+  const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];
+  return (by, why) => announceStopped(application, by, bots, () => why, mutedIn);
+}
+
+function allRoomsOf({ rooms }: Person): readonly string[] {
+  return [...rooms.keys()];
+}
+
+/** Removes bots from rooms, with one pass over each room's members however many leave. */
+function removeBots(
+  application: Application,
+  rooms: readonly string[],
+  mustLeave: (bot: Person, room: Room) => boolean,
+): void {
+  const { state } = application;
+  let events = 0;
+  for (const key of rooms) {
+    const room = state.editRoom(key);
+    const leaving = room.members
+      .map((one) => state.people.get(one) as Person)
+      .filter((one) => isBot(one) && mustLeave(one, room));
+    for (const member of leaving) {
+      const text = `its owner, ${state.nickOf(member.inviter)}, is not in this room`;
+      if (events < MAX_BOT_LEAVE_EVENTS) application.addAbout(room, member, { kind: 'leave', text });
+      events += 1;
+    }
+    // End the memberships only after the last leave event, because each departing member is sent the others' leave events too.
+    for (const member of leaving) {
+      endMembership(state.editPerson(member.key), key, state.position);
+      state.trigger('roomLeft', state.editPerson(member.key), key);
+    }
+    if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
+  }
+}

@@ -1,0 +1,35 @@
+/** What the servers write to people about their accounts. */
+
+import { conversationKey } from '../state/rooms';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey, withoutCommand } from '../values/ids';
+import { ALERT_SENDER_NICK } from '../values/names';
+import type { StoredDetails } from '../values/notified';
+import { shorten } from '../values/text';
+import { type Application, roomOfKey } from './application';
+
+/** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
+export function tell(
+  application: Application,
+  person: PersonKey,
+  text: string,
+  sender = 'sign-in',
+  details: Pick<StoredDetails, 'mentions' | 'knownTo'> = {},
+): void {
+  if (person === HOST_ADMIN) return;
+  const key = conversationKey(person, person);
+  application.addEvent(roomOfKey(application.state, key, key), withoutCommand(sender), {
+    kind: 'notice',
+    text,
+    ...details,
+  });
+}
+
+/** Sends each admin a direct message, which they can read while they are one. */
+export function tellAdmins(application: Application, text: string): void {
+  const { state } = application;
+  const message = { kind: 'message', text: shorten(text, state.limits.textBytes), bot: true } as const;
+  for (const admin of [...state.admins].sort()) {
+    const room = conversationKey(admin, ALERT_SENDER);
+    application.addEvent(roomOfKey(state, room, room), withoutCommand(ALERT_SENDER_NICK), message);
+  }
+}

@@ -1,0 +1,174 @@
+/** All limits of the chat. */
+import { count, countFrom, listOf, record, type Schema, text, withDefault } from '../../lib/schema';
+
+/** The maximum UTF-8 bytes of any one string: a text, a name or a reason. */
+export const MAX_STRING_BYTES = 64 * 1024;
+/** The maximum bytes of a message's IRC tags: the limit that IRCv3 sets for clients. */
+export const MAX_TAGS_BYTES = 4094;
+/** The maximum number of people in one conversation. */
+export const MAX_IN_CONVERSATION = 8;
+/** The maximum UTF-16 units of a name before normalization. */
+export const MAX_NAME_UNITS = 512;
+/** The maximum number of keys in one list of `AccessRules`. */
+export const MAX_KEYS = 2000;
+/** How many credentials one command can keep, or how many accounts it can confirm. */
+export const MAX_CREDENTIAL_IDS = 500;
+/** The maximum number of commands in one log entry. */
+export const MAX_GROUP_COMMANDS = 4096;
+/** The maximum size of a query result. It must fit in one network message, and in a client's queue at the balancer. */
+export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
+/** The maximum length of an identity provider's refresh token after encryption. */
+export const MAX_SEALED_TOKEN_UNITS = 8192;
+/** Bounds the text that says what a refused sign-in lacked. */
+export const MAX_LACK_UNITS = 200;
+/** How many people a gateway checks with the identity provider at once, and how long no other gateway may check them. */
+export const CHECK_BATCH = 16;
+export const CHECK_LEASE_MS = 2 * 60_000;
+/** How many of the best matches a search for people or rooms returns. */
+export const DIRECTORY_ROWS = 500;
+/** A `welcome` names at most this many conversations with unread messages, the newest ones. */
+export const MAX_WELCOME_CONVERSATIONS = 256;
+/** The number of rows in one page of the `accounts` query. */
+export const PEOPLE_ROWS = 1000;
+/** How many people one session may watch for presence changes. */
+export const MAX_WATCHED = 100;
+/** Further mentions in one text are plain words. */
+export const MAX_MENTIONS = 100;
+/** How many people one query for profiles may name. */
+export const MAX_PROFILE_NICKS = 100;
+/** How many messages deleted by one person and their bots may be waiting to be erased from disk. */
+export const MAX_UNERASED_OF_ONE = 2048;
+/** How many deleted messages in the whole cluster may be waiting to be erased from disk. */
+export const MAX_UNERASED = 65_536;
+/** How many bytes of edits by one person and their bots may wait in the state until the earlier texts are erased. */
+export const MAX_EDIT_BYTES_OF_ONE = 4 * 1024 * 1024;
+/** How many bytes of edits may wait in the whole cluster. */
+export const MAX_EDIT_BYTES = 32 * 1024 * 1024;
+/** The bytes counted for a waiting edit besides its text. */
+export const EDIT_BYTES = 2048;
+/** In how many stretches of the history a person and their bots may edit per erasure. This bounds the segments to rewrite. */
+export const MAX_EDITED_STRETCHES = 8;
+/** The length of such a stretch, in events. */
+export const STRETCH_EVENTS = 16_384;
+/** The minimum quota charged per file, so that the quotas also bound the number of files. */
+export const MIN_FILE_BYTES = 128 * 1024;
+/** The maximum number of sessions that a server reports as connected in one log entry. */
+export const MAX_TOUCH_SESSIONS = 4096;
+
+export const DAY_MS = 24 * 3600 * 1000;
+/** How long a theft is assumed to have gone unnoticed, unless its report says when it began. */
+export const THEFT_MS = 30 * DAY_MS;
+/** The longest pause of notifications. */
+export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
+
+/** The largest allowance. With this many invitees, a member still cannot fill any table that people share. */
+export const MAX_INVITATIONS = 5;
+
+/** The defaults and limits of join links. */
+export const JOIN_LINKS = { days: 7, maxDays: 365, uses: 100, maxUses: 10_000, maxRooms: 16, maxLinks: 32 } as const;
+export const JOIN_LINK_FIELDS = {
+  days: withDefault(countFrom(1, JOIN_LINKS.maxDays), JOIN_LINKS.days),
+  uses: withDefault(countFrom(1, JOIN_LINKS.maxUses), JOIN_LINKS.uses),
+  rooms: withDefault(listOf(text, JOIN_LINKS.maxRooms), []),
+};
+/** The longest name with which a terminal asks for approval. */
+export const MAX_TERMINAL_NAME = 60;
+
+/** The maximum number of replies in one `advance` command, which atomically posts a bot's replies and moves its event cursor. */
+export const MAX_ANSWERS = 16;
+/** The maximum lifetime of the idempotency key of a `once` command. */
+export const MAX_KEEP_MS = DAY_MS;
+/** The shortest and the longest lease of a lock. */
+export const MIN_LEASE_MS = 1000;
+export const MAX_LEASE_MS = 3600 * 1000;
+
+/**
+ * The replicated limits, each with its minimum and maximum value. All servers must use the same limits, so a leader whose
+ * configuration differs proposes a `limits` entry. Values outside these bounds are ignored. With lower values, a client could
+ * wait for an outcome that was dropped, or be marked offline before its server confirms it again.
+ */
+export const CHAT_BOUNDS = {
+  /** UTF-8 bytes of one message. */
+  textBytes: [64, MAX_STRING_BYTES],
+  /** UTF-8 bytes of a topic, an away text or a reason to leave. */
+  topicBytes: [64, MAX_STRING_BYTES],
+  /** Characters (code points) of the name of a room or a nick. */
+  nameChars: [16, 128],
+  roomsPerPerson: [1, 4096],
+  /** All rooms and conversations, including empty ones. */
+  rooms: [1, 10_000_000],
+  /** How many of the existing rooms and conversations one person may have created. */
+  foundedPerPerson: [1, 10_000_000],
+  sessions: [1, 10_000_000],
+  sessionsPerPerson: [1, 10_000_000],
+  /** A member's allowance, unless an admin has set it or a member has invited them (allowances.ts). */
+  invitationsPerMember: [0, MAX_INVITATIONS],
+  /** How many bots and webhooks a member may have. */
+  botsPerMember: [0, 10_000_000],
+  /** All people, including invited and removed ones. Admins can always add more. */
+  people: [1, 10_000_000],
+  /** How many command results are kept per session to answer retries. A client never has more unacknowledged commands. */
+  sessionWindow: [2048, 65_536],
+  /** How many unacknowledged command results one person's sessions may hold. Beyond that, the session with the most is ended. */
+  outcomesPerPerson: [64, 10_000_000],
+  /** The size of one uploaded file, in bytes. */
+  fileBytes: [0, 2 ** 32],
+  /** The total bytes of the files of one person and their bots. */
+  fileQuotaPerPerson: [0, 2 ** 38],
+  /** The total bytes of all files in the cluster. */
+  fileQuota: [0, 2 ** 38],
+  /** The chunk size of new uploads, in bytes. */
+  fileChunkBytes: [64, MAX_STRING_BYTES],
+  /** How many bytes of events one round may produce before further commands are deferred (work-budget.ts). */
+  roundWork: [1024, 4 * 1024 * 1024],
+  /** A session that has lost its server, balancer or gateway counts as offline if it has not returned after this long. */
+  offlineAfterMs: [20_000, DAY_MS],
+  /** A session ends after being offline for this long, by the monotonic clock. */
+  sessionTtlMs: [60_000, 10 * 365 * DAY_MS],
+} as const satisfies { readonly [name: string]: readonly [number, number] };
+
+export type ChatLimits = { readonly [Name in keyof typeof CHAT_BOUNDS]: number };
+/** The limits in an entry of the log. They must be within the bounds. */
+export const ChatLimits = limits(([min, max]) => countFrom(min, max));
+/** The limits in a snapshot. Any whole numbers are valid, so that later bounds do not make old snapshots invalid. */
+export const PresentLimits = limits(() => count);
+
+function limits(one: (bounds: readonly [number, number]) => Schema<number>): Schema<ChatLimits> {
+  const fields = Object.entries(CHAT_BOUNDS).map(([name, bounds]) => [name, one(bounds)] as const);
+  return record(Object.fromEntries(fields)) as Schema<ChatLimits>;
+}
+
+/** The limits before the first `limits` entry. Never change them: that would change the meaning of existing logs. */
+export const FIRST_LIMITS: ChatLimits = {
+  textBytes: 4096,
+  topicBytes: 512,
+  nameChars: 32,
+  roomsPerPerson: 256,
+  rooms: 100_000,
+  foundedPerPerson: 2000,
+  sessions: 100_000,
+  sessionsPerPerson: 256,
+  invitationsPerMember: 0,
+  botsPerMember: 100,
+  people: 200_000,
+  sessionWindow: 4096,
+  outcomesPerPerson: 8192,
+  fileBytes: 25 * 2 ** 20,
+  fileQuotaPerPerson: 2 ** 30,
+  fileQuota: 10 * 2 ** 30,
+  fileChunkBytes: MAX_STRING_BYTES,
+  roundWork: 2 * 1024 * 1024,
+  offlineAfterMs: 30_000,
+  sessionTtlMs: 7 * 24 * 3600 * 1000,
+};
+
+/** The names of the limits that differ. */
+export function differingLimits(one: ChatLimits, other: ChatLimits): readonly (keyof ChatLimits)[] {
+  return (Object.keys(CHAT_BOUNDS) as (keyof ChatLimits)[]).filter((name) => one[name] !== other[name]);
+}
+
+/** How many rooms the query `revisions` takes. It is more than the search results that a client keeps. */
+export const MAX_QUERIED_ROOMS = 1024;
+
+/** How many members of a room a window loads without being asked to. */
+export const MAX_LOADED_MEMBERS = 1000;

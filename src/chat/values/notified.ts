@@ -1,0 +1,74 @@
+/** Whom a message notifies, as the log and the history record it (ADR 51). */
+
+import { count, flag, listOf, nested, type Of, oneOf, optional, record, type ValuesOf } from '../../lib/schema';
+import { MAX_MENTIONS } from './limits';
+import { WhichMessage } from './room-address';
+
+/** The maximum number of people in each list of a `Resolution`. The texts of one command share it. */
+export const MAX_RESOLVED = 4096;
+
+/** A mention's UTF-16 range in the text. `person` is 0 for `@channel` and `@here`. */
+const Mention = nested({ person: count, from: count, to: count });
+export type Mention = Of<typeof Mention>;
+const Mentions = listOf(Mention, MAX_MENTIONS);
+const Everyone = optional(oneOf(['channel', 'here']));
+
+/** Why a message notifies somebody. The first reason that applies counts. */
+const REASONS = ['mention', 'everyone', 'reply', 'keyword'] as const;
+export type Reason = (typeof REASONS)[number];
+
+/** Details of messages and edits. `notifies` is not stored: a server adds it for each reader. */
+export const MENTION_DETAILS = { mentions: optional(Mentions), everyone: Everyone, notifies: optional(oneOf(REASONS)) };
+export type MentionDetails = ValuesOf<typeof MENTION_DETAILS>;
+
+const People = listOf(count, MAX_RESOLVED);
+
+/** What the server that received a post or an edit found out about it. People are given by their numbers. */
+export const Resolution = record({
+  /** The sequence number of the command, and the index of the text among those that the command carries. */
+  seq: count,
+  part: count,
+  mentions: Mentions,
+  everyone: Everyone,
+  /** The people whose keywords are in the text. */
+  keyword: People,
+  /** For a reply: its thread, the author whom it answers, and who follows the thread if the state does not have it. */
+  thread: optional(record({ root: count, answered: count, writers: People })),
+  /** The parent of a reply, if the server could not look it up yet. `room` is the name in the command. */
+  early: optional(WhichMessage),
+  /** For an edit: the message as it was. Its text notified `named`, and as a reply it notified `reply`. */
+  edited: optional(
+    record({ position: count, root: count, threadOnly: flag, everyone: Everyone, named: People, reply: People }),
+  ),
+});
+export type Resolution = Of<typeof Resolution>;
+
+/** The people whom a message notifies, by reason. `everyone` lists those reached by `@here`; `@channel` needs no list. */
+type Notified = { readonly [Why in Reason]?: readonly number[] } & {
+  /** For an edit: the people whom the earlier text did not notify, and 0 if `@channel` is new. */
+  readonly added?: readonly number[];
+};
+
+/** The details of a stored message or edit. `notified` reveals keywords and followers, so no client may receive it. */
+export interface StoredDetails extends MentionDetails {
+  readonly root?: number | undefined;
+  readonly threadOnly?: boolean;
+  readonly notified?: Notified | undefined;
+  readonly knownTo?: readonly string[];
+}
+
+type Stored = { readonly details?: string | undefined };
+
+export function storedDetails({ details }: Stored): StoredDetails {
+  return details === undefined ? {} : JSON.parse(details);
+}
+
+/** Whether an event has the detail `notified`. Quotes inside JSON strings are escaped, so no other detail can imitate it. */
+export function hasNotified({ details }: Stored): boolean {
+  return details?.includes('"notified":') === true;
+}
+
+/** The reason for each person who is listed. */
+export function reasonsOf(notified: Notified = {}): ReadonlyMap<number, Reason> {
+  return new Map(REASONS.toReversed().flatMap((why) => notified[why]?.map((person) => [person, why] as const) ?? []));
+}

@@ -1,0 +1,527 @@
+/**
+ * The wording of all refusals, by public code and then by reason. The replicated state holds only a reason and its arguments
+ * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
+ */
+import { counted, formatBytes, toDate } from '../../lib/format';
+import type { PersonRef } from './ids';
+
+/** A text with advice to type a command. The web app leaves the hint out. */
+const hinted = (message: string, hint: string) => [message, hint];
+
+/** A number is never replaced by its nick, because the sender may have guessed it. */
+const named = (who: PersonRef) => (typeof who === 'string' ? who : `number ${who}`);
+const nobodyIs = (who: PersonRef, advice = '') =>
+  typeof who === 'string' ? `nobody has the username ${who}${advice}` : 'that person is not in this chat';
+
+/** What somebody tried to do without the role for it. */
+export type Action = keyof typeof ACTIONS;
+const ACTIONS = {
+  'add-bots': 'add bots and webhooks',
+  'add-guests': 'add guests',
+  'change-profiles': 'change the profiles of others',
+  'delete-history': "delete a room's history",
+  'delete-messages': "delete other people's messages",
+  'delete-room': 'delete it',
+  'extend-guests': "postpone a guest's end date",
+  invite: 'invite people',
+  'invite-guests': 'invite guests to this chat',
+  kick: 'remove people',
+  mute: 'silence people',
+  other: 'do that',
+  'remove-photos': 'remove the photos of others',
+  'rename-room': 'rename it',
+  'set-auto-join': 'choose the rooms that new people start in',
+  'set-icon': "change the chat's icon",
+  'set-moderators': 'add or remove moderators',
+  'set-options': 'change its options',
+  'set-retention': 'set how long messages are kept',
+  'set-topic': 'set the topic',
+};
+
+type Role = 'admin' | 'member' | 'guest' | 'anonymous' | 'bot' | 'webhook';
+
+type List = keyof typeof LISTS;
+const LISTS = {
+  consumers: 'consumers',
+  favourites: 'favourites',
+  ignored: 'ignored people',
+  invited: 'open invitations',
+  keywords: 'keywords',
+  markedReplies: 'replies marked as unread',
+  moderators: 'moderators',
+  reminders: 'messages saved for later',
+  quiet: 'silenced people',
+};
+
+export type TextKind = keyof typeof TEXTS;
+const TEXTS = { message: 'the message', note: 'the text', reaction: 'the reaction', tags: 'the text of the tags' };
+
+/** Whose budget is used up: the sender's, alone or with their bots; that of a bot's owner; or the one that anonymous users share. */
+export type Budget = readonly [kind: 'own' | 'with-bots' | 'owner' | 'anonymous', owner?: string];
+
+/** The rule that a username or a room name breaks. */
+export type NameProblem =
+  | [rule: 'empty' | 'start' | 'accent' | 'scripts' | 'digits' | 'other']
+  | [rule: 'length', max: number]
+  | [rule: 'character', codePoint: number]
+  | [rule: 'service', name: string];
+
+/** How many names a refusal keeps of a list, such as a room's moderators. */
+export const MAX_NAMES = 5;
+type Names = readonly string[];
+
+/** The codes are part of `--json` and the API: never change one. */
+export const REFUSAL_TEXTS = {
+  'account-requested': {
+    'account-requested': (nick: string, id: number) =>
+      `the account ${nick} is waiting for you, with your rooms and messages; tell an admin the number ${id}, and use this link again when they have confirmed it. If you are somebody else, change the name and the username`,
+  },
+  'account-unconfirmed': {
+    'account-unconfirmed': () =>
+      'you were invited from a device that is now lost or stolen; ask an admin to confirm your account',
+  },
+  'already-in-room': { 'already-in-room': (nick: string, room: string) => `${nick} is in #${room} already` },
+  announcements: {
+    announcements: (room: string) => `only moderators start messages in #${room}; react, or reply in a thread`,
+  },
+  archived: { archived: (room: string) => hinted(`#${room} is archived`, 'its moderators can /unarchive it') },
+  'bad-code': {
+    'already-joined': (nick: string) => `${nick} has joined already; an admin can remove them`,
+    'bad-terminal-code': () => 'enter the 12 letters and digits that your terminal shows',
+    'join-link-ended': (status: 'revoked' | 'expired' | 'used up') =>
+      `this join link is ${status}; ask an admin for a new one`,
+    'no-open-invitation': (nick: string) => `${nick} has no open invitation from you`,
+    'no-such-join-link': (link: number) => hinted(`there is no join link ${link}`, '/people links lists them'),
+    'passkey-reused': () => 'this passkey was registered before; create a new one',
+    'terminal-code-taken': () => 'somebody else has entered this code; start again in your terminal',
+    'terminal-not-expected': () => 'nobody is waiting for this terminal',
+    'unusable-code': () => 'this invitation or device code is malformed or already in use; create a new one',
+    'wrong-code': () => 'the link or code is wrong, was already used, was revoked, or has expired; ask for a new one',
+  },
+  'bad-file': {
+    'empty-file': () => 'the file is empty',
+    'not-a-picture': () => 'this is not a PNG, JPEG or WebP picture; choose another file',
+  },
+  'bad-nick': {
+    'bad-nick': (...problem: NameProblem) => `a username ${nameRule(problem)}`,
+    'nick-like-key': () => 'a username must not look like a public key',
+  },
+  'bad-position': {
+    'bad-position': (name: string, from: number, last: number) =>
+      `the consumer ${name} can only move from ${from} to a later position, up to ${last}`,
+  },
+  'bad-room': {
+    'bad-room': (...problem: NameProblem) => `a room name ${nameRule(problem)}`,
+    'closed-auto-join': () =>
+      hinted('a room that new people start in cannot be private or archived', '/autojoin sets that'),
+    'no-room-for-bot': (room: string) => hinted(`there is no room ${room}`, 'a member has to /join it first'),
+    'not-a-conversation': () => hinted('only a direct message can be closed', '/leave a room instead'),
+    'unknown-room': (room: string) => hinted(`there is no room ${room}`, '/rooms lists them'),
+  },
+  'bad-text': {
+    'at-sign-in-name': () => 'a name cannot contain @',
+    'name-like-whole-room': () =>
+      'a name cannot begin with the word channel, all, everyone, room or here, because mentioning it would notify a whole room',
+    'bad-email': () => 'that is not an e-mail address; write it like maria@example.org',
+    'bad-keyword': (max: number) => `a keyword is one word of at most ${max} characters`,
+    'bad-lock-name': (name: string) => `${name} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,
+    'bad-quiet-hours': () => 'quiet hours need two different times, such as 22:00 and 07:00',
+    'bad-reaction': () => 'a reaction cannot contain a tab or a line break',
+    'bad-subscription': () => 'a push subscription needs an https address, and the keys p256dh and auth',
+    'bad-time-zone': () => 'give a time zone, such as Europe/Paris',
+    'bad-unicode': (kind: TextKind) => `${TEXTS[kind]} is not valid Unicode`,
+    'control-characters': (kind: TextKind) => `${TEXTS[kind]} contains control characters`,
+    'empty-text': (kind: TextKind) => `${TEXTS[kind]} is empty`,
+    'lease-needs-id': () => 'a lock with a lease needs a claim ID; choose one that no other program uses',
+    'lease-too-short': (minMs: number) => `the lease of a lock must be at least ${minMs} ms`,
+    'time-zone-needed': () => 'quiet hours need a time zone, such as Europe/Paris',
+  },
+  'consumer-moved': {
+    'consumer-moved': (name: string, position: number, from: number) =>
+      `the consumer ${name} is at position ${position}, not ${from}; continue from there`,
+  },
+  'deletes-messages': {
+    'confirm-erasure': (nick: string, messages: number, bots: Names) => {
+      const stopped = bots.length > 0 ? `; these webhooks and bots would stop: ${listed(bots)}` : '';
+      return `${nick} has written ${counted(messages, 'message')}; this would remove ${nick}, and erase all of them for everybody${stopped}`;
+    },
+    'confirm-retention': (room: string, now: number, before: number, later: number) => {
+      const day = toDate(before).toLocaleDateString('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
+      const what = now > 0 ? `delete ${counted(now, 'message')}` : `later delete up to ${counted(later, 'message')}`;
+      const more = now > 0 && later > 0 ? `, and later up to ${later} more` : '';
+      return `this would ${what} from before ${day} in #${room}${more}`;
+    },
+    'confirm-room-deletion': (room: string, messages: number) =>
+      `this would delete #${room} with ${counted(messages, 'message')} for everybody`,
+  },
+  'device-removed': {
+    'account-recovered': (nick: string, by: string) =>
+      `${by || 'somebody with the key of a server'} has recovered the account of ${nick}, so this device no longer works; use the new link`,
+    'device-evicted': () => 'this device was signed out to make room for a newer one',
+    'device-removed': (by: string) =>
+      hinted(`${by} has removed this device`, 'to sign in again, use /devices add on another device'),
+    'device-revoked': (nick: string) =>
+      hinted(
+        `this device was removed from the account of ${nick}`,
+        'to sign in again, get a link from another of your devices (/devices add) or from an admin',
+      ),
+    'host-token-expired': () => 'this command expired before it reached the cluster; run it again',
+    'owner-locked-out': (owner: string) =>
+      `this token was revoked together with the devices of its owner, ${owner}; an admin can renew it`,
+    'token-renewed': (by: string, bot: string) => `${by} has given ${bot} a new token`,
+  },
+  'file-too-large': {
+    'file-too-large': (bytes: number, maxBytes: number) =>
+      `the file has ${formatBytes(bytes)}, which is more than the ${formatBytes(maxBytes)} allowed`,
+    'picture-too-large': (maxBytes: number) =>
+      `the picture is larger than ${formatBytes(maxBytes)}; shrink it, or let the web app do that`,
+    'uploads-off': () => 'file uploads are turned off in this chat',
+  },
+  'invite-only': {
+    'guest-cannot-join': () => 'guests cannot join or create rooms; ask a member to add you',
+    'invite-only': (room: string) => `#${room} is only for people who were invited`,
+  },
+  'is-admin': { 'is-admin': (nick: string) => `${nick} is an admin; make them a member first` },
+  'key-reused': {
+    'key-reused': () => 'this idempotency key was already used for a different request; choose a new one',
+  },
+  'last-admin': { 'last-admin': (nick: string) => `${nick} is the last admin; give somebody else that role first` },
+  'last-device': {
+    'erasing-self': () => 'you cannot erase yourself; ask another admin',
+    'reporting-own-device': () => 'you are using this device; report it from another one',
+    'only-device': () => 'you cannot remove your only device; add another one first',
+    'recovering-self': () =>
+      hinted('recovering your own account would lock you out', 'remove a lost device with /devices remove'),
+  },
+  'list-full': {
+    'cluster-full-of-locks': (max: number) =>
+      hinted(`there are ${max} locks, the most allowed`, 'an admin can /unlock some'),
+    'cluster-full-of-pins': (max: number) => `this chat has ${max} pinned messages, the most allowed; unpin one first`,
+    'lock-queue-full': (lock: string, waiting: number) =>
+      `the queue for the lock ${lock} is full: ${waiting} are already waiting`,
+    'own-list-full': (max: number, list: List) => `you have ${max} ${LISTS[list]}, the most allowed; remove one first`,
+    'room-full-of-pins': (max: number, room: string) =>
+      `${room ? `#${room}` : 'this conversation'} has ${max} pinned messages, the most allowed; unpin one first`,
+    'room-list-full': (room: string, max: number, list: List) =>
+      `#${room} has ${max} ${LISTS[list]}, the most allowed; remove one first`,
+    'too-many-account-requests': () => 'too many people are waiting for their accounts; ask an admin',
+    'too-many-auto-joins': (max: number) =>
+      hinted(`new people start in ${max} rooms, the most allowed`, '/autojoin off in one first'),
+    'too-many-claims': (max: number, ...budget: Budget) =>
+      hinted(`${usersOf(budget)} hold or wait for ${max} locks, the most allowed`, '/unlock one first'),
+    'too-many-deleted-files': () => 'too many deleted files are still being erased; try again in a minute',
+    'too-many-deletions': () => 'too many deleted messages are still being erased; try again in a minute',
+    'too-many-edits': () => 'too many messages were just edited; try again in a minute',
+    'too-many-join-links': (max: number) => `${max} join links are open, the most allowed; revoke one first`,
+    'too-many-levels': (max: number) =>
+      `you have changed the notification level of ${max} rooms, the most allowed; reset one first`,
+    'too-many-pins': (max: number, ...budget: Budget) =>
+      `${usersOf(budget)} have ${max} pinned messages, the most allowed; unpin one first`,
+    'too-many-places': (lock: string, max: number, ...budget: Budget) =>
+      hinted(
+        `${usersOf(budget)} have ${max} places in the queue for the lock ${lock}, the most allowed`,
+        '/unlock one first',
+      ),
+    'too-many-subscriptions': (max: number) => `the chat has ${max} push subscriptions, the most allowed`,
+  },
+  locked: { locked: (nick: string, lock: string) => `${nick} holds ${lock}` },
+  'log-rolled-back': {
+    'log-rolled-back': () => 'the servers were rolled back to an older copy of the log; later messages are lost',
+  },
+  'missing-role': {
+    'guests-may-not': (action: Action) => `guests may not ${ACTIONS[action]}`,
+    'no-moderator': (action: Action, room: string) =>
+      `only admins may ${ACTIONS[action]}, because #${room} has no moderator`,
+    'not-your-claim': (nick: string, lock: string, isHeld: boolean) =>
+      `${nick} ${isHeld ? 'holds' : 'waits for'} ${lock}; only they or an admin can unlock it`,
+    'only-admins': (action: Action) => `only admins may ${ACTIONS[action]}`,
+    'only-moderators': (action: Action, room: string, moderators: Names) =>
+      `only moderators of #${room} (${listed(moderators)}) may ${ACTIONS[action]}`,
+    'no-invitations': (nick: string) =>
+      hinted(
+        'you have no invitations',
+        `an admin can invite this person, or give you one with /people invitations ${nick} 1`,
+      ),
+    'role-cannot-invite': (role: Role) =>
+      `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people`,
+  },
+  muted: {
+    muted: (by: string) => `you are silenced by ${by}`,
+    'muted-in-room': (room: string) => `a moderator of #${room} has silenced you there`,
+    'owner-muted': (owner: string) => `your owner, ${owner}, is silenced`,
+    'owner-muted-in-room': (room: string, owner: string) =>
+      `a moderator of #${room} has silenced your owner, ${owner}, there`,
+  },
+  'nick-in-use': {
+    'invited-as-member': (nick: string) => `${nick} is invited as a member; revoke that invitation first`,
+    'nick-in-use': (nick: string) => `the username ${nick} belongs to somebody else`,
+    'nick-lookalike': (nick: string, other: string) =>
+      `the username ${nick} looks like ${other}, which belongs to somebody else`,
+    'nick-recoverable': (nick: string) =>
+      hinted(
+        `the username ${nick} belongs to somebody else`,
+        `for a new link to the same person: synod people recover ${nick}`,
+      ),
+  },
+  'nick-needed': {
+    'unlock-needs-nick': (lock: string, holder: string) =>
+      hinted(`others are waiting for the lock ${lock}`, `name the person to remove from it: /unlock ${lock} ${holder}`),
+  },
+  'no-anonymous-users': {
+    'group-needs-members': (nick: string) =>
+      `${nick} is not a member, and only members can be in a group direct message`,
+    'no-anonymous-users': () => 'this chat does not allow anonymous users',
+  },
+  'no-claim': {
+    'claim-ended': (lock: string) => `you no longer hold or wait for the lock ${lock}; request it again`,
+    'no-claim': (nick: string, lock: string) => `${nick} neither holds the lock ${lock} nor waits for it`,
+    'no-lock-to-release': (nick: string) => `${nick} has no lock that you are allowed to release`,
+    'no-own-claim': (lock: string) => `you neither hold the lock ${lock} nor wait for it`,
+  },
+  'no-such-consumer': { 'no-such-consumer': (name: string) => `you have no consumer ${name}; add it first` },
+  'no-such-device': {
+    'no-such-device': () => hinted('you have no such device', '/devices lists them'),
+    'nothing-to-take-over': (bot: string, role: Role) =>
+      hinted(
+        `${bot} has no ${role === 'webhook' ? 'URL' : 'token'} left to take over`,
+        `/${role} renew ${bot} gives it a new one`,
+      ),
+  },
+  'no-such-file': {
+    'no-upload': () => 'the upload was cancelled, or made no progress for an hour; send the file again',
+  },
+  'no-such-message': {
+    'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
+    'not-kept-for-later': () => 'you have not saved that message for later',
+    'message-number-needed': () => 'give the number of the message, which is 1 or higher',
+    'message-unreadable': (index: number, room: string) => `message ${index} of ${room} cannot be read now; try again`,
+    'no-such-message': (room: string, messages: number, index: number) =>
+      `${room} has ${counted(messages, 'message')} so far; there is no message ${index}`,
+  },
+  'conversation-ended': { 'conversation-ended': () => 'nobody else in this direct message is still in the chat' },
+  'recipient-changed': {
+    'recipient-changed': (nick: string) =>
+      `the username ${nick} now belongs to somebody else; check whom you are writing to before you send it again`,
+  },
+  'no-such-nick': {
+    'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
+    'no-such-nick': (who: PersonRef) => nobodyIs(who),
+    'recipient-gone': (nick: string) => `${nick} is no longer in this chat`,
+    'recipient-sends-alerts': (nick: string) => `${nick} only sends alerts to admins, and cannot receive messages`,
+    'recipient-is-webhook': (nick: string) => `${nick} is a webhook, and cannot receive messages`,
+    'unknown-to-guest': (nick: string) => `none of your rooms has ${nick}; guests can write only to the people there`,
+  },
+  'no-such-person': {
+    'no-such-bot': (who: PersonRef) =>
+      hinted(`there is no bot or webhook ${named(who)}`, '/bot and /webhook list them'),
+    'no-such-person': (who: PersonRef) => nobodyIs(who, '; check the spelling'),
+    'nobody-waits': () => hinted('no account is waiting with this number', '/people waiting lists them'),
+    'not-a-person': (nick: string, role: Role) =>
+      hinted(`${nick} is a ${role}, not a person`, `/${role} renew gives it a new token`),
+    'not-muted': (nick: string) => `${nick} is not silenced`,
+    'not-your-bot': (who: PersonRef, role?: Role) =>
+      hinted(`you have no ${role ?? 'bot or webhook'} ${named(who)}`, '/bot and /webhook list yours'),
+    'not-your-invitee': (who: PersonRef) => `you have not invited ${named(who)}`,
+    'only-anonymous': (nick: string) => `${nick} is only an anonymous user; invite them instead`,
+    'other-not-in-room': (who: PersonRef, room: string) =>
+      hinted(`${named(who)} is not in ${room}`, '/names lists who is'),
+    'person-gone': (nick: string) => `${nick} is no longer in this chat`,
+    'inviter-has-link': (nick: string, inviter: string) =>
+      `${nick} has not joined yet, and ${inviter} has their invitation link; wait until they have joined`,
+    'promoting-removed': (nick: string) =>
+      hinted(`${nick} was removed`, `/people recover ${nick} restores the account`),
+  },
+  'no-such-room': {
+    'no-room-for-link': (room: string) => `there is no room ${room}; create it first`,
+    'room-not-created': (room: string) => hinted(`there is no #${room}`, `/create ${room} makes it`),
+  },
+  'not-allowed': {
+    'allowance-for-members': (nick: string) => `only members are given invitations, and ${nick} has another role`,
+    'anonymous-key': () => 'an anonymous user cannot use idempotency keys',
+    'anonymous-lock': () => 'an anonymous user cannot take locks',
+    'anonymous-pin': () => 'anonymous users cannot pin or unpin messages',
+    'anonymous-profile': () => 'anonymous users have no profile',
+    'bad-end-date': () => 'the end date must be in the future, and before the year 10000',
+    'bot-cannot-join': (owner: string, bot: string, room: string) =>
+      hinted('a bot cannot join by itself', `${owner} can /invite ${bot} in #${room}`),
+    'bot-settings': () => 'only people have settings, not bots',
+    'browser-has-other-identity': (nick: string) =>
+      `this browser belongs to ${nick}, who has another account at the provider`,
+    'browser-not-linked': (nick: string) =>
+      `this browser belongs to ${nick}; link that account under Devices in the web app`,
+    'cannot-add': (nick: string, room: string) => `you cannot add ${nick} to #${room}; ask an admin`,
+    'chat-scope': () =>
+      hinted('this token or password can only chat', 'use a device, or one that was made with --full'),
+    'competing-requests': () => 'two of these requests are for the same account; confirm only one',
+    'muting-alarms': () => 'your direct messages with yourself always notify you, because security alarms arrive there',
+    'email-in-other-domain': () => 'you cannot join this chat: your e-mail address is in another domain; ask an admin',
+    'email-not-linked': (nick: string) =>
+      `your address belongs to ${nick}; sign in as before and link the account under Devices in the web app, or ask an admin`,
+    'email-taken': (nick: string) => `that address belongs to ${nick}; delete it there first`,
+    'email-unverified': () =>
+      'you cannot join this chat: the provider has not verified your e-mail address; ask an admin',
+    'guest-as-moderator': (nick: string) => `${nick} is a guest, and cannot be a moderator`,
+    'guest-owns-bot': (role: Role, bot: string) =>
+      hinted(`a guest cannot own the ${role} ${bot}`, `remove it, or give it a new token with /${role} renew ${bot}`),
+    'has-admin': () => 'this chat has an admin',
+    'identity-taken': (holder: string, nick: string) =>
+      `that account at the provider belongs to ${holder}, not to ${nick}`,
+    'ignoring-self': () => 'you cannot ignore yourself',
+    'issuer-changed': () => 'the identity provider has changed, and an admin must accept that first',
+    'not-bot-owner': (owner: string, bot: string) => `only its owner, ${owner}, can let ${bot} into a room`,
+    'not-for-guests': () => 'guests cannot do that; ask a member',
+    'not-for-server-key': () =>
+      hinted('a server key can only manage accounts', 'to chat, get a link with synod invite NICK'),
+    'not-push-sender': () => 'only one gateway sends push notifications at a time, and it is not this one',
+    'only-gateways': () => 'only a gateway may do that',
+    'only-members-get-pushes': () => 'only members can get push notifications',
+    'only-members-own-bots': () => 'only members can have bots and webhooks',
+    'owner-not-in-room': (owner: string, bot: string, room: string) =>
+      `${owner} owns ${bot} and could read #${room} through it; they have to join the room first`,
+    'recovered-and-suspended': (nick: string) =>
+      `the account of ${nick} was recovered; as it is also suspended, ask an admin to unlink it from single sign-on, and then to recover it again`,
+    'recovered-not-linked': (nick: string) =>
+      `the account of ${nick} was recovered, or its single sign-on was removed; get in another way, then sign in again under Devices in the web app`,
+    'reserved-key': () => 'this key is reserved; clear the data of this site, and sign in again',
+    'sign-in-replayed': () => 'this answer of the identity provider was already used',
+    'sign-in-with-revoked-key': () => 'this device was removed; sign in again',
+    'single-sign-on-required': () =>
+      "members get into this chat only by single sign-on; open the chat's address in a browser, and sign in there",
+    'unknown-provider': () =>
+      'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
+    'unknown-push-key': () => 'no gateway of this chat sends push notifications with this key',
+    'unused-issuer': () => 'no account was linked at that issuer',
+    'webhook-has-room': (nick: string) => `${nick} is a webhook, and has only one room`,
+    'webhook-only-posts': () => 'a webhook can only post messages, and only in its own room',
+  },
+  'not-author': {
+    'not-author': (command: 'edit' | 'delete', index: number) =>
+      `you can only ${command} your own messages, and message ${index} is not yours`,
+  },
+  'not-in-room': {
+    'not-in-conversation': (nick: string) =>
+      `this works only in rooms, or you have no direct messages with ${nick} yet`,
+    'not-in-room': (room: string) => hinted(`you are not in ${room || 'any room'}`, '/join it first'),
+    'room-lost': () => 'you are no longer in this room or direct message, or it no longer exists',
+  },
+  'not-invited': {
+    'no-account': () => hinted('this device has no account in this chat yet', 'run synod chat on it first'),
+    'not-invited': () =>
+      hinted('only people who were invited get in', 'ask an admin for a link, and run synod chat LINK'),
+  },
+  'other-lease': {
+    'other-lease': (lock: string, leaseMs: number) =>
+      `this claim to the lock ${lock} has a lease of ${leaseMs} ms; request the same lease, or use another claim ID`,
+  },
+  'other-person': { 'other-person': (nick: string) => `this device is already signed in as ${nick}` },
+  'over-quota': {
+    'cluster-over-quota': (used: number, quota: number) =>
+      `the files of this cluster ${fill(used, quota)}; an admin can raise limits.fileQuota`,
+    'over-quota': (used: number, quota: number, nick: string, ...budget: Budget) =>
+      hinted(
+        `${budget[0] === 'own' ? 'your files' : `the files of ${usersOf(budget)}`} ${fill(used, quota)}`,
+        `delete some: /search has:file from:${nick}`,
+      ),
+  },
+  'reason-needed': {
+    'removal-needs-reason': (device: string) =>
+      hinted(
+        'other credentials were made with this one, so say whether it was stolen',
+        `/devices stolen ${device} ends them too, and /devices unused ${device} does not`,
+      ),
+  },
+  removed: {
+    'guest-access-ended': (nick: string) => `the guest access of ${nick} has ended; an admin can restore it`,
+    'own-guest-access-ended': () => 'your guest access has ended; an admin can restore it',
+    removed: (nick: string) => `an admin has removed ${nick} from this chat`,
+    'removed-by': (by: string) => `${by} has removed you from this chat`,
+  },
+  'room-exists': { 'room-exists': (room: string) => `the name #${room} is taken; choose another one` },
+  'room-renamed': { 'room-renamed': (former: string, room: string) => `#${former} is now called #${room}` },
+  'session-gone': { 'session-gone': () => 'the session has ended' },
+  suspended: {
+    'device-suspended': () =>
+      'this device or token is still suspended; sign in again, or resume it in the list of devices on another one',
+    suspended: (nick: string) =>
+      `the identity provider no longer confirms ${nick}; to get access again, sign in with it in the web app`,
+  },
+  'text-too-long': {
+    'chat-name-too-long': (max: number) => `the chat's name can have at most ${max} characters`,
+    'profile-too-long': (max: number) => `a name or title can have at most ${max} characters`,
+    'text-too-long': (kind: TextKind, maxBytes: number) => `${TEXTS[kind]} is longer than ${maxBytes} bytes`,
+  },
+  'too-many-devices': {
+    'anonymous-device': () => 'an anonymous user has only one device; ask somebody for an invitation',
+    'bot-device': () => 'a bot cannot add devices; its owner can renew its token',
+    'too-many-devices': (max: number, list: 'devices' | 'passkeys') =>
+      `you have ${max} ${list}, the most allowed; remove one first`,
+    'too-many-devices-ever': (max: number) => `you have had ${max} devices, the most allowed; ask for a new account`,
+    'device-allowance-used': (max: number) =>
+      `you have had ${max} devices, the most allowed; ask an admin to recover your account`,
+  },
+  'too-many-keys': {
+    'too-many-keys': (max: number) =>
+      `the cluster remembers ${max} idempotency keys, the most allowed; try again later, or without a key`,
+  },
+  'too-many-people': {
+    'cluster-full-of-people': (max: number) =>
+      `the cluster is full: it allows ${max} people; an admin can raise limits.clients`,
+    'group-too-large': (max: number) => hinted(`a direct message can have at most ${max} people`, '/create a room'),
+    'no-anonymous-accounts': () => 'the cluster is too full for anonymous users; an admin can raise limits.clients',
+    'invitations-open': () => 'all your invitations are in use by open links; revoke one, or ask an admin',
+    'too-many-bot-names': (max: number) =>
+      `you have made ${max} bots and webhooks, the most allowed; use the name of one that you removed`,
+    'too-many-bots': (max: number) => `a member can have at most ${max} bots and webhooks; ask an admin`,
+  },
+  'too-many-rooms': {
+    'bots-in-too-many-rooms': (owner: string, max: number) =>
+      `the bots and webhooks of ${owner} are in ${max} rooms together, the most allowed; remove one from a room, or ask an admin`,
+    'cluster-full-of-rooms': (max: number) =>
+      `the cluster is full: it has ${max} rooms and direct messages; an admin can raise limits.rooms`,
+    'created-too-many-rooms': (max: number, ...budget: Budget) =>
+      `${usersOf(budget)} have created ${max} rooms and direct messages, the most allowed; an admin can raise limits.rooms`,
+    'in-too-many-rooms': (max: number) => hinted(`you are in ${max} rooms, the most allowed`, '/leave one first'),
+    'other-in-too-many-rooms': (nick: string, max: number) => `${nick} is in ${max} rooms, the most allowed`,
+  },
+  'too-many-sessions': {
+    'cluster-full-of-sessions': (max: number) => `the cluster is full: it allows ${max} sessions`,
+    'no-anonymous-sessions': () => 'the cluster is too full for anonymous users; an admin can raise limits.clients',
+    'too-many-sessions': (max: number, owner: string) =>
+      `${owner ? `the bots of ${owner}` : 'you'} have ${max} sessions, the most allowed; close one first`,
+  },
+};
+
+/** Shows one name fewer than a refusal keeps, because the last one only tells that there are more. */
+function listed(names: Names): string {
+  return names.map((name, at) => (at < MAX_NAMES - 1 ? name : '…')).join(', ');
+}
+
+function usersOf([kind, owner]: Budget): string {
+  if (kind === 'owner') return `${owner} and their bots`;
+  return { own: 'you', 'with-bots': 'you and your bots', anonymous: 'anonymous users' }[kind];
+}
+
+function fill(usedBytes: number, quotaBytes: number): string {
+  return `take ${formatBytes(usedBytes)} of ${formatBytes(quotaBytes)}, and this one does not fit`;
+}
+
+function nameRule([rule, detail]: NameProblem): string {
+  if (rule === 'character') return `cannot contain ${characterName(detail)}; use letters, digits, "-", "_" or "."`;
+  return {
+    empty: 'cannot be empty',
+    start: 'must begin with a letter or digit',
+    accent: 'cannot have a misplaced or repeated accent',
+    scripts: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean',
+    digits: 'cannot mix digits of different scripts',
+    length: `can have at most ${detail} characters`,
+    service: `must not look like ${detail}, to which IRC programs send passwords`,
+    other: 'is not valid',
+  }[rule];
+}
+
+/** A character outside of printable ASCII is written as `U+XXXX`, because it may be invisible. */
+function characterName(codePoint: number): string {
+  if (codePoint === 0x20) return 'a space';
+  if (codePoint > 0x20 && codePoint < 0x7f) return String.fromCodePoint(codePoint);
+  return `the character U+${codePoint.toString(16).toUpperCase().padStart(4, '0')}`;
+}

@@ -1,0 +1,69 @@
+/** A row of the sidebar: one of a person's rooms or direct conversations, with its unread messages (ADR 53). */
+
+import { has, sizeOf, withRange } from '../../lib/range-set';
+import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
+import { isConversation } from './names';
+import { Level } from './notification-levels';
+
+/** Counting stops beyond this many unread messages in a room. */
+export const MAX_COUNTED = 999;
+
+const UnreadSet = record({
+  /** The indexes of the unread messages that the room shows, as a `RangeSet`. */
+  ranges: listOf(count),
+  /** Counting stopped at this index. `ranges` has all messages from the marker up to it, because they may be unread. */
+  uncounted: count,
+  /** The indexes of the inbox's messages that reading the room clears. An edit can add one before the marker. */
+  mentions: listOf(count),
+  /** How many replies are unread in followed threads, and how many of them address the person. Only servers change these. */
+  replies: count,
+  replyMentions: count,
+});
+export type UnreadSet = Of<typeof UnreadSet>;
+
+export const SIDEBAR_FIELDS = {
+  room: text,
+  roomId: count,
+  topic: text,
+  private: flag,
+  /** Whether this is an announcements room in which the person may only react and reply in threads. */
+  repliesOnly: flag,
+  archived: flag,
+  level: Level,
+  /** Whether the person has closed this conversation since its last message. */
+  closed: flag,
+  /** The position of a conversation's last message; 0 for a room. */
+  latest: count,
+  /** Retention has deleted the messages up to this index. */
+  floor: count,
+  /** The index of the last message. The counts include no later one. */
+  messages: count,
+  /** The index of the last message read. */
+  read: count,
+};
+export const SidebarRow = record({ ...SIDEBAR_FIELDS, unreadSet: UnreadSet });
+export type SidebarRow = Of<typeof SidebarRow>;
+
+/** A room's counts, including its followed threads. `capped`: more may be unread. In a conversation, all count as mentions. */
+export function countUnread(room: string, { ranges, uncounted, mentions, replies, replyMentions }: UnreadSet) {
+  const counted = sizeOf(withRange(ranges, 0, uncounted, false));
+  const capped = counted < sizeOf(ranges);
+  const unread = (capped ? Math.max(1, Math.min(counted, MAX_COUNTED)) : counted) + replies;
+  return { unread, replies, capped, mentions: mentions.length + (isConversation(room) ? unread : replyMentions) };
+}
+
+/** A row as programs get it. */
+export function withCounts({ unreadSet, ...row }: SidebarRow) {
+  const { ranges, mentions, replyMentions } = unreadSet;
+  const otherMentions = mentions.filter((index) => !has(ranges, index)).length;
+  const firstUnread = ranges[0] ?? row.messages + 1;
+  return { ...row, ...countUnread(row.room, unreadSet), firstUnread, replyMentions, otherMentions };
+}
+
+/** Whether a posted message after the reader's marker is unread in its room. Servers and clients both count with this. */
+export function canBeUnread(
+  message: { readonly deleted?: boolean; readonly threadOnly?: boolean },
+  reader: { readonly isAuthor: boolean; readonly ignoresAuthor: boolean },
+): boolean {
+  return !message.deleted && !message.threadOnly && !reader.isAuthor && !reader.ignoresAuthor;
+}

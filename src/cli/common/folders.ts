@@ -1,0 +1,73 @@
+/** Checks that the servers' data folders match the configuration, and opens them for commands that read them. */
+import { statSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { ConfigError } from '../../config/problems';
+import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
+import { EXIT, ExitError } from '../../lib/exit';
+import { ownerOf, refuseOldFormat } from '../../store/journal/folder';
+import { FolderDisk } from '../../store/journal/folder-disk';
+import type { Storage, StorageIdentity } from '../../store/journal/storage';
+
+export function identityOf({ cluster, founders }: ClusterConfig, { id }: Pick<ServerConfig, 'id'>): StorageIdentity {
+  return { cluster, server: id, members: founders };
+}
+
+/** @throws StorageError if a data folder on this host is too old for this version */
+export async function refuseOldData({ servers, storage }: ClusterConfig): Promise<void> {
+  if (storage === 'disk')
+    for (const { dataDir } of servers) await refuseOldFormat(new FolderDisk(dataDir, 'r'), dataDir);
+}
+
+/**
+ * Throws if a data folder on this host is too old, or was created for other servers than the configuration lists. Called before
+ * anything is written: cluster membership may change only through the log, never by editing the configuration.
+ * @throws ConfigError, StorageError
+ */
+export async function checkDataFolders(config: ClusterConfig): Promise<void> {
+  await refuseOldData(config);
+  const problem = await otherMembers(config);
+  if (problem !== undefined) throw new ConfigError([problem]);
+}
+
+/** Compares the configured servers with the data folders on this host. @returns an error message, or undefined if they match */
+export async function otherMembers(config: ClusterConfig): Promise<string | undefined> {
+  for (const server of config.servers) {
+    const ours = identityOf(config, server);
+    const owner = await ownerOf(new FolderDisk(server.dataDir));
+    if (owner?.cluster !== ours.cluster || owner.state !== 'ready') continue;
+    if (!isDeepStrictEqual(owner.members, ours.members)) {
+      const [found, kept] = [ours, owner].map(({ members }) => members.join(', '));
+      const what = `found the ids ${found}, but ${server.dataDir} is from a cluster with ${kept}`;
+      return `${config.file}: servers: ${what}; put those ids back, and change them with synod members`;
+    }
+    if (owner.server !== ours.server) {
+      const what = `server ${ours.server} has the data folder of server ${owner.server}, ${server.dataDir}`;
+      return `${config.file}: servers: ${what}; give each server the folder that it had before`;
+    }
+  }
+  return undefined;
+}
+
+/** The error for a data folder that has files but no owner.json. Repair must not touch it, as the files may be unrelated data. */
+export function withoutOwner(dataDir: string, cause: unknown): ExitError {
+  const what = 'has files, but no owner.json that says whose data they are';
+  const empty = 'An empty folder gets its data from the other servers, or from synod restore';
+  return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
+}
+
+/** Whether the folder does not exist. False on other `stat` errors, which are reported more clearly when it is opened. */
+export function isMissing(folder: string): boolean {
+  return attempt(() => statSync(folder, { throwIfNoEntry: false }) === undefined) ?? false;
+}
+
+/** Opens the data folder of a server. Does not create one. @throws ExitError, StorageError */
+export async function openFolderOf(config: ClusterConfig, server: ServerConfig): Promise<Storage> {
+  const { id, dataDir } = server;
+  if (isMissing(dataDir)) {
+    throw new ExitError(EXIT.data, `${dataDir}: server ${id} has no data there; start it first, or correct "dataDir"`);
+  }
+  // Imported lazily, so that `synod status`, which also uses this file, does not load the storage code.
+  const { openStorage } = await import('../../store/journal/server-storage');
+  return openStorage(dataDir, identityOf(config, server));
+}

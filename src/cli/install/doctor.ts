@@ -1,0 +1,100 @@
+/** `synod doctor`: has every server run checks on its host, compares the results, and prints problems with advice. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { portsOf } from '../../config/keys/holders';
+import { webAppAddress } from '../../config/keys/invitation-link';
+import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
+import { EXIT } from '../../lib/exit';
+import { freshRandom, systemClock } from '../../lib/machine';
+import type { Transport } from '../../protocol/transport/transport';
+import { createZeroMqTransport } from '../../protocol/transport/zeromq';
+import { checksOf, gatewaysOf } from '../../tools/monitor/checks';
+import { checkHost } from '../../tools/monitor/checkup';
+import { diagnose, ELSEWHERE, type Host } from '../../tools/monitor/diagnosis';
+import { showFindings } from '../../tools/monitor/findings';
+import { addressesOf, probeWebApp } from '../../tools/monitor/web-probe';
+import { configOf, printResult, type ReportFlags } from '../common/context';
+import { serverKeys } from '../common/security';
+import { type SendRequest, withServer } from '../common/server-requests';
+import { fetchReport } from '../maintain/status';
+
+/** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
+const CLOCK_READINGS = 5;
+/** The interval at which a server is polled for the result of its host checks. */
+const POLL_MS = 200;
+const POLLS = 60;
+
+/** @returns the exit status: 0 if there are no findings, or only warnings */
+export async function doctor(flags: ReportFlags): Promise<number> {
+  const config = configOf(flags);
+  const keys = serverKeys(config);
+  const { limits } = config;
+  const oidc = config.signIn?.oidc;
+  // Do not log refused connections: `synod doctor` lists them in its report instead.
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
+  const ports = portsOf(config);
+  const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
+  const [webApp, chatHosts, signIn, report, checkup, ...servers] = await Promise.all([
+    config.url ? probeWebApp(webAppAddress(config.url)) : undefined,
+    chatHostsOf(config),
+    oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc)),
+    fetchReport(config, transport, keys),
+    checkHost(config, transport, withKey),
+    ...config.servers.map((server) => examine(config, server, transport)),
+  ]).finally(() => transport.close());
+  const findings = diagnose({
+    hosts: [...servers, { name: 'this host', isServer: false, checkup, clock: { aheadMs: 0, errorMs: 0 } }],
+    ports,
+    checks: checksOf(report, config, systemClock.wallMs()),
+    chatHosts,
+    electionTimeoutMs: limits.paxos.electionTimeoutMs,
+    webApp,
+    signIn,
+  });
+  printResult(flags, findings, showFindings(findings));
+  if (!servers.some(({ clock }) => clock)) return EXIT.unreachable;
+  return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
+}
+
+/** For each address of the chat's name, the host that has it. */
+async function chatHostsOf(config: ClusterConfig): Promise<readonly string[]> {
+  if (!config.url) return [];
+  const names = [
+    ...config.balancers.map(({ clients }) => ({ host: hostOf(clients), url: clients })),
+    ...gatewaysOf(config),
+  ];
+  const [ofChat = [], ...ofHosts] = await Promise.all(
+    [config.url, ...names.map(({ url }) => url)].map((url) => addressesOf(hostOf(url))),
+  );
+  return ofChat.map((address) => names.find((_, at) => ofHosts[at]?.includes(address))?.host ?? ELSEWHERE);
+}
+
+function examine(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<Host> {
+  return withServer(config, server, transport, async (sendRequest): Promise<Host> => {
+    const host = { name: `server ${server.id}`, isServer: true };
+    const clock = await clockOf(sendRequest);
+    return clock ? { ...host, clock, checkup: await checkupOf(sendRequest) } : { ...host, checkup: 'silent' };
+  });
+}
+
+/** Estimates a server's clock offset, assuming that it read its clock halfway through the round trip (Cristian, 1989). */
+async function clockOf(sendRequest: SendRequest): Promise<Host['clock']> {
+  let best: Host['clock'];
+  for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {
+    const sentMs = systemClock.monotonicMs();
+    const answer = await sendRequest({ type: 'StatusRequest' });
+    if (!answer) break;
+    const errorMs = (systemClock.monotonicMs() - sentMs) / 2;
+    if (!best || errorMs < best.errorMs) best = { aheadMs: answer.wallMs + errorMs - systemClock.wallMs(), errorMs };
+  }
+  return best;
+}
+
+async function checkupOf(sendRequest: SendRequest): Promise<Host['checkup']> {
+  for (let poll = 0; poll < POLLS; poll += 1) {
+    const answer = await sendRequest({ type: 'CheckupRequest', begin: poll === 0 });
+    if (!answer) break;
+    if (answer.message.type === 'CheckupReply' && answer.message.checkup) return answer.message.checkup;
+    await sleep(POLL_MS);
+  }
+  return 'silent';
+}

@@ -1,0 +1,66 @@
+/** Translates whole hosts into servers and balancers for `synod members`. */
+import {
+  type BalancerConfig,
+  type ClusterConfig,
+  hostOf,
+  isLoopbackHost,
+  MAX_BALANCERS,
+  type ServerConfig,
+} from '../../config/schema';
+import { usageError } from '../common/errors';
+
+/**
+ * Replaces each host's name with `ID` for a server that leaves, or `ID=HOST:PORT` for one that joins. Other words stay.
+ * @param usedIds the ids that no new server may have @throws ExitError
+ */
+export function serverWordsOf(
+  action: string,
+  words: readonly string[],
+  config: ClusterConfig,
+  usedIds: readonly number[],
+): readonly string[] {
+  let lastId = Math.max(...usedIds);
+  return words.flatMap((word, at) => {
+    if (/^\d+$|=/.test(word)) return word;
+    const host = word.toLowerCase();
+    const there = config.servers.filter(({ pub }) => hostOf(pub) === host);
+    if (action === 'remove' || (action === 'replace' && at < words.length / 2)) {
+      if (there.length === 0) throw usageError(`${word}: has no server; synod members lists the hosts`);
+      return there.map(({ id }) => String(id));
+    }
+    // A host that has a server already is part of an unfinished change, which is being resumed.
+    if (there[0]) return `${there[0].id}=${host}:${new URL(there[0].pub).port}`;
+    lastId += 1;
+    return `${lastId}=${host}:${firstPortOf(config) + 2}`;
+  });
+}
+
+/**
+ * The balancers after a change of the servers: a new host gets one, and a host's last server takes it along. If the operator has
+ * placed the balancers differently, so that some server's host has none, none is added while any is left.
+ */
+export function balancersFor(config: ClusterConfig, servers: readonly ServerConfig[]): ClusterConfig['balancers'] {
+  const hostsOf = (list: readonly ServerConfig[]) => [...new Set(list.map(({ pub }) => hostOf(pub)))];
+  const [before, after] = [hostsOf(config.servers), hostsOf(servers)];
+  const hasBalancer = (host: string) => config.balancers.some((one) => hostOf(one.servers) === host);
+  if (after.every(isLoopbackHost)) return config.balancers;
+  const hasLeft = (host: string) => before.includes(host) && !after.includes(host);
+  const kept = config.balancers.filter((one) => !hasLeft(hostOf(one.servers)));
+  const lacking = before.every(hasBalancer) || kept.length === 0 ? after.filter((host) => !hasBalancer(host)) : [];
+  const [port, lastId] = [firstPortOf(config), Math.max(...config.balancers.map(({ id }) => id))];
+  // If a load balancer or a floating address serves all hosts, it serves the new ones too.
+  const shared = config.balancers.every(({ url }) => url && url === config.url) && { url: config.url };
+  const added = lacking.map((host, at) => {
+    return { id: lastId + 1 + at, clients: `tcp://${host}:${port}`, servers: `tcp://${host}:${port + 1}`, ...shared };
+  });
+  return [...kept, ...added].slice(0, MAX_BALANCERS) as [BalancerConfig, ...BalancerConfig[]];
+}
+
+/** The lowest port of the cluster, from which a new host uses four. */
+function firstPortOf({ balancers, servers }: ClusterConfig): number {
+  return Math.min(
+    ...[...balancers.map(({ clients }) => clients), ...servers.map(({ pub }) => pub)].map((address) =>
+      Number(new URL(address).port),
+    ),
+  );
+}

@@ -1,0 +1,352 @@
+/**
+ * The table of API operations, from which the OpenAPI document is also generated. The commands and queries of chat features
+ * become operations without any code here, and so do the queries of the `--json` client.
+ */
+
+import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../chat/api/commands';
+import { PUBLIC_QUERIES, queryOf } from '../../chat/api/queries';
+import { ConsumerName } from '../../chat/state/people';
+import { MAX_ANSWERS } from '../../chat/values/limits';
+import { type Action, invite } from '../../client/commands/actions';
+import { type JsonForm, jsonForm } from '../../client/commands/entry';
+import { JSON_FORMS } from '../../client/commands/input';
+import { refusalOf } from '../../client/session/sendable';
+import { setBounded } from '../../lib/bounded-map';
+import {
+  count,
+  type Fields,
+  flag,
+  fromExactJson,
+  listOf,
+  oneOf,
+  optional,
+  record,
+  SchemaError,
+  text,
+  textLike,
+  type ValuesOf,
+  withDefault,
+} from '../../lib/schema';
+import type { Caller } from '../http/callers';
+import { fail, HttpError } from '../http/error';
+import { type JsonSchema, objectOf } from '../http/json-schema';
+import { detailsOf, orThrow } from '../http/responses';
+import { MESSAGES, PROBLEM, RESULTS } from './results';
+
+type Values = Readonly<Record<string, unknown>>;
+
+export interface Operation {
+  readonly method: 'GET' | 'POST';
+  /** The operation is served at `/api/NAME`. */
+  readonly name: string;
+  readonly summary: string;
+  /** The parameters: in the query string of a GET, or in the JSON body of a POST. */
+  readonly fields: Fields;
+  /** Request fields that `fields` cannot describe, as JSON Schema. They are accepted unchecked, so `run` must validate them. */
+  readonly more?: Readonly<Record<string, JsonSchema>>;
+  /** The field that a GET may also call `name`. */
+  readonly subject?: string | undefined;
+  readonly takesKey?: true;
+  readonly result: JsonSchema;
+  /** @param key the request's idempotency key, from `keyOf` @returns the response body @throws HttpError, SchemaError */
+  run(caller: Caller, values: Values, key?: string): Promise<object>;
+}
+
+export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
+
+/** Derives the key by which the servers deduplicate a command from the Idempotency-Key header, if any. @throws SchemaError */
+export function keyOf(headers: Values, caller: Caller): string | undefined {
+  const given = headers['idempotency-key']?.toString();
+  if (given === undefined) return undefined;
+  if (!KEY_PATTERN.test(given)) throw new SchemaError('Idempotency-Key has to be 1 to 255 characters of ASCII');
+  return caller.hashOf('key', given);
+}
+
+function formOf(type: string): JsonForm {
+  return JSON_FORMS.find((form) => form.type === type) as JsonForm;
+}
+
+function actionOf(form: Pick<JsonForm, 'action'>, values: Values): Action {
+  return form.action(values, typeof values.room === 'string' ? values.room : '');
+}
+
+function commandOf(action: Action): PlainCommand {
+  if (action.type !== 'command') throw new SchemaError('the field room has to be the name of a room');
+  return action.command as PlainCommand;
+}
+
+// ---- Commands -----------------------------------------------------------------------------------------------------
+
+/** The room must not be empty. In `--json`, '' means the client's current room, but an HTTP request has no current room. */
+const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
+const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
+
+/** @param extraResult returns more fields for the result, which always has the command's log `position` */
+function command(
+  form: JsonForm,
+  summary: string,
+  extraFields: Fields = {},
+  extraResult?: (caller: Caller, values: Values, position: number) => Promise<object>,
+): Operation {
+  return {
+    method: 'POST',
+    name: form.type,
+    summary,
+    fields: form.fields,
+    takesKey: true,
+    result: objectOf({ position: count, ...extraFields }),
+    async run(caller, values, key) {
+      const action = actionOf(form, values);
+      if (action.type === 'problem') fail('bad-input', action.message);
+      const command = commandOf(action);
+      const { position } = orThrow(await caller.post(command, key, () => caller.hashOf(JSON.stringify(command))));
+      return { position, ...(await extraResult?.(caller, values, position)) };
+    },
+  };
+}
+
+/** A posted message's index within its room. Asks the server if the index is not cached, as for a retried request. */
+async function indexOf({ indexes, session }: Caller, { room }: Values, position: number): Promise<object> {
+  const index = indexes.get(position);
+  if (index !== undefined) return { index };
+  const place = await session.sendQuery({ type: 'place', room: room as string, time: 0, position });
+  return place.type === 'place' ? { index: place.index } : {};
+}
+
+/** How many lock requests are remembered per token. A user cannot hold or wait for more locks than this at once. */
+const REMEMBERED_CLAIMS = 100;
+
+const claimKey = ({ name, claim }: Values) => `${(name as string).toLowerCase()} ${claim}`;
+
+async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<object> {
+  isLostByClaim.delete(claimKey(values));
+  return {};
+}
+
+/**
+ * Reports whether the caller holds a lock. Fails if the cluster was rolled back after the lock was requested, because the older
+ * state may show the caller holding a lock that had been released.
+ */
+async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object> {
+  const key = claimKey(values);
+  if (isLostByClaim.get(key))
+    fail(
+      'no-claim',
+      'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
+    );
+  setBounded(isLostByClaim, key, false, REMEMBERED_CLAIMS);
+  const rows = await session.query('locks', { name: values.name as string });
+  if (!rows)
+    fail('unconfirmed', 'the lock was requested, but it is unknown whether you hold it; send the request again');
+  const claimed = rows.find(({ person, claim }) => person === session.person && claim === values.claim);
+  return { holds: claimed?.holds ?? false, fence: claimed?.fence ?? 0 };
+}
+
+const CLAIM = { holds: flag, fence: count };
+
+const COMMANDS = [
+  command(
+    POST,
+    'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
+    { index: optional(count) },
+    indexOf,
+  ),
+  command(formOf('retain'), 'set how long a room keeps messages, such as "30d" or "forever"; older ones are deleted'),
+  command(formOf('invite'), 'invite somebody into a room'),
+  ...PUBLIC_COMMANDS.map(({ type, summary }) =>
+    type === 'lock' || type === 'renew'
+      ? command(formOf(type), summary, CLAIM, claimOf)
+      : command(formOf(type), summary, {}, type === 'unlock' ? forgetClaim : undefined),
+  ),
+];
+
+// ---- Consumers ----------------------------------------------------------------------------------------------------
+
+const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
+const STEP = { consumer: ConsumerName, from: count, to: count };
+/**
+ * The errors of `advance` after which the consumer (a named cursor in the event log) may still be at its old position. Any other
+ * error means that the cursor moved, but one of the commands sent with the request was refused.
+ */
+const NOT_MOVED = [
+  'consumer-moved',
+  'no-such-consumer',
+  'bad-position',
+  'unconfirmed',
+  'ended',
+  'session-gone',
+  'not-posted',
+];
+
+function answerOf(given: unknown): AnswerCommand {
+  const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
+  if (!form)
+    throw new SchemaError(
+      `each item in answers needs one of these types: ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`,
+    );
+  return commandOf(actionOf(form, fromExactJson(form.fields, given, { type: true }))) as AnswerCommand;
+}
+
+const ADVANCE: Operation = {
+  method: 'POST',
+  name: 'advance',
+  summary: 'move a consumer past the events that it has handled, and give its answers to them, in one step',
+  fields: STEP,
+  more: {
+    answers: {
+      type: 'array',
+      maxItems: MAX_ANSWERS,
+      items: {
+        oneOf: ANSWER_FORMS.map(({ type, fields }) => ({
+          ...objectOf({ type: oneOf([type]), ...fields }),
+          additionalProperties: false,
+        })),
+      },
+    },
+  },
+  result: objectOf({ refused: optional(PROBLEM) }),
+  async run(caller, { answers, ...step }) {
+    if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
+      throw new SchemaError(`the field answers has to be a list of at most ${MAX_ANSWERS} commands`);
+    const advance = { type: 'advance', ...(step as ValuesOf<typeof STEP>), answers: answers.map(answerOf) } as const;
+    const unsendable = refusalOf(advance, caller.connection.limits.textBytes);
+    if (unsendable) throw new HttpError(unsendable);
+    const outcome = await caller.session.post(advance);
+    if (outcome.type === 'ack') return {};
+    if (NOT_MOVED.includes(outcome.code)) throw new HttpError(outcome);
+    return { refused: detailsOf(outcome) };
+  },
+};
+
+// ---- Links, passwords and tokens ----------------------------------------------------------------------------------
+
+/** An operation that creates a link, password or token. Every call makes a new secret, so it takes no Idempotency-Key. */
+function invitation(form: JsonForm, summary: string): Operation {
+  const run: Operation['run'] = async (caller, values) => {
+    const action = actionOf(form, values) as Extract<Action, { readonly type: 'invite' }>;
+    const { nick, code, link, token } = orThrow(await caller.session.invite(action.invitation));
+    return { nick, code, link, token };
+  };
+  const result = objectOf({ nick: text, code: text, link: optional(text), token: optional(text) });
+  return { method: 'POST', name: form.type, summary, fields: form.fields, result, run };
+}
+
+function secretForm(type: 'add-password' | 'add-token'): JsonForm {
+  const fields = { name: withDefault(text, ''), full: withDefault(flag, false) };
+  return jsonForm(type, fields, (values) => invite({ type, ...values }));
+}
+
+const INVITATIONS = [
+  invitation(formOf('invite-person'), 'make a link for somebody new'),
+  invitation(formOf('invite-guest'), 'make a link for a guest of a room; `until` is in milliseconds since 1970'),
+  invitation(formOf('add-join-link'), 'make one link with which many people can join'),
+  invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
+  invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
+  invitation(formOf('add-webhook'), 'make a webhook and its address; with renew, a new address for one that exists'),
+  invitation(
+    { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
+    'make a link for a new device of yours',
+  ),
+  invitation(
+    { type: 'add-recovery-code', fields: {}, action: () => invite({ type: 'add-recovery-code' }) },
+    'make a recovery code, which replaces your earlier one',
+  ),
+  invitation(secretForm('add-password'), 'make a password for IRC'),
+  invitation(
+    secretForm('add-token'),
+    'make one more token of your own; only with `full` can it manage credentials and accounts',
+  ),
+];
+
+// ---- Queries ------------------------------------------------------------------------------------------------------
+
+function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
+  const form = formOf(type);
+  return {
+    method: 'GET',
+    name: type,
+    summary,
+    fields: { ...form.fields, ...needed },
+    result: objectOf(RESULTS[type]),
+    async run({ session }, values) {
+      const action = actionOf(form, values);
+      if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
+      const { type: _, id, ...result } = orThrow(await session.sendQuery(action.query));
+      return result;
+    },
+  };
+}
+
+const SESSION_QUERIES = [
+  queryOperation('history', 'messages and room events before an index, or the latest ones', ROOM),
+  queryOperation(
+    'thread',
+    'the first message of a thread and its latest replies, or those before or after an index',
+    ROOM,
+  ),
+  queryOperation('search', 'messages with these words, in one room or in all'),
+  queryOperation('inbox', 'messages that notified you, and unread conversations and threads'),
+  queryOperation('sidebar', 'your rooms and conversations with their unread counts, or one of them'),
+  queryOperation('place', 'the first message at or after a time', ROOM),
+  queryOperation('cluster', 'the state of the servers'),
+];
+
+const QUERY_OPERATIONS = PUBLIC_QUERIES.map(
+  ({ what, summary, args, row, maxRows }): Operation => ({
+    method: 'GET',
+    name: what,
+    summary,
+    fields: args,
+    subject: Object.keys(args)[0],
+    result: objectOf({
+      rows: listOf(record(row)),
+      ...(what === 'pins' && { messages: MESSAGES }),
+      ...(maxRows && { more: optional(flag) }),
+    }),
+    async run(caller, values) {
+      const { rows, messages, more } = orThrow(await caller.session.sendQuery(queryOf(what, values)));
+      return { rows, messages, more };
+    },
+  }),
+);
+
+const ME: Operation = {
+  method: 'GET',
+  name: 'me',
+  summary: 'whose token this is; person is the author of what you do',
+  fields: {},
+  result: objectOf({ nick: text, person: count }),
+  run: async ({ session }) => ({ nick: session.nick, person: session.person }),
+};
+
+const TYPING: Operation = {
+  method: 'POST',
+  name: 'typing',
+  summary: 'show the others for some seconds that you are writing',
+  fields: { room: text, on: withDefault(flag, true) },
+  result: objectOf({}),
+  async run(caller, { room, on }) {
+    caller.session.typing(room as string, on as boolean);
+    return {};
+  },
+};
+
+export const OPERATIONS: readonly Operation[] = [
+  ...COMMANDS,
+  ADVANCE,
+  ...INVITATIONS,
+  TYPING,
+  ME,
+  ...SESSION_QUERIES,
+  ...QUERY_OPERATIONS,
+];
+
+/** The query parameters of `/api/events` and `/api/upload`. These routes stream, so they are not in `OPERATIONS`. */
+export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };
+export const UPLOAD_FIELDS = {
+  ...ROOM,
+  name: text,
+  text: optional(text),
+  target: optional(count),
+  inRoom: optional(flag),
+};

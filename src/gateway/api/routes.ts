@@ -1,0 +1,96 @@
+/** The routes of the API and of webhooks. A handler finds the caller, runs an operation, and awaits its outcome. */
+
+import { Hono } from 'hono';
+import { pushTo } from '../../lib/multimap';
+import { fromExactJson, SchemaError } from '../../lib/schema';
+import { bearerOf, type Caller, type Callers } from '../http/callers';
+import { decodeText } from '../http/charset';
+import type { Problem } from '../http/error';
+import { fromQuery, queryOf, readBody } from '../http/input';
+import { parseJson } from '../http/parse-json';
+import type { PendingRequest, Requests } from '../http/requests';
+import { json, problem, respond, tooMany } from '../http/responses';
+import type { Bindings } from '../http/server';
+import { streamEvents } from './events';
+import { openApiDocument } from './openapi';
+import { keyOf, OPERATIONS, type Operation } from './operations';
+import { upload, uploadPicture } from './upload';
+import { postWebhook, webhookProblem } from './webhooks';
+
+const NO_TOKEN: Problem = { code: 'bad-token', message: 'send a token as Authorization: Bearer TOKEN' };
+const NO_ROUTE: Problem = { code: 'not-found', message: 'there is no such operation; /api/openapi.json lists all' };
+
+interface Route {
+  readonly method: string;
+  serve(request: PendingRequest, caller: Caller): Promise<Response | undefined>;
+}
+
+/** @param url the address of the web app */
+export function apiRoutes(requests: Requests, callers: Callers, url: string) {
+  const routes = new Map<string, Route[]>([
+    ['/api/events', [{ method: 'GET', serve: streamEvents }]],
+    ['/api/upload', [{ method: 'POST', serve: (request, caller) => upload(request, caller, url) }]],
+    ['/api/photo', [{ method: 'POST', serve: (request, caller) => uploadPicture(request, caller, 'photo') }]],
+    ['/api/chat-icon', [{ method: 'POST', serve: (request, caller) => uploadPicture(request, caller, 'chat-icon') }]],
+  ]);
+  for (const one of OPERATIONS) {
+    const run = one.method === 'GET' ? query : command;
+    pushTo(routes, `/api/${one.name}`, { method: one.method, serve: (request, caller) => run(one, request, caller) });
+  }
+  let document: string | undefined;
+  return new Hono<{ Bindings: Bindings }>()
+    .all('/hooks/*', ({ req, env }) => {
+      if (req.method !== 'POST') return wrongMethod(['POST']);
+      // Senders written for Discord append a path segment after the token, which is ignored.
+      const [, , token = ''] = req.path.split('/');
+      const post = (request: PendingRequest) => callers.serve(token, request, (caller) => postWebhook(request, caller));
+      return requests.run(env, post, webhookProblem);
+    })
+    .all('/api/openapi.json', ({ req }) => {
+      document ??= `${JSON.stringify(openApiDocument())}\n`;
+      return methodOf(req) === 'GET' ? respond(document, 'application/json') : wrongMethod(['GET']);
+    })
+    .all('/api/*', ({ req, env }) => {
+      const found = routes.get(req.path);
+      const route = found?.find(({ method }) => method === methodOf(req));
+      if (!route) return found ? wrongMethod(found.map(({ method }) => method)) : problem(NO_ROUTE);
+      const token = bearerOf(env.incoming.headers);
+      if (token === undefined) return problem(NO_TOKEN);
+      return requests.run(env, (request) => callers.serve(token, request, (caller) => route.serve(request, caller)));
+    });
+}
+
+/** Treats HEAD as GET. Hono then drops the body of the response. */
+function methodOf({ method }: { readonly method: string }): string {
+  return method === 'HEAD' ? 'GET' : method;
+}
+
+function wrongMethod(allowed: readonly string[]): Response {
+  const message = `this URL accepts only ${allowed.join(' or ')} requests`;
+  return problem({ code: 'wrong-method', message }, { allow: allowed.join(', ') });
+}
+
+async function query(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
+  await caller.until('open', request);
+  return json(await operation.run(caller, fromQuery(operation.fields, queryOf(request), operation.subject)));
+}
+
+async function command(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
+  const { name, fields, more, takesKey } = operation;
+  const { headers, socket } = request.http.incoming;
+  const values = fromExactJson(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
+  const key = keyOf(headers, caller);
+  if (key && !takesKey) throw new SchemaError(`/api/${name} takes no Idempotency-Key; remove that header`);
+  if (caller.isSlowed) throw tooMany('this token has exceeded its rate limit');
+  // Drop the command if the client has hung up: it may have sent newer commands since, which this one must not undo.
+  if (socket.destroyed) request.abortOnHangUp();
+  request.markSubmitted();
+  return json(await operation.run(caller, values, key));
+}
+
+/** Parses a JSON body. Ignores the media type, so that `curl -d` works. @throws HttpError 415, SchemaError */
+function jsonOf(body: Buffer, contentType = ''): unknown {
+  const value = parseJson(decodeText(body, contentType));
+  if (value !== undefined) return value;
+  throw new SchemaError('the body is not JSON; send a JSON object, or {} if the operation has no parameters');
+}

@@ -1,0 +1,136 @@
+/**
+ * Incoming webhooks (ADR 43). Most senders never retry, so a request is posted even if its sender has hung up. Requests are
+ * deduplicated only by Idempotency-Key or GitHub's delivery ID: two equal bodies are two messages.
+ */
+
+import type { CommandOf, PlainCommand } from '../../chat/api/commands';
+import { safeName } from '../../chat/values/attachments';
+import type { AckEvent } from '../../client/session/events';
+import { toDate } from '../../lib/format';
+import type { Caller } from '../http/callers';
+import { fail, HttpError, type Problem } from '../http/error';
+import { inMemory, storeFile } from '../http/files';
+import { type Form, isMultipart, MAX_HOST_EVENT_BYTES, parseForm, queryOf, readBody } from '../http/input';
+import type { PendingRequest } from '../http/requests';
+import { json, orThrow, problem, respond, statusOf } from '../http/responses';
+import { hostEventOf } from '../webhooks/code-hosts';
+import { readForm, readWebhook, withNote } from '../webhooks/parse';
+import { keyOf } from './operations';
+
+/** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
+const WEBHOOK_ROOM = 'own';
+/** The timeout for storing the files of a multipart webhook. After it, the text is posted without them. */
+export const FILES_MS = 15_000;
+const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
+const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
+
+/** The error response for a webhook. The token is part of the URL, so a wrong token is a 404 and not a 401. */
+export function webhookProblem(why: Problem): Response {
+  return problem(why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why);
+}
+
+/** Posts a webhook request as a message. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
+export async function postWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
+  const { textBytes } = caller.connection.limits;
+  const { headers } = request.http.incoming;
+  const contentType = headers['content-type'] ?? '';
+  const event = hostEventOf(headers);
+  const body = await readBody(request, caller, event && MAX_HOST_EVENT_BYTES);
+  const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
+  const files = form?.files ?? [];
+  const text = form
+    ? readForm(form.fields, files.length > 0, textBytes)
+    : readWebhook(body, contentType, textBytes, event);
+  if (text === undefined) return new Response(null, { status: 204 });
+  // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
+  const delivery = event?.host === 'github' && headers['x-github-delivery'];
+  const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
+  // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
+  const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
+  const digest = key ? caller.hashOf('body', ...content) : '';
+  const stored: CommandOf<'share'>[] = [];
+  try {
+    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored) : [say(text)];
+    request.markSubmitted();
+    const isFallback = files.length > 0 && commands[0]?.type === 'say';
+    return confirmation(request, caller, text, await postAll(caller, commands, key, digest, isFallback));
+  } finally {
+    // Cancel each upload, so that files without a message stop counting against the quota. The servers keep posted files.
+    for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
+  }
+}
+
+/**
+ * Posts the messages of one request. `isFallback` means that storing the files failed, so only the text is posted. That case
+ * uses a different request hash, so that a retry can recognize it and does not post an incomplete set of files.
+ * @returns the acknowledgement of the first message @throws HttpError
+ */
+async function postAll(
+  caller: Caller,
+  commands: readonly PlainCommand[],
+  key: string | undefined,
+  digest: string,
+  isFallback: boolean,
+): Promise<AckEvent> {
+  const postFirst = (asFallback: boolean) =>
+    caller.post(commands[0] as PlainCommand, key, () => (asFallback ? caller.hashOf('fallback', digest) : digest));
+  const first = await postFirst(isFallback);
+  // `key-reused` may mean that an earlier attempt posted the files and this one only the text, or the reverse. The two cases have
+  // different request hashes, so retry with the other hash to get the earlier attempt's acknowledgement.
+  if (first.type === 'error' && first.code === 'key-reused') return orThrow(await postFirst(!isFallback));
+  if (first.type === 'error') throw new HttpError(first);
+  const outcomes = await Promise.all(
+    commands
+      .slice(1)
+      .map((command, at) => caller.post(command, key && caller.hashOf(key, String(at + 1)), () => digest)),
+  );
+  const failed = outcomes.find((one) => one.type === 'error');
+  if (failed) fail('unconfirmed', failed.message);
+  return first;
+}
+
+function say(text: string): PlainCommand {
+  return { type: 'say', room: '', text, kind: 'message' };
+}
+
+/**
+ * @param stored receives a `share` command for each file that was stored
+ * @returns one message per file, the first with the text. If an upload fails or times out, only the text with a note about it
+ */
+async function storeFiles(
+  request: PendingRequest,
+  caller: Caller,
+  text: string,
+  files: Form['files'],
+  stored: CommandOf<'share'>[],
+): Promise<readonly PlainCommand[]> {
+  const { limits, machine } = caller.connection;
+  const timeout = new AbortController();
+  // If storing the files is slow, give up and post only the text. Without text, wait for the normal upload timeout instead.
+  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => timeout.abort());
+  try {
+    for (const { name: wanted, content } of files) {
+      const destination = { room: WEBHOOK_ROOM, name: safeName(wanted) };
+      const file = await storeFile(request, caller.session, { ...destination, ...inMemory(content) }, timeout);
+      stored.push({ type: 'share', ...destination, file, text: stored.length === 0 ? text : '' });
+    }
+    return stored;
+  } catch (error) {
+    if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
+    const why = error.code === 'cancelled' ? 'the upload took too long' : error.message;
+    return [say(withNote(text, `[files were left out: ${why}]`, limits.textBytes))];
+  } finally {
+    cancelTimeout?.();
+  }
+}
+
+/** The success response. Alertmanager requires exactly `ok`. Discord senders that pass `wait=true` expect a Discord message object. */
+function confirmation(request: PendingRequest, { session }: Caller, content: string, { position }: AckEvent): Response {
+  const headers = { 'synod-position': String(position) };
+  if (!/(?:^|&)wait=(?:true|1)(?:&|$)/i.test(queryOf(request))) return respond('ok', 'text/plain', 200, headers);
+  const author = { id: String(session.person), username: session.nick, discriminator: '0000', avatar: null, bot: true };
+  const message = { id: String(position), type: 0, channel_id: '0', author, content };
+  const times = { timestamp: toDate(session.state.time).toISOString(), edited_timestamp: null };
+  const unused = { attachments: [], embeds: [], mentions: [], mention_roles: [] };
+  return json({ ...message, ...times, ...unused, mention_everyone: false, pinned: false, tts: false }, headers);
+}

@@ -1,0 +1,290 @@
+/**
+ * The chat sessions of API tokens, and the memory budgets of their requests. The gateway validates a token by opening a session
+ * with it. Until the servers accept that, the token's requests count as unauthenticated.
+ */
+
+import { createHmac } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import type { PlainCommand } from '../../chat/api/commands';
+import { MAX_KEEP_MS } from '../../chat/values/limits';
+import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
+import { Client } from '../../client/session/client';
+import { type ClientEvent, isOtherLog } from '../../client/session/events';
+import { parseToken } from '../../config/keys/token';
+import { setBounded } from '../../lib/bounded-map';
+import { deferred } from '../../lib/deferred';
+import { Alarm } from '../../lib/machine';
+import { keyOfToken, signerOfKey } from '../../lib/secret-keys';
+import type { Signer } from '../../lib/signer';
+import { ticketBytes, ticketForAllFiles } from '../../protocol/wire/ticket';
+import type { ClusterConnection } from '../sessions/cluster-connection';
+import { LoginThrottle } from '../sessions/login-throttle';
+import { WorkBudgets } from '../sessions/work-budgets';
+import { HttpError, type Problem } from './error';
+import { FairBudget } from './fairness';
+import type { PendingRequest } from './requests';
+import { tooMany } from './responses';
+
+/** The memory charged to each request in addition to its body. */
+export const REQUEST_BYTES = 16 * 1024;
+/** The memory limit for one token's requests, and for all unauthenticated requests together: about 1,000 small ones. */
+const TOKEN_BYTES = 16 * 1024 * 1024;
+/** When all requests together use more than `BUSY_BYTES`, the limit per token drops to `SHARE_BYTES`, to leave room for all. */
+const BUSY_BYTES = 32 * 1024 * 1024;
+const SHARE_BYTES = 10 * REQUEST_BYTES;
+const TOTAL_BYTES = 64 * 1024 * 1024;
+/** The maximum number of API tokens that have a chat session at this gateway. */
+const MAX_CALLERS = 5000;
+/** An API token's chat session is closed after this long without a request. */
+const IDLE_MS = 600_000;
+/** How long the servers' refusal of a token is cached. */
+const REFUSED_MS = 60_000;
+/** The same for the refusals that a person can lift. */
+const SUSPENDED_MS = 5000;
+const SUSPENDED_CODES = ['suspended', 'account-unconfirmed'];
+/** The error codes that mean the token itself is invalid. */
+const INVALID_TOKEN_CODES = ['bad-code', 'device-removed', 'removed', ...SUSPENDED_CODES, 'other-person'];
+/** The size of each API token's cache of posted messages (`Caller.indexes`): enough for all its concurrent requests. */
+const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
+
+const BAD_TOKEN: Problem = {
+  code: 'bad-token',
+  message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
+};
+
+/** The memory held by all requests, and their work. Unauthenticated requests are accounted per client address. */
+interface Budgets {
+  readonly work: WorkBudgets;
+  authenticatedBytes: number;
+  readonly unauthenticated: FairBudget<PendingRequest>;
+}
+
+export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | undefined {
+  return /^bearer +(\S+)$/i.exec(authorization)?.[1];
+}
+
+export class Callers {
+  private readonly budgets: Budgets;
+  private readonly bySecret = new Map<string, Caller>();
+  private readonly refusedUntilMs = new Map<string, number>();
+  private readonly throttle = new LoginThrottle();
+
+  constructor(private readonly connection: ClusterConnection) {
+    this.budgets = {
+      work: new WorkBudgets(connection.machine),
+      authenticatedBytes: 0,
+      unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
+        request.abort(tooMany('too many requests are waiting for their token to be checked')),
+      ),
+    };
+  }
+
+  /** Runs `work` as the token's owner, and charges the request to a memory budget until it ends. @throws HttpError 401, 429 */
+  async serve<Result>(token: string, request: PendingRequest, work: (caller: Caller) => Promise<Result>) {
+    const caller = this.get(token, request.http.address);
+    try {
+      caller.hold(request, REQUEST_BYTES);
+      return await work(caller);
+    } finally {
+      caller.release(request);
+    }
+  }
+
+  /** Sets the bytes charged to a request whose token is not known yet; 0 releases it. It may be evicted, now or later. */
+  holdWithoutToken(request: PendingRequest, bytes: number): void {
+    this.budgets.unauthenticated.set(request.http.address, request, bytes);
+  }
+
+  /** Returns the caller for a token, opening a session on first use. @throws HttpError 401, 429 */
+  get(token: string, address: string): Caller {
+    // The part of a token after the dot is only for programs that connect to the cluster directly.
+    const { secret } = parseToken(token.split('.', 1)[0] as string) ?? {};
+    if (secret === undefined) throw new HttpError(BAD_TOKEN);
+    return this.bySecret.get(secret) ?? this.open(secret, address);
+  }
+
+  /** Resolves when all sessions have ended. */
+  close(): Promise<unknown> {
+    return Promise.all(Array.from(this.bySecret.values(), ({ session }) => session.close()));
+  }
+
+  private open(secret: string, address: string): Caller {
+    const { connection, throttle, bySecret, refusedUntilMs } = this;
+    const nowMs = () => connection.machine.clock.monotonicMs();
+    if (nowMs() < (refusedUntilMs.get(secret) ?? 0)) throw new HttpError(BAD_TOKEN);
+    if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway has reached its limit of API tokens in use');
+    if (!throttle.mayTry(secret, address, nowMs()))
+      throw tooMany('too many unknown tokens were tried from your IP address');
+    const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
+    const caller = new Caller(secret, connection, this.budgets, throttle.knows(secret), forget);
+    bySecret.set(secret, caller);
+    void caller.session.opened.then(({ type }) => type === 'welcome' && throttle.onOutcome(secret, address, true));
+    void caller.session.ended.then(({ code }) => {
+      if (!INVALID_TOKEN_CODES.includes(code)) return;
+      throttle.onOutcome(secret, address, false);
+      setBounded(refusedUntilMs, secret, nowMs() + (SUSPENDED_CODES.includes(code) ? SUSPENDED_MS : REFUSED_MS));
+    });
+    return caller;
+  }
+}
+
+/** The owner of one token. All their requests share a session. */
+export class Caller {
+  readonly session: ChatSession;
+  /** Whether the servers are delaying this caller's posts because of the rate limit. */
+  isSlowed = false;
+  /** Maps the log position of each of this caller's latest messages to the message's index within its room. */
+  readonly indexes = new Map<number, number>();
+  /** For each recent lock request of this API token: whether the lock was lost because the log was rolled back. */
+  readonly isLostByClaim = new Map<string, boolean>();
+  /** The bytes charged to each of this caller's requests, and their sum. */
+  private readonly requests = new Map<PendingRequest, number>();
+  private bytes = 0;
+  private hasMajority = false;
+  /** Wakes the requests that wait for a change of the session's state. */
+  private readonly waiting = new Set<() => void>();
+  private readonly signer: Signer;
+  private readonly idle: Alarm;
+  private usedMs = 0;
+
+  /** @param isValid whether the servers have accepted the token before @param onEnd called when the caller stops taking requests */
+  constructor(
+    private readonly secret: string,
+    readonly connection: ClusterConnection,
+    private readonly budgets: Budgets,
+    public isValid: boolean,
+    private readonly onEnd: () => void,
+  ) {
+    this.signer = signerOfKey(keyOfToken(secret));
+    this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
+    this.idle = new Alarm(connection.machine, () => {
+      const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - connection.machine.clock.monotonicMs();
+      if (leftMs > 0) return this.idle.within(leftMs);
+      onEnd();
+      void this.session.close();
+    });
+    this.idle.within(IDLE_MS);
+  }
+
+  /** The number of this caller's requests in progress. */
+  get requestCount(): number {
+    return this.requests.size;
+  }
+
+  /** Opens one more session with this token. */
+  openSession(hooks: SessionHooks): ChatSession {
+    const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
+    return new ChatSession((callbacks) => new Client({ ...this.connection, ...identity, ...callbacks }), hooks);
+  }
+
+  /** The ticket with which the gateway downloads files for this caller. */
+  ticket(): string {
+    return ticketForAllFiles(this.signer.key, this.signer.sign(ticketBytes()));
+  }
+
+  /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */
+  hold(request: PendingRequest, bytes: number): void {
+    const { budgets } = this;
+    const more = bytes - (this.requests.get(request) ?? 0);
+    const total = budgets.authenticatedBytes + more;
+    const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
+    if (this.isValid && more > 0 && this.bytes + more > limit)
+      throw tooMany('too many requests with this token are still in progress');
+    if (this.isValid && !this.requests.has(request)) request.http.admit();
+    this.requests.set(request, bytes);
+    this.bytes += more;
+    if (this.isValid) budgets.authenticatedBytes = total;
+    else budgets.unauthenticated.set(request.http.address, request, bytes);
+  }
+
+  /** Charges for parsing a request. The session must be open. @throws HttpError 429 */
+  chargeParsing(bytes: number): void {
+    if (!this.budgets.work.take(this.session.state.payer, bytes))
+      throw tooMany("this token's owner and their bots have sent too many large requests");
+  }
+
+  refundParsing(bytes: number): void {
+    this.budgets.work.refund(this.session.state.payer, bytes);
+  }
+
+  /** Resolves when the owner's budget has paid for work that must not fail, such as converting an event. */
+  waitForBudget(bytes: number): Promise<void> {
+    return this.budgets.work.wait(this.session.state.payer, bytes);
+  }
+
+  /** Postpones closing the session for being idle. */
+  touch(): void {
+    this.usedMs = this.connection.machine.clock.monotonicMs();
+  }
+
+  release(request: PendingRequest): void {
+    if (this.requests.has(request)) this.hold(request, 0);
+    this.requests.delete(request);
+    this.touch();
+    // Drop the idle session of an unverified token. Otherwise sessions for made-up tokens would pile up during an outage.
+    if (!this.isValid && this.requests.size === 0) this.session.drop();
+  }
+
+  /**
+   * Starts the request's timeout, and waits until the token is known to be `valid`, until the session is `open`, which is enough for
+   * reading, or until it is `writable` at a server with a majority.
+   * @throws HttpError if the request times out, or the session ends
+   */
+  async until(state: 'valid' | 'open' | 'writable', request: PendingRequest): Promise<void> {
+    request.setTimeout();
+    const recovery = state === 'writable' && this.connection.sharedConnection?.recovery;
+    if (recovery) await request.wait(recovery);
+    const isReached = () =>
+      state === 'valid' ? this.isValid : this.session.id !== '' && (state === 'open' || this.hasMajority);
+    while (!isReached()) {
+      const { promise: changed, resolve: wake } = deferred();
+      this.waiting.add(wake);
+      await request.wait(changed).finally(() => this.waiting.delete(wake));
+    }
+  }
+
+  /** Posts a command, at most once per idempotency `key` if there is one. @param hashRequest identifies the request's content */
+  post(command: PlainCommand, key: string | undefined, hashRequest: () => string) {
+    if (key === undefined) return this.session.post(command);
+    return this.session.post({ type: 'once', key, keepMs: MAX_KEEP_MS, request: hashRequest(), command });
+  }
+
+  /** Hashes request data for storing in the log. It is an HMAC keyed by the token, so readers of the log cannot guess the data. */
+  hashOf(...parts: readonly (string | Uint8Array)[]): string {
+    const hash = createHmac('sha256', this.secret);
+    for (const part of parts) hash.update(part).update('\0');
+    return hash.digest('hex').slice(0, 32);
+  }
+
+  private onEvent(event: ClientEvent): void {
+    if (event.type === 'message' && event.session === this.session.id)
+      setBounded(this.indexes, event.position, event.index, MAX_INDEXES);
+    if (event.type === 'error' && isOtherLog(event.code))
+      for (const claim of this.isLostByClaim.keys()) this.isLostByClaim.set(claim, true);
+    if (event.type === 'ended') this.onEnded();
+    if (event.type === 'welcome' && !this.isValid) this.onValid();
+    if (event.type === 'status') {
+      this.isSlowed = event.state === 'slowed';
+      this.hasMajority = event.state === 'online' || this.isSlowed;
+    }
+    if (event.type === 'welcome' || event.type === 'status') for (const wake of this.waiting) wake();
+  }
+
+  /** Moves this caller's requests from the unauthenticated budget to the authenticated one. */
+  private onValid(): void {
+    this.isValid = true;
+    this.budgets.authenticatedBytes += this.bytes;
+    for (const request of this.requests.keys()) {
+      this.budgets.unauthenticated.set(request.http.address, request, 0);
+      request.http.admit();
+    }
+  }
+
+  /** Handles the end of the chat session: aborts the HTTP requests that have not sent their command to the cluster yet. */
+  private onEnded(): void {
+    const why = INVALID_TOKEN_CODES.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
+    for (const request of this.requests.keys()) if (!request.isSubmitted) request.abort(why);
+    this.idle.clear();
+    this.onEnd();
+  }
+}

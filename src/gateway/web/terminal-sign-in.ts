@@ -1,0 +1,58 @@
+/** The endpoint that a terminal polls while it waits for approval (chat/features/credentials/terminals.ts). Any gateway can answer any poll. */
+
+import { Hono } from 'hono';
+import { sha256 } from '#crypto';
+import { MAX_TERMINAL_NAME } from '../../chat/values/limits';
+import { codeOfBytes, linkOf } from '../../client/session/invitations';
+import { SchemaError } from '../../lib/schema';
+import { hashOfCode, plainCode, SECRET_CHARS } from '../../protocol/wire/proof';
+import { bearerOf } from '../http/callers';
+import { fail } from '../http/error';
+import type { Requests } from '../http/requests';
+import { json, tooMany } from '../http/responses';
+import type { Bindings } from '../http/server';
+import type { ClusterConnection } from '../sessions/cluster-connection';
+import type { GatewaySession } from '../sessions/gateway-session';
+import { LoginThrottle } from '../sessions/login-throttle';
+
+/** The short code has 60 bits, so that somebody who sees it cannot find another secret with the same code in time. */
+const CODE_CHARS = 12;
+/** Bounds the queries that strangers can queue up while the servers do not answer. */
+const MAX_UNANSWERED = 32;
+const REFUSED = 'the servers do not know the key of this gateway';
+
+export function terminalRoutes(connection: ClusterConnection, requests: Requests, gateway: GatewaySession) {
+  const throttle = new LoginThrottle();
+  let unanswered = 0;
+
+  async function poll(secret: string, device: string) {
+    const hash = hashOfCode(secret);
+    const shown = codeOfBytes(Buffer.from(sha256(Buffer.from(`${hash} ${device}`)), 'hex').subarray(0, CODE_CHARS));
+    const [code, session] = [shown.replaceAll('-', ''), gateway.get()];
+    const rows = await session.query('terminal-stage', { code, hash });
+    if (!rows) fail('unavailable', REFUSED);
+    const { stage, nick = '' } = rows[0] ?? {};
+    if (stage === 'expected') await session.post({ type: 'announce-terminal', code, hash, device });
+    // The link contains the client key and the balancers' addresses, which strangers must not get.
+    const link = stage === 'approved' ? linkOf(connection.baseLink?.() ?? '', { join: secret, nick }) : undefined;
+    return { code: shown, entered: stage !== undefined, link };
+  }
+
+  return new Hono<{ Bindings: Bindings }>().post('/sign-in/terminal', ({ req, env }) =>
+    requests.run(env, async (request) => {
+      const [secret, device] = [bearerOf(env.incoming.headers) ?? '', req.query('device') ?? ''];
+      // The name must look like a host name, so that it cannot put instructions into the approval dialog.
+      if (
+        plainCode(secret).length !== SECRET_CHARS.link ||
+        !/^[\w.-]+$/.test(device) ||
+        device.length > MAX_TERMINAL_NAME
+      )
+        throw new SchemaError('the secret or the name of the device is malformed; use synod chat URL');
+      if (unanswered >= MAX_UNANSWERED || !throttle.mayTry('', env.address, connection.machine.clock.monotonicMs()))
+        throw tooMany('too many terminals are signing in');
+      request.setTimeout();
+      unanswered += 1;
+      return json(await request.wait(poll(secret, device).finally(() => (unanswered -= 1))));
+    }),
+  );
+}

@@ -1,0 +1,228 @@
+/**
+ * The connection of the web app (src/web), or of a terminal that reaches no balancer. Both are full clients, so the gateway relays
+ * their frames and answers their probes. It marks their logins as relayed, because they use the gateway's cluster key, and only
+ * registered or invited devices may do that. docs/reference/protocol.md describes the protocol.
+ */
+
+import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
+import type { ClientLimits } from '../../config/client-limits';
+import { baseUrlOf } from '../../lib/format';
+import { memoizeLast } from '../../lib/memoize';
+import { TokenBucket } from '../../lib/rate';
+import { keyText } from '../../lib/signer';
+import type { Dealer, Frames } from '../../protocol/transport/transport';
+import { type ClientCodec, createClientCodec } from '../../protocol/wire/client';
+import {
+  decodeClient,
+  decodeToClient,
+  encodeClient,
+  encodeToClient,
+  type ToClientFrame,
+} from '../../protocol/wire/frames';
+import type { GatewayGreeting } from '../../protocol/wire/greeting';
+import type { Handler, OpenHandler } from '../net/connections';
+import type { Output } from '../net/output';
+import type { ClusterConnection, ClusterView } from '../sessions/cluster-connection';
+import { LoginThrottle } from '../sessions/login-throttle';
+
+/** The state shared by all web app connections. */
+export interface WebGateway extends ClusterConnection {
+  readonly view: ClusterView;
+  readonly throttle: LoginThrottle;
+  readonly codec: ClientCodec;
+}
+
+/** The web app is disconnected after this long without a session, without sending, or without reading. It reconnects by itself. */
+const IDLE_TIMEOUT_MS = 60_000;
+/** The gateway pings the web app after this many seconds without input from it. */
+const HEARTBEAT_TICKS = 15;
+/** The web app is disconnected if it does not answer a ping within this many seconds. */
+const PONG_TICKS = 20;
+const HELLOS_PER_SECOND = 1;
+const HELLO_BURST = 8;
+const EMPTY = new Uint8Array(0);
+/** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
+const payloadText = memoizeLast(toBase64);
+
+export function webService(connection: ClusterConnection, view: ClusterView): OpenHandler {
+  const [throttle, codec] = [new LoginThrottle(), createClientCodec(connection.cluster)];
+  const gateway = { ...connection, view, throttle, codec };
+  return (address, output) => new WebConnection(gateway, address, output);
+}
+
+export class WebConnection implements Handler {
+  isAdmitted = false;
+  isGone = false;
+  private readonly dealer: Dealer;
+  /** The device's public key, from its first `open` request. */
+  private key = '';
+  private isOpening = false;
+  /** How many repeats of the unanswered login have counted against the rate limit. Guesses at a code or passkey are not repeats. */
+  private retries = 0;
+  /** After `bad-proof`, a client signs again without the URL. Once on each connection, a plain login is then not counted again. */
+  private freeRetry: 'unused' | 'due' | 'used' = 'unused';
+  /** The client's login request (`open`), if the login rate limit has delayed it. */
+  private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
+  /** Whether the web app was last told that this gateway has no server, and for how many ticks it has had none. */
+  private isWaiting = false;
+  private problemTicks = 0;
+  private silentTicks = 0;
+  private lastActiveMs: number;
+  private readonly hellos: TokenBucket;
+
+  constructor(
+    private readonly gateway: WebGateway,
+    private readonly address: string,
+    readonly output: Output,
+  ) {
+    this.lastActiveMs = gateway.machine.clock.monotonicMs();
+    this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLO_BURST, this.lastActiveMs);
+    this.dealer = connectBalancers(
+      gateway,
+      (frames) => this.toWebApp(frames),
+      () => this.greet(),
+    );
+  }
+
+  private greet(): void {
+    const { view, cluster, limits, baseLink } = this.gateway;
+    const { url } = view.addresses();
+    const greeting: GatewayGreeting<ClientLimits> = {
+      cluster,
+      balancerKey: balancerKeyOf(this.gateway),
+      limits,
+      // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
+      url: url && baseUrlOf(baseLink?.() ?? url),
+      bindsLogins: url !== undefined,
+    };
+    this.output.send(JSON.stringify(greeting));
+  }
+
+  onLine(line: string): void {
+    this.output.onLineDone();
+    this.silentTicks = 0;
+    if (this.isAdmitted && !this.output.isFull) this.lastActiveMs = this.gateway.machine.clock.monotonicMs();
+    if (line !== 'pong') this.toCluster(line);
+  }
+
+  /** Answers as a balancer would, but with the state of this gateway, and without figures, as the client may be a stranger. */
+  private onProbe(): void {
+    const { view, cluster } = this.gateway;
+    this.isWaiting = view.problem() !== '';
+    const phase = this.isWaiting ? 'waiting' : 'serving';
+    const info = { cluster, phase, pid: 0, clients: 0, uptimeMs: 0, connected: [] } as const;
+    if (!this.output.isFull) this.output.send(lineOf({ type: 'info', info }));
+  }
+
+  private toCluster(line: string): void {
+    const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
+    const frame = route && decodeClient(route);
+    if (!frame || frame.type === 'bye' || !payload) return this.onClose();
+    if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
+    // The addresses follow the login, because those of the balancers are not for strangers.
+    if (frame.type === 'addresses-request') return;
+    // Each `hello` begins a new channel, which gets a new allowance of logins at the server.
+    if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
+    if (frame.type === 'hello') this.takeThrottled();
+    const passed = frame.type === 'data' ? this.filterRequest(payload, line) : EMPTY;
+    if (passed) this.dealer.send([encodeClient(frame), passed]);
+  }
+
+  /** Filters a request from the web app. @returns the payload to forward to the server; undefined: drop it */
+  private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
+    const request = this.gateway.codec.decodeRequest(payload);
+    if ('bad' in request) return undefined;
+    // While its login is delayed, a second challenge would make the client log in twice.
+    if (request.type === 'greet') return this.throttled ? undefined : payload;
+    if (request.type !== 'open') return this.isAdmitted ? payload : undefined;
+    const { throttle, machine } = this.gateway;
+    this.key ||= keyText(request.key);
+    if (this.key !== keyText(request.key)) return undefined;
+    // Only a plain login is exempt for a known device. Otherwise a member could guess other people's codes without limit.
+    const exempt = !request.passkey && request.code === '' ? this.key : '';
+    this.takeThrottled();
+    if (exempt && this.freeRetry === 'due') this.freeRetry = 'used';
+    else if (!throttle.mayTry(exempt, this.address, machine.clock.monotonicMs())) {
+      this.throttled = { line, dequeue: throttle.enqueue(this.address, () => this.retryThrottled()) };
+      return undefined;
+    }
+    if (!this.isOpening) this.retries = 0;
+    else if (exempt && !throttle.knows(exempt)) this.retries += 1;
+    this.isOpening = true;
+    return this.gateway.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
+  }
+
+  private takeThrottled(): string | undefined {
+    const { throttled } = this;
+    this.throttled = undefined;
+    throttled?.dequeue();
+    return throttled?.line;
+  }
+
+  private retryThrottled(): void {
+    const line = this.takeThrottled();
+    if (line) this.toCluster(line);
+  }
+
+  private toWebApp(frames: Frames): Promise<void> | undefined {
+    const [route, payload] = frames;
+    const frame = route && decodeToClient(route);
+    if (!frame || !payload) return undefined;
+    if (frame.type === 'data' && this.isOpening) this.onOpenResponse(payload);
+    if (frame.type === 'moved' && this.isWaiting) this.onProbe();
+    this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
+    if (frame.type === 'refused') this.onClose();
+    return this.output.isFull ? this.output.drained() : undefined;
+  }
+
+  private onOpenResponse(payload: Uint8Array): void {
+    const message = this.gateway.codec.decodeMessage(payload);
+    if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
+    this.isOpening = false;
+    this.isAdmitted = message.type === 'welcome';
+    if (this.isAdmitted) this.takeThrottled();
+    // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
+    const baseLink = this.isAdmitted && this.gateway.baseLink?.();
+    if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
+    if (this.isAdmitted) this.output.send(lineOf({ type: 'addresses', addresses: this.gateway.view.addresses() }));
+    // A failed login ends a device's exemption from the login rate limit. Do not count an invalid signature (`bad-proof`),
+    // because anybody who knows the device's public key can send one.
+    if (message.type === 'welcome' || message.code !== 'bad-proof')
+      this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted, 1 + this.retries);
+    else if (this.freeRetry === 'unused') this.freeRetry = 'due';
+  }
+
+  /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */
+  tick(): void {
+    this.retryThrottled();
+    this.silentTicks += 1;
+    this.problemTicks = this.gateway.view.problem() === '' ? 0 : this.problemTicks + 1;
+    // A web app that only listens sends no probes, and must still look for another gateway if a problem lasts.
+    if (this.problemTicks > 1 || this.isWaiting) this.onProbe();
+    const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
+    if (isSilent || this.gateway.machine.clock.monotonicMs() - this.lastActiveMs > IDLE_TIMEOUT_MS) this.onClose();
+    else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
+  }
+
+  /** The web app resumes its session by itself. Closing its channel would tell the servers that the user has left. */
+  async shutdown(): Promise<void> {
+    this.isGone = true;
+    this.output.close();
+  }
+
+  onClose(): void {
+    if (this.isGone) return;
+    this.isGone = true;
+    this.takeThrottled();
+    this.dealer.close();
+    this.output.close();
+  }
+}
+
+function lineOf(frame: ToClientFrame): string {
+  return `${toBase64(encodeToClient(frame))} `;
+}
+
+function toBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64');
+}

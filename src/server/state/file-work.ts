@@ -1,0 +1,204 @@
+/**
+ * Drives work on the store's files (store/journal/file-tasks.ts): emits each task as an effect, and resumes the work in `onResult`.
+ *
+ * Work that needs a damaged file waits until a peer has sent the file again, and then restarts from the beginning. If no peer has
+ * the file, the work gets the error.
+ */
+
+import type { ServerLimits } from '../../config/server-limits';
+import { measureSteps } from '../../lib/steps';
+import type { FileTask, Work } from '../../store/journal/file-tasks';
+import { isDamagedFile, type StorageError } from '../../store/journal/storage';
+import type { ServerEffect } from './context';
+
+/** Restarts work that waits for a file. */
+type Restart = () => void;
+
+/** What a piece of work has taken: the bytes that it read, and its steps (lib/steps.ts). */
+export type Spent = [bytes: number, steps: number];
+
+interface Held {
+  readonly restart: Restart;
+  /** Whether this is the server's background work, rather than a read for a client. */
+  readonly isBackground: boolean;
+}
+
+interface Running {
+  readonly next: (result: unknown) => void;
+  readonly fail: (error: StorageError) => void;
+  readonly wait: (file: string) => void;
+}
+
+export class FileWork {
+  private readonly running = new Map<number, Running>();
+  /** The work that is blocked on each damaged file, by file name. */
+  private readonly held = new Map<string, readonly Held[]>();
+  /** Damaged files that no peer can supply. */
+  private readonly lost = new Set<string>();
+  private readonly queue: Restart[] = [];
+  private readings = 0;
+  /** The number of reads that are running, queued, or blocked on a damaged file. */
+  private unfinished = 0;
+  private lastTask = 0;
+
+  /** @param onDamaged gets the name of each damaged file that work waits for */
+  constructor(
+    private readonly send: (effect: ServerEffect) => void,
+    private readonly limits: Pick<ServerLimits, 'readings' | 'readingsAtOnce'>,
+    readonly onDamaged: (file: string) => void,
+  ) {}
+
+  /**
+   * Runs a read for a client. Only a few reads run concurrently, because each keeps a page or more in memory.
+   * @param begin creates the work; called again after a damaged file, when the chat state and history may have been replaced
+   * @param then gets the result and what it took; it may be called before this returns
+   * @param refuse is called instead if a file is lost
+   * @returns false if too many reads are waiting; this one is then dropped, and the caller has to retry
+   */
+  read<Result>(
+    begin: () => Work<Result>,
+    then: (result: Result, ...spent: Spent) => void,
+    refuse: (...spent: Spent) => void,
+  ): boolean {
+    const { readings, readingsAtOnce } = this.limits;
+    if (this.unfinished >= readings) return false;
+    this.unfinished += 1;
+    const finish = (act: () => void) => {
+      this.unfinished -= 1;
+      act();
+    };
+    const start = () => {
+      this.readings += 1;
+      const end = (act: () => void) => {
+        this.readings -= 1;
+        act();
+        this.queue.shift()?.();
+      };
+      this.drive(
+        begin(),
+        (result, ...spent) => end(() => finish(() => then(result, ...spent))),
+        (...spent) => end(() => finish(() => refuse(...spent))),
+        (file) => end(() => this.hold(file, { restart: enter, isBackground: false })),
+      );
+    };
+    const enter = () => {
+      if (this.readings < readingsAtOnce) start();
+      else this.queue.push(start);
+    };
+    enter();
+    return true;
+  }
+
+  /** Starts background work at once, bypassing the read queue. The result is undefined if a file is lost. */
+  run<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
+    const wait = (file: string) => this.hold(file, { restart: () => this.run(begin, then), isBackground: true });
+    this.drive(begin(), then, () => then(undefined), wait);
+  }
+
+  /** Like `run`, but does not wait for a damaged file. Then the result is undefined. */
+  runOnce<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
+    const giveUp = (file: string) => {
+      this.onDamaged(file);
+      then(undefined);
+    };
+    this.drive(work, then, () => then(undefined), giveUp);
+  }
+
+  /** Whether any background work is blocked on a damaged file. */
+  get isBackgroundBlocked(): boolean {
+    return [...this.held.values()].flat().some(({ isBackground }) => isBackground);
+  }
+
+  /** Resumes the work that emitted the `files` effect `id`, with the task's result. */
+  onResult(id: number, result: unknown): void {
+    this.take(id)?.next(result);
+  }
+
+  /** Handles a task that hit a missing or damaged file. Its work waits for the repair, or fails if no peer has the file. */
+  onDamagedFile(id: number, error: StorageError): void {
+    const { file = '' } = error;
+    const running = this.take(id);
+    if (this.lost.has(file)) running?.fail(error);
+    else running?.wait(file);
+  }
+
+  /** The file was replaced, or is not needed any more. Work that waited for it starts again. */
+  onRepaired(file: string): void {
+    this.lost.delete(file);
+    this.restart(file);
+  }
+
+  /** Marks a file as unrecoverable and restarts the blocked work, which then gets the error. */
+  onLost(file: string): void {
+    this.lost.add(file);
+    this.restart(file);
+  }
+
+  isLost(file: string): boolean {
+    return this.lost.has(file);
+  }
+
+  /** Restarts the background work that is blocked on a damaged file. It may make more progress before it blocks again. */
+  restartBackground(): void {
+    for (const [file, all] of [...this.held]) {
+      const background = all.filter(({ isBackground }) => isBackground);
+      this.held.set(
+        file,
+        all.filter(({ isBackground }) => !isBackground),
+      );
+      for (const { restart } of background) restart();
+    }
+  }
+
+  private restart(file: string): void {
+    const held = this.held.get(file) ?? [];
+    this.held.delete(file);
+    for (const { restart } of held) restart();
+  }
+
+  private drive<Result>(
+    work: Work<Result>,
+    then: (result: Result, ...spent: Spent) => void,
+    refuse: (...spent: Spent) => void,
+    wait: (file: string) => void,
+  ): void {
+    let [bytes, steps] = [0, 0];
+    const step = (resume: () => IteratorResult<FileTask, Result>): void => {
+      let yielded: IteratorResult<FileTask, Result>;
+      try {
+        const [result, taken] = measureSteps(resume);
+        yielded = result;
+        steps += taken;
+      } catch (error) {
+        if (isDamagedFile(error)) return refuse(bytes, steps);
+        throw error;
+      }
+      if (yielded.done) return then(yielded.value, bytes, steps);
+      const next = (result: unknown) => {
+        bytes += sizeOf(result);
+        step(() => work.next(result));
+      };
+      this.lastTask += 1;
+      this.running.set(this.lastTask, { next, fail: (error) => step(() => work.throw(error)), wait });
+      this.send({ type: 'files', id: this.lastTask, task: yielded.value });
+    };
+    step(() => work.next());
+  }
+
+  private take(id: number): Running | undefined {
+    const running = this.running.get(id);
+    this.running.delete(id);
+    return running;
+  }
+
+  private hold(file: string, held: Held): void {
+    this.held.set(file, [...(this.held.get(file) ?? []), held]);
+    this.onDamaged(file);
+  }
+}
+
+/** The bytes that a task read. */
+function sizeOf(result: unknown): number {
+  if (result instanceof Uint8Array) return result.length;
+  return Array.isArray(result) ? result.reduce((sum: number, part) => sum + sizeOf(part), 0) : 0;
+}

@@ -1,0 +1,32 @@
+/** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
+import type { Alert } from '../../chat/features/programs/alerts';
+import { Durations } from '../../lib/durations';
+import type { ServerSummary } from '../../protocol/wire/client';
+import type { ServerStatus } from '../../protocol/wire/peer';
+
+/** Counters since the server started. */
+export class Counters {
+  /** Posts of all clients of the cluster that were applied here. */
+  posts = 0;
+  leaderChanges = 0;
+  badMessages = 0;
+  /** Commit latency per round: from the leader's `Accept` until the round was committed here. */
+  readonly agreements = new Durations();
+  /** The latency of each journal write, including its sync. */
+  readonly syncs = new Durations();
+}
+
+export interface ServerFigures {
+  readonly status: ServerStatus;
+  readonly counters: Counters;
+  /** Whether there is a leader with a majority, and this server has caught up. */
+  readonly isServing: boolean;
+  /** All servers, as this one sees them. */
+  readonly servers: readonly ServerSummary[];
+  readonly people: number;
+  readonly admins: number;
+  readonly alerts: readonly Alert[];
+  readonly rooms: number;
+  /** How many events the search index lags behind. */
+  readonly unindexed: number;
+}

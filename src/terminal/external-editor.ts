@@ -1,0 +1,102 @@
+/** Edits a draft in $VISUAL or $EDITOR, through a file that only the user can read. The caller must release the terminal first. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { createReadStream, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { text as readText } from 'node:stream/consumers';
+import type { EditedDraft } from './on-key';
+import { MAX_DRAFT_UNITS } from './state/draft';
+import { draftInFile } from './state/editor';
+
+/** How long an editor may take to restore the terminal after SIGTERM, milliseconds. */
+const GRACE_MS = 500;
+/** Ctrl-C sends SIGINT to both the editor and this process. This is the longest expected delay between the two signals. */
+const SAME_SIGNAL_MS = 100;
+/** The read limit for the edited file: up to three bytes per UTF-16 unit, plus one byte to detect a file that is too long. */
+const MAX_FILE_BYTES = 3 * MAX_DRAFT_UNITS + 1;
+
+export type EditedText = Pick<EditedDraft, 'text' | 'problem'>;
+
+export class ExternalEditor {
+  private child: ChildProcess | undefined;
+  private folder: string | undefined;
+  private ended: Promise<string> = Promise.resolve('');
+
+  constructor(private readonly env: NodeJS.ProcessEnv) {}
+
+  /** Whether the editor is running and has the terminal. */
+  get isRunning(): boolean {
+    return this.child !== undefined;
+  }
+
+  /**
+   * Waits until the editor ends, and deletes its file. Keeps the file only if its text is too long for a message. Never
+   * rejects: the result says what went wrong.
+   */
+  async edit(text: string): Promise<EditedText> {
+    const command = this.env.VISUAL || this.env.EDITOR;
+    if (!command) return failed('no editor is set: set $VISUAL or $EDITOR');
+    try {
+      // The file gets a folder of its own, because editors write swap and backup files beside it.
+      this.folder = mkdtempSync(path.join(tmpdir(), 'synod-draft-'));
+      const file = path.join(this.folder, 'message.txt');
+      writeFileSync(file, text, { mode: 0o600, flag: 'wx' });
+      const problem = await this.run(command, file);
+      if (problem !== '') return failed(`${command}: ${problem}`);
+      const edited = draftInFile(await readText(createReadStream(file, { end: MAX_FILE_BYTES - 1 })));
+      if (edited.length <= MAX_DRAFT_UNITS) return { text: edited, problem: '' };
+      this.folder = undefined;
+      return failed(`the text is too long: a message has at most ${MAX_DRAFT_UNITS} characters; it is in ${file}`);
+    } catch (error) {
+      return failed((error as Error).message);
+    } finally {
+      this.remove();
+    }
+  }
+
+  /** Ends the editor, by force if necessary. Afterwards the terminal is free. */
+  async end(): Promise<void> {
+    const { child } = this;
+    if (!child) return;
+    child.kill('SIGTERM');
+    const late = setTimeout(() => child.kill('SIGKILL'), GRACE_MS);
+    await this.ended;
+    clearTimeout(late);
+  }
+
+  /** Kills the editor and deletes its file, because this process is about to end. */
+  dispose(): void {
+    this.child?.kill('SIGKILL');
+    this.remove();
+  }
+
+  /** Runs the editor command on a file until it exits. @returns an error message; '' on success */
+  private run(command: string, file: string): Promise<string> {
+    // By convention $EDITOR is a shell command, so run it with sh. `exec` lets signals reach the editor itself.
+    const child = spawn('/bin/sh', ['-c', `exec env ${command} "$1"`, 'sh', file], { env: this.env, stdio: 'inherit' });
+    this.child = child;
+    this.ended = new Promise((resolve) => {
+      const settle = (problem: string) => {
+        this.child = undefined;
+        resolve(problem);
+      };
+      child.on('error', ({ message }) => settle(message));
+      child.on('exit', (status, signal) => {
+        const problem = status === 0 ? '' : `ended with ${signal ?? `status ${status}`}`;
+        // The editor may die of Ctrl-C before this process gets its own SIGINT. Wait for that signal, or it would close the chat.
+        if (signal) setTimeout(settle, SAME_SIGNAL_MS, problem);
+        else settle(problem);
+      });
+    });
+    return this.ended;
+  }
+
+  private remove(): void {
+    if (this.folder !== undefined) rmSync(this.folder, { recursive: true, force: true });
+    this.folder = undefined;
+  }
+}
+
+function failed(problem: string): EditedText {
+  return { text: undefined, problem: `${problem}; the draft is unchanged` };
+}

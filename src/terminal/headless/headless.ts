@@ -1,0 +1,507 @@
+/** The line-based client (--plain, --json): posts the lines that it reads, and prints events as `formats.ts` formats them. */
+
+import { constants } from 'node:os';
+import type { Readable, Writable } from 'node:stream';
+import { isatty } from 'node:tty';
+import { type Command, needsConfirmation } from '../../chat/api/commands';
+import { isPaused } from '../../chat/features/settings/quiet-hours';
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings/settings';
+import { fold, isConversation } from '../../chat/values/names';
+import { type Level, usualLevel } from '../../chat/values/notification-levels';
+import { say } from '../../client/commands/actions';
+import { isCommand } from '../../client/commands/input';
+import { effectOf, reviewBefore } from '../../client/commands/people';
+import { withStatusEnd } from '../../client/commands/settings';
+import { type DisplayedMessages, withTargetMessage } from '../../client/commands/target-message';
+import { Client, type ConnectOptions } from '../../client/session/client';
+import {
+  type ClientEvent,
+  type ErrorEvent,
+  errorEvent,
+  type Origin,
+  SESSION_GONE,
+  UNCONFIRMED,
+} from '../../client/session/events';
+import { RecentMessages } from '../../client/text/recent-messages';
+import { NOTIFY_PAUSE_MS, notifies } from '../../client/text/relevance';
+import { sanitizeLine } from '../../client/text/sanitize';
+import { ATTENDED_MS } from '../../config/client-limits';
+import { deferred } from '../../lib/deferred';
+import { EXIT } from '../../lib/exit';
+import type { LineFormat } from './formats';
+import { Output, readLines } from './streams';
+
+/** The properties that a stream has if it is a terminal. */
+interface MaybeTerminal {
+  readonly isTTY?: boolean;
+  readonly fd?: number;
+}
+
+export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready' | 'onlyJoined'> {
+  readonly room: string;
+  /** More rooms to join. */
+  readonly otherRooms?: readonly string[];
+  /** If true, joins no room and prints all rooms that the account is in. For bots, which cannot join rooms themselves. */
+  readonly readsAllRooms?: boolean;
+  readonly format: LineFormat;
+  readonly input: Readable & MaybeTerminal;
+  /** Whether lines that begin with a slash are commands, and not text. */
+  readonly commands: boolean;
+  readonly output: Writable & MaybeTerminal;
+  /** Prints a human-readable error. */
+  readonly complain: (line: string) => void;
+  /** Notifies the user of a mention or a direct message. */
+  readonly notify?: (() => void) | undefined;
+  /** Whether to keep running after the input has ended. */
+  readonly stay: boolean;
+  /** How long to wait for confirmations after the end of the input, milliseconds. */
+  readonly timeoutMs: number;
+  /** How long to look for a server at the start, milliseconds. */
+  readonly connectTimeoutMs: number;
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** How long to wait for the servers to commit the session's close. */
+const CLOSE_MS = 1000;
+/** Backpressure: reading the input pauses at this many unconfirmed posts. */
+const MAX_UNCONFIRMED = 8192;
+/** How many recent messages are cached, for quoting in replies and for commands that default to the latest message. */
+const RECENT_MESSAGES = 1000;
+
+/** A destructive command that the user may have to confirm by entering it again. */
+interface PendingConfirmation {
+  readonly typed: string;
+  readonly room: string;
+  readonly line: number;
+  /** Whether the warning about the command's effect has been printed. */
+  readonly hasWarned: boolean;
+}
+
+/** @returns the exit status */
+export function runHeadless(options: HeadlessOptions): Promise<number> {
+  return new Headless(options).run();
+}
+
+class Headless {
+  private readonly client: Client;
+  private readonly output: Output;
+  private readonly currentRoom: CurrentRoom;
+  private readonly errors = new ErrorCounts();
+  private readonly recent = new RecentMessages(RECENT_MESSAGES);
+  /** The user's nick as of the last printed event. */
+  private nick: string;
+  private hasFoundServer = false;
+  private hasFoundBalancer = false;
+  private hasJoined = false;
+  private hasHintedAtCommands = false;
+  private hasFetchedConversations = false;
+  private confirming: PendingConfirmation | undefined;
+  /** The notification level of each room, by case-folded room name. */
+  private levels: ReadonlyMap<string, Level> = new Map();
+  private settings: OwnSettings = DEFAULT_SETTINGS;
+  private notifiedAtMs = Number.NEGATIVE_INFINITY;
+  /** The timeout for outstanding confirmations after the input has ended. */
+  private timeoutTimer: NodeJS.Timeout | undefined;
+  /** Whether there is no more input. */
+  private leaving = false;
+  private closing = false;
+  /** When the user last entered a line, and the last direct messages that were printed while they were away. */
+  private inputMs: number;
+  private readonly printed = new Map<string | number, number>();
+  /** An exit status set by a signal, a timeout or an output error. It overrides the session's own status. */
+  private forcedStatus: number | undefined;
+  private readonly exitStatus = deferred<number>();
+  private readonly timers: NodeJS.Timeout[] = [];
+
+  constructor(private readonly options: HeadlessOptions) {
+    const { room, nick, output, readsAllRooms } = options;
+    this.currentRoom = new CurrentRoom(room);
+    this.nick = nick;
+    this.inputMs = options.machine.clock.monotonicMs();
+    this.output = new Output(output, (error) => this.onOutputError(error));
+    const onEvent = (event: ClientEvent) => this.onEvent(event);
+    const ready = () => {
+      // The answer to the last query may cause no event, as when nobody whom a post mentions is absent.
+      this.maybeClose();
+      return this.output.drained;
+    };
+    this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready });
+  }
+
+  async run(): Promise<number> {
+    const { input, room, otherRooms = [], readsAllRooms, connectTimeoutMs } = this.options;
+    const listeners = SIGNALS.map((signal) => [signal, () => this.onSignal(signal)] as const);
+    for (const [signal, listener] of listeners) process.once(signal, listener);
+    this.after(connectTimeoutMs, () => this.onUnreachable());
+    for (const name of readsAllRooms ? [] : [...otherRooms, room]) this.client.post({ type: 'join', room: name });
+    readLines(input, {
+      onLine: (line, number) => this.onLine(line, number),
+      onBadLine: (code, message, line) => this.onError(errorEvent(code, message, { id: '', line })),
+      onEnd: () => this.onInputEnd(),
+    });
+    const status = await this.exitStatus.promise;
+    for (const [signal, listener] of listeners) process.removeListener(signal, listener);
+    for (const timer of this.timers) clearTimeout(timer);
+    input.pause();
+    this.client.dispose();
+    await this.output.end(status > 128);
+    return status;
+  }
+
+  private onLine(text: string, line: number): void {
+    this.inputMs = this.options.machine.clock.monotonicMs();
+    this.markPrintedRead();
+    if (this.leaving || text.trim() === '') return;
+    const { action, id } = this.read(text, line);
+    const origin = { id, line };
+    const review = this.options.input.isTTY && this.confirming?.typed !== text ? reviewBefore(action) : undefined;
+    if (review) {
+      this.confirming = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
+      this.complain(review.advice);
+      for (const query of review.queries) this.client.sendQuery(query, origin);
+      return;
+    }
+    if (action.type === 'invite') this.confirming = undefined;
+    switch (action.type) {
+      case 'command':
+        // Joining a room that the user is already in logs no event, so print a notice that the current room has changed.
+        if (action.command.type === 'join' && this.options.input.isTTY)
+          this.output.write(this.options.format.switched(action.command.room));
+        return this.post(this.withConfirmation(action.command, text, line), origin);
+      case 'commands':
+        for (const command of action.commands) this.post(command, origin);
+        return;
+      case 'switch':
+        this.currentRoom.room = action.room;
+        return this.output.write(this.options.format.switched(action.room));
+      case 'query':
+        return this.client.sendQuery(action.query, origin);
+      case 'help':
+        return this.output.write(this.options.format.help(action.about));
+      case 'invite':
+        for (const query of this.options.input.isTTY ? effectOf(action.invitation) : [])
+          this.client.sendQuery(query, origin);
+        return this.client.invite(action.invitation, origin);
+      case 'quit':
+        return this.leave();
+      case 'retry': // The parsers of --plain and --json never return these actions.
+      case 'cancel':
+      case 'window':
+        return;
+      case 'problem':
+        return this.onError(errorEvent('bad-input', action.message, origin));
+    }
+  }
+
+  private read(text: string, line: number): ReturnType<LineFormat['parse']> {
+    const { format, commands, machine } = this.options;
+    const { room } = this.currentRoom;
+    if (commands || !text.startsWith('/')) {
+      const { action, id } = format.parse(text, room);
+      const timed = withStatusEnd(action, machine.clock.wallMs());
+      return { id, action: withTargetMessage(timed, commands ? text : '', this.messagesIn) };
+    }
+    if (!this.hasHintedAtCommands && isCommand(text)) {
+      this.hasHintedAtCommands = true;
+      this.complain(`line ${line} was posted as text; to run such lines as commands, use --commands`);
+    }
+    return { action: say(room, text, 'message'), id: '' };
+  }
+
+  private readonly messagesIn = (room: string): DisplayedMessages => ({
+    picked: undefined,
+    isPosting: this.client.state.unconfirmedMessages > 0,
+    last: () => this.recent.last(room)?.index,
+    lastOwn: () => this.recent.last(room, this.client.state.person),
+  });
+
+  /** At a terminal, marks a destructive command as confirmed only if the user has seen its warning and entered it again. */
+  private withConfirmation(command: Command, typed: string, line: number): Command {
+    const before = this.confirming;
+    this.confirming = undefined;
+    if (!('confirmed' in command) || !this.options.input.isTTY) return command;
+    const { room } = this.currentRoom;
+    const confirmed = before?.hasWarned === true && before.typed === typed && before.room === room;
+    if (!confirmed) this.confirming = { typed, room, line, hasWarned: false };
+    return { ...command, confirmed };
+  }
+
+  private post(command: Command, { id, line }: Origin): void {
+    // Record the join before posting it, because the command may be refused synchronously.
+    if (command.type === 'join') this.currentRoom.join(command.room, line);
+    this.client.post(command, id, line);
+    if (this.client.state.unconfirmed >= MAX_UNCONFIRMED) this.options.input.pause();
+  }
+
+  private onEvent(event: ClientEvent): void {
+    this.noteState(event);
+    if (event.type === 'answer' && event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
+    if (event.type === 'answer' && event.what === 'levels') {
+      this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
+    }
+    // Only at a terminal: a script must not mark its user's direct messages as read.
+    if (this.options.output.isTTY) this.showToReader(event);
+    if (event.type === 'ended') return this.finishWith(event.status);
+    // Each confirmed command restarts the timeout for the remaining ones.
+    if (event.type === 'ack') this.timeoutTimer?.refresh();
+    if (event.type === 'error') this.onError(event);
+    else this.print(event);
+    if (this.client.state.unconfirmed === 0) this.currentRoom.onSettled();
+    if (this.options.input.isPaused() && this.client.state.unconfirmed < MAX_UNCONFIRMED / 2)
+      this.options.input.resume();
+    this.maybeClose();
+  }
+
+  /** For a human reader: fetches recent direct messages at the first login, and marks printed direct messages as read. */
+  private showToReader(event: ClientEvent): void {
+    if (event.type === 'welcome' && !this.hasFetchedConversations) {
+      this.hasFetchedConversations = true;
+      const limit = this.options.history;
+      for (const room of limit > 0 ? event.rooms.filter(isConversation) : []) {
+        this.client.sendQuery({ type: 'history', room, before: 0, limit });
+      }
+    }
+    const messages = event.type === 'history' ? event.messages : event.type === 'message' ? [event] : [];
+    const last = messages.findLast(({ type, room }) => type === 'message' && isConversation(room));
+    if (last) this.printed.set(last.roomId ?? last.room, last.index);
+    if (this.options.machine.clock.monotonicMs() - this.inputMs < ATTENDED_MS) this.markPrintedRead();
+  }
+
+  private markPrintedRead(): void {
+    for (const [room, index] of this.printed) this.client.markRead(room, index);
+    this.printed.clear();
+  }
+
+  private noteState(event: ClientEvent): void {
+    if (event.type === 'room-event' && event.former) this.currentRoom.onRenamed(event.former, event.room);
+    if (event.type === 'room-event' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
+    if (event.type === 'room-event' && event.event === 'join' && event.author === this.client.state.person)
+      this.hasJoined = true;
+    if (event.type !== 'status' || event.state === 'connecting') return;
+    this.hasFoundBalancer = true;
+    if (event.server !== 0 || (event.connected ?? 0) > 0) this.hasFoundServer = true;
+  }
+
+  private onError(error: ErrorEvent): void {
+    const { confirming } = this;
+    if (needsConfirmation(error.code) && confirming && confirming.line === error.line) {
+      this.confirming = { ...confirming, hasWarned: true };
+      const message = `${error.message}. Nothing was changed: enter it again to confirm`;
+      return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);
+    }
+    this.errors.onError(error);
+    this.currentRoom.onRefused(error.line ?? 0);
+    if (this.options.format.errorsAreEvents) this.print(error);
+    // Unconfirmed posts are not reported one by one, but as a count at exit.
+    else if (error.code !== UNCONFIRMED) this.complain(formatError(error));
+  }
+
+  /** Decides the exit status. Prints the reason for a failure, unless each error was already printed on standard error. */
+  private finishWith(sessionStatus: number): void {
+    const status = sessionStatus === EXIT.ok ? this.errors.status : sessionStatus;
+    if (this.forcedStatus !== undefined) return this.exitStatus.resolve(this.forcedStatus);
+    const isReported = (status === EXIT.failure || status === EXIT.data) && !this.options.format.errorsAreEvents;
+    if (status !== EXIT.ok && !isReported) this.complain(this.errors.reason(status));
+    this.exitStatus.resolve(status);
+  }
+
+  private onInputEnd(): void {
+    if (this.hasLostTerminal()) this.onSignal('SIGHUP');
+    else if (!this.options.stay) this.leave();
+  }
+
+  /** Handles the end of the input: exits once all commands are confirmed and all queries answered, or at the timeout. */
+  private leave(): void {
+    if (this.leaving) return;
+    this.leaving = true;
+    this.timeoutTimer = this.after(this.options.timeoutMs, () => this.onUnconfirmed());
+    this.maybeClose();
+  }
+
+  private maybeClose(): void {
+    if (!this.leaving || this.closing || this.client.state.unconfirmed > 0 || this.client.state.unanswered > 0) return;
+    this.closing = true;
+    this.client.close();
+    // All posts are confirmed, so exit after a short wait even if the servers do not confirm the close.
+    this.after(CLOSE_MS, () => this.finishWith(EXIT.ok));
+  }
+
+  private onUnreachable(): void {
+    if (this.hasFoundServer || this.client.state.server !== 0) return;
+    const { endpoints, connectTimeoutMs } = this.options;
+    const endpoint = endpoints.join(' or ');
+    const silence = this.hasFoundBalancer
+      ? `the balancer at ${endpoint} found no available server`
+      : `nothing answers at ${endpoint}`;
+    const why = this.client.state.refusal || `${silence} in ${connectTimeoutMs / 1000} s`;
+    this.endWith(EXIT.unreachable, 'unreachable', `no server reachable: ${why}`);
+  }
+
+  private onUnconfirmed(): void {
+    // No confirmation is read while the output is full.
+    if (this.output.drained) return void this.output.drained.then(() => this.timeoutTimer?.refresh());
+    const open = this.formatOutstanding();
+    if (this.closing || open === '') return this.finishWith(EXIT.ok);
+    this.endWith(EXIT.unconfirmed, UNCONFIRMED, `${open} in ${this.options.timeoutMs / 1000} s`);
+  }
+
+  /** Describes the unconfirmed commands or unanswered queries for an error message; '' if there are none. */
+  private formatOutstanding(): string {
+    const { unconfirmedMessages: posts, unconfirmed: commands, unanswered: queries } = this.client.state;
+    if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
+    if (commands > 0)
+      return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;
+    return queries > 0 ? `${queries} ${queries === 1 ? 'query' : 'queries'} not answered` : '';
+  }
+
+  private endWith(status: number, code: string, message: string): void {
+    this.forcedStatus ??= status;
+    if (this.options.format.errorsAreEvents) this.print({ type: 'error', code, message });
+    this.complain(message);
+    this.client.giveUp();
+  }
+
+  /** Closes the session if the cluster answers soon, and gives up otherwise. */
+  private onSignal(signal: (typeof SIGNALS)[number]): void {
+    this.forcedStatus = 128 + constants.signals[signal];
+    this.leaving = true;
+    this.closing = true;
+    this.client.close();
+    this.after(CLOSE_MS, () => {
+      if (this.client.state.unconfirmedMessages > 0) this.complain(this.formatOutstanding());
+      this.client.giveUp();
+    });
+  }
+
+  /** Whether the terminal is gone. That does not always send SIGHUP, but reading and writing fail. */
+  private hasLostTerminal(): boolean {
+    const { input, output } = this.options;
+    return [input, output].some(({ isTTY, fd }) => isTTY === true && fd !== undefined && !isatty(fd));
+  }
+
+  /** On an output error, posts what was already read and exits. EPIPE is not a failure (`synod chat … | head`). */
+  private onOutputError(error: NodeJS.ErrnoException): void {
+    if (this.hasLostTerminal()) return this.onSignal('SIGHUP');
+    if (error.code !== 'EPIPE') {
+      this.forcedStatus ??= EXIT.disk;
+      this.complain(`standard output cannot be written: ${error.message}`);
+    }
+    this.leave();
+  }
+
+  private print(event: ClientEvent): void {
+    const text = this.options.format.show(event, this.nick, this.recent);
+    if (event.type === 'message' || event.type === 'room-event') this.recent.add(event);
+    this.nick = this.client.state.nick;
+    if (text === '') return;
+    this.output.write(text);
+    this.maybeNotify(event);
+  }
+
+  private maybeNotify(event: ClientEvent): void {
+    const { notify, machine } = this.options;
+    if (!notify || event.type !== 'message' || event.earlier) return;
+    const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
+    const isNotifying = event.author !== this.client.state.person && notifies(event, level);
+    const nowMs = machine.clock.monotonicMs();
+    if (!isNotifying || nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
+    if (isPaused(this.settings, machine.clock.wallMs())) return;
+    this.notifiedAtMs = nowMs;
+    notify();
+  }
+
+  private complain(line: string): void {
+    this.options.complain(sanitizeLine(line));
+  }
+
+  private after(ms: number, then: () => void): NodeJS.Timeout {
+    const timer = setTimeout(then, ms);
+    this.timers.push(timer);
+    return timer;
+  }
+}
+
+interface PendingJoin {
+  /** The number of the input line that requested the join. */
+  readonly line: number;
+  readonly room: string;
+  /** The room to return to if the join is refused. */
+  before: string;
+}
+
+/**
+ * The room to which input is posted. A /join switches it at once, so that the lines after it in a pipe go to the new room. If the
+ * join is refused, later lines go to the previous room.
+ */
+class CurrentRoom {
+  /** Joins without an outcome, in the order of the input. */
+  private pending: PendingJoin[] = [];
+
+  constructor(public room: string) {}
+
+  onRenamed(before: string, name: string): void {
+    if (fold(this.room) === fold(before)) this.room = name;
+  }
+
+  join(room: string, line: number): void {
+    this.pending.push({ line, room, before: this.room });
+    this.room = room;
+  }
+
+  /** Rolls back the join from this input line, if there was one, because it was refused. */
+  onRefused(line: number): void {
+    const refused = this.pending.find((join) => join.line === line);
+    if (!refused) return;
+    const { room, before } = refused;
+    this.pending = this.pending.filter((join) => join !== refused);
+    for (const later of this.pending) if (later.before === room) later.before = before;
+    if (this.room === room) this.room = before;
+  }
+
+  /** Called when no command is outstanding, so that no join can be refused any more. */
+  onSettled(): void {
+    this.pending = [];
+  }
+}
+
+/** Counts errors, for the exit status and the last message. */
+class ErrorCounts {
+  private refused = 0;
+  private unconfirmed = 0;
+  private lastRefusal = '';
+  private hasBadEncoding = false;
+
+  onError(error: ErrorEvent): void {
+    this.hasBadEncoding ||= error.code === 'not-utf8';
+    if (error.code === UNCONFIRMED) this.unconfirmed += 1;
+    // An error that only says that the session has ended does not count as a refused command.
+    else if (!SESSION_GONE.includes(error.code)) {
+      this.refused += 1;
+      this.lastRefusal = formatError(error);
+    }
+  }
+
+  /** The exit status if the session closes normally. */
+  get status(): number {
+    if (this.unconfirmed > 0) return EXIT.unconfirmed;
+    if (this.hasBadEncoding) return EXIT.data;
+    return this.refused > 0 ? EXIT.failure : EXIT.ok;
+  }
+
+  /** The message that explains a failing exit status. */
+  reason(status: number): string {
+    if (status === EXIT.unconfirmed) return `${counted(this.unconfirmed, 'post')} not confirmed`;
+    const more = this.refused > 1 ? ` (and ${this.refused - 1} more before)` : '';
+    return this.lastRefusal + more;
+  }
+}
+
+/** Formats an error, prefixed with the number of the input line that caused it. */
+function formatError({ line, message }: ErrorEvent): string {
+  return line === undefined ? message : `line ${line}: ${message}`;
+}
+
+/** A count with its noun and verb: `1 post was`, `2 posts were`. */
+function counted(count: number, what: string): string {
+  return count === 1 ? `1 ${what} was` : `${count} ${what}s were`;
+}

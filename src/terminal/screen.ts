@@ -1,0 +1,238 @@
+/** Renders the window's state as rows of text for each pane. Pure. Untrusted text is sanitized, so all styles come from this code. */
+
+import type { MemberRow } from '../chat/features/rooms/membership';
+import { isConversation } from '../chat/values/names';
+import { botMark } from '../client/text/events';
+import { guestMark, namedLabel, whoOf } from '../client/text/names';
+import { plainQuotation } from '../client/text/quotation';
+import type { ThemeName } from '../config/preferences';
+import { countsOf } from '../ui/attention';
+import { messageAt } from '../ui/messages';
+import type { ChatModel } from '../ui/model';
+import { formatMemberCount, nicksOf } from '../ui/room';
+import type { RoomModel } from '../ui/room-model';
+import { roomsOf } from '../ui/rooms';
+import { formatPauseEnd, isFavourite, roomsBySection } from '../ui/settings';
+import { threadAsCurrent, unreadThreadsIn } from '../ui/thread';
+import { cellsOf, padTo, printableLine, truncate } from './state/cells';
+import type { ScreenPosition } from './state/draft';
+import type { WindowState } from './state/state';
+import { clusterRows } from './view/cluster-view';
+import { inputView } from './view/input-view';
+import { type Layout, layoutOf, paneOf } from './view/layout';
+import { menuRows } from './view/menu';
+import { copyViewLines, fittingName, visibleRows } from './view/room-view';
+import { bannerRow, formatCounts, statusRow } from './view/status';
+import { colourOf, type Glyphs, SGR } from './view/style';
+import { overlayRows } from './widgets/overlay';
+import { menuOf } from './widgets/suggestions';
+
+/** What is painted: the rows of each pane, none wider than the pane. */
+export interface View {
+  readonly layout: Layout;
+  readonly rooms: readonly string[];
+  readonly title: string;
+  /** The row that describes a problem; empty if there is none, or if the window is too small. */
+  readonly banner: readonly string[];
+  readonly conversation: readonly string[];
+  /** The open thread, if it is beside the room. */
+  readonly thread: readonly string[];
+  readonly people: readonly string[];
+  readonly cluster: readonly string[];
+  readonly status: string;
+  readonly input: readonly string[];
+  /** The place of the cursor in the rows of the input. */
+  readonly cursor: ScreenPosition;
+  /** The title of the terminal's window: safe to print, on one line. */
+  readonly windowTitle: string;
+  readonly coloured: boolean;
+  /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
+  readonly mouse: boolean;
+  /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
+  readonly bare: readonly string[] | undefined;
+}
+
+/** Max rooms with unread messages that the status line lists by number. */
+const MAX_ROOM_NUMBERS = 5;
+/** Max width of the room name in the terminal's title bar. */
+const MAX_TITLE_CELLS = 64;
+
+export function view(state: WindowState, glyphs: Glyphs): View {
+  const { chat, size, bareRoom } = state;
+  const { theme, mouse } = chat.preferences;
+  const { rows: input, cursor } = inputView(state, glyphs);
+  const layout = layoutOf(state, input.length);
+  const focused = conversationRows(state.overlay ? state : { ...state, chat: threadAsCurrent(chat) }, layout, glyphs);
+  const isSplit = layout.thread > 0;
+  return {
+    layout,
+    banner: layout.banner > 0 ? [bannerRow(state)] : [],
+    status: statusRow(state, locationText(chat, layout), layout.banner > 0),
+    conversation: isSplit ? conversationRows(state, layout, glyphs) : focused,
+    thread: isSplit ? focused : [],
+    title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
+    rooms: roomRows(chat, layout, glyphs),
+    people: peopleRows(chat, layout, theme),
+    cluster: layout.cluster > 0 ? clusterRows(state, glyphs).slice(0, layout.cluster) : [],
+    input,
+    cursor,
+    windowTitle: windowTitleOf(chat),
+    coloured: theme !== 'none',
+    mouse: mouse === 'on' && !bareRoom,
+    bare: bareRoom && copyViewLines(bareRoom, paneOf(state), state),
+  };
+}
+
+/** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
+function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): string {
+  const { thread, settings, profiles } = chat;
+  if (!thread) {
+    const isCounted = layout.people === 0 && chat.current.people.length > 2;
+    const members = isCounted ? ` ${formatMemberCount(chat.current)} members` : '';
+    return padTo(titleOf(chat, glyphs), Math.max(0, size.columns - members.length)) + members;
+  }
+  const room =
+    layout.thread > 0
+      ? padTo(titleOf(chat, glyphs), size.columns - layout.thread - 1)
+      : ` ${printableLine(namedLabel(profiles, thread.name))} ·`;
+  return `${room} Thread · ${printableLine(plainQuotation({ profiles, ...settings }, thread.root, messageAt(thread, thread.root)))}`;
+}
+
+/** The room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
+function titleOf(chat: ChatModel, glyphs: Glyphs): string {
+  const { name, topic, isPrivate, level, preview } = chat.current;
+  const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
+  const partner = everybody.find((one) => `@${one.name}` === name);
+  const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
+  const remarks = [
+    preview && 'not joined: posting joins',
+    isPrivate && 'private',
+    level === 'muted' && level,
+    about,
+  ].filter(Boolean);
+  return ` ${[printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
+}
+
+/** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
+function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
+  const { overlay, chat } = state;
+  const { preferences, current } = chat;
+  const menu = layout.thread === 0 || current.root ? menuOf(state) : undefined;
+  const pane = {
+    ...paneOf(state, layout),
+    glyphs,
+    theme: preferences.theme,
+    nicks: nicksOf(current, chat.nick),
+    unreadThreads: unreadThreadsIn(state.chat, current),
+  };
+  const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
+  if (!menu) return rows;
+  const last = menuRows(menu, pane.width, layout.height, glyphs);
+  const above = layout.height - last.length;
+  // If the menu leaves too little space, keep the latest messages visible.
+  const kept = rows.slice(Math.max(0, rows.length - above));
+  return [...kept, ...Array.from({ length: above - kept.length }, () => ''), ...last];
+}
+
+/** The room's name, and how many rooms with mentions and due reminders there are. */
+function windowTitleOf(chat: ChatModel): string {
+  const withMentions =
+    roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length + chat.reminders.filter(({ due }) => due).length;
+  const where = truncate(printableLine(namedLabel(chat.profiles, chat.current.name)), MAX_TITLE_CELLS);
+  return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}${printableLine(chat.branding?.name || 'synod')}`;
+}
+
+/** The list of rooms: as many as fit, always including the one that is shown. */
+function roomRows(chat: ChatModel, { rooms: width, height }: Layout, glyphs: Glyphs): readonly string[] {
+  const first = firstListedRoom(chat, height);
+  const visible = roomsBySection(chat).slice(first, first + height);
+  return visible.map((room, index) => roomRow(chat, room, first + index, width, glyphs));
+}
+
+/** The index of the first visible room in the room list, which scrolls to keep the current room in view. */
+export function firstListedRoom(chat: ChatModel, height: number): number {
+  const rooms = roomsBySection(chat);
+  const at = rooms.indexOf(chat.current);
+  return Math.max(0, Math.min(at - height + 1, rooms.length - height));
+}
+
+function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number, glyphs: Glyphs): string {
+  const { name, isPrivate } = room;
+  const isCurrent = room === chat.current;
+  const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
+  const count = draft + formatCounts(room);
+  const lock = isPrivate ? ` ${glyphs.private}` : '';
+  const named =
+    truncate(
+      `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
+      Math.max(0, width - cellsOf(lock + count)),
+    ) + lock;
+  const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
+  return `${isCurrent ? SGR.reverse : roomStyle(room)}${truncate(label, width)}${SGR.reset}`;
+}
+
+function roomStyle(room: RoomModel): string {
+  const { mentions, unread } = countsOf(room);
+  if (room.level === 'muted') return SGR.dim;
+  if (mentions > 0) return SGR.bold + SGR.red;
+  return unread > 0 ? SGR.bold : '';
+}
+
+/** The list of people, with headings above those who are away or offline: as many as fit, and how many more there are. */
+function peopleRows(
+  { current: room, profiles }: ChatModel,
+  { people: width, height }: Layout,
+  theme: ThemeName,
+): readonly string[] {
+  // People who are not away or offline come first, because the end may be cut off.
+  const rank = (person: MemberRow) => Number(isAbsent(person)) + Number(!person.online);
+  const sorted = room.people.toSorted((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
+  const rows: string[] = [];
+  for (const [at, person] of sorted.entries()) {
+    const above = sorted[at - 1];
+    const heading = rank(person) > (above ? rank(above) : 0) ? [`${SGR.dim}-- ${absence(person)}${SGR.reset}`] : [];
+    const needed = rows.length + heading.length + Math.min(2, sorted.length - at);
+    if (needed > height) return [...rows, `and ${formatMemberCount(room, at)} more`];
+    rows.push(...heading, personRow(profiles, person, width, colourOf(person.name, theme, nicksOf(room, ''))));
+  }
+  return rows;
+}
+
+function personRow(profiles: ChatModel['profiles'], person: MemberRow, width: number, colour: string): string {
+  const [role, mark] = [person.moderator ? '@' : '', botMark(person) + guestMark(profiles, whoOf(person))];
+  const cells = width - role.length - mark.length;
+  const name = truncate(fittingName(profiles, whoOf(person), cells), cells);
+  return (isAbsent(person) ? SGR.dim : colour) + padTo(role + name + mark, width) + SGR.reset;
+}
+
+function absence({ online }: MemberRow): string {
+  return online ? 'away' : 'offline';
+}
+
+function isAbsent({ away, online }: MemberRow): boolean {
+  return away !== '' || !online;
+}
+
+/** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */
+function locationText(chat: ChatModel, layout: Layout): string {
+  const { current, nick } = chat;
+  const isAway = roomsOf(chat).some(({ people }) => people.some(({ person, away }) => person === chat.person && away));
+  const pauseEnd = formatPauseEnd(chat);
+  const who = printableLine(`${nick}${isAway ? ' (away)' : ''}${pauseEnd && ` (paused until ${pauseEnd})`}`);
+  return `${who} | ${printableLine(namedLabel(chat.profiles, current.name))}${unlistedUnread(chat, layout)}`;
+}
+
+/** The numbers of the rooms that have unread messages and are not visible in the room list. Those with mentions come first. */
+function unlistedUnread(chat: ChatModel, { rooms: width, height }: Layout): string {
+  const first = width > 0 ? firstListedRoom(chat, height) : chat.rooms.size;
+  const unlisted = roomsBySection(chat).flatMap((room, at) => {
+    const { unread, mentions } = countsOf(room);
+    const isListed = at >= first && at < first + height;
+    return unread > 0 && room.key !== chat.current.key && !isListed ? [{ number: at + 1, mentions }] : [];
+  });
+  const withMentions = unlisted.filter(({ mentions }) => mentions > 0).map(({ number }) => `${number}!`);
+  const others = unlisted.filter(({ mentions }) => mentions === 0).map(({ number }) => `${number}`);
+  const all = [...withMentions, ...others];
+  const shown = all.slice(0, MAX_ROOM_NUMBERS).join(',');
+  return shown && ` [${shown}${all.length > MAX_ROOM_NUMBERS ? ',…' : ''}]`;
+}

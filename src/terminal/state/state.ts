@@ -1,0 +1,154 @@
+/** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
+
+import type { AnswerEvent, ClusterEvent, MessageEvent } from '../../client/session/events';
+import { setDraft } from '../../ui/drafts';
+import { type Effect, noEffects, type Updated } from '../../ui/effects';
+import type { ChatModel } from '../../ui/model';
+import type { RoomModel } from '../../ui/room-model';
+import { roomAsCurrent, roomsOf } from '../../ui/rooms';
+import { inThread } from '../../ui/thread';
+import type { Choice } from './actions';
+import { textOf } from './draft';
+import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './editor';
+
+export interface Size {
+  readonly columns: number;
+  readonly rows: number;
+}
+
+export interface WindowState {
+  readonly chat: ChatModel;
+  readonly size: Size;
+  /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
+  readonly editors: ReadonlyMap<number, Editor>;
+  readonly kills: KillRing;
+  /** The unfinished edits, at most one for each room or thread. */
+  readonly edits: readonly Edit[];
+  /** The edits that are not confirmed yet, with the IDs of their commands. */
+  readonly sentEdits: readonly (Edit & { readonly id: string })[];
+  /** The pane that covers the messages (help, inbox, search results or switcher), if one is open. */
+  readonly overlay: Overlay | undefined;
+  /** The index of the search result that was last opened. */
+  readonly foundAt: number;
+  /** A frozen copy of the room, shown in the copy view (F3). Drawing new messages would clear the user's text selection. */
+  readonly bareRoom: RoomModel | undefined;
+  /** The first visible row of the notices, once the user has scrolled them. */
+  readonly noticeTop?: number | undefined;
+  /** For how many ticks the user has seen the latest notice. */
+  readonly noticeTicks: number;
+  /** Undefined while the cluster pane (F2) is closed. */
+  readonly cluster: ClusterPane | undefined;
+  readonly demo?: DemoPanel | undefined;
+  /** True after a first Ctrl-C, so that a second one quits. */
+  readonly quitWarned: boolean;
+}
+
+export interface Edit {
+  readonly key: RoomModel['key'];
+  readonly root: RoomModel['root'];
+  /** Undefined once the message is deleted. */
+  readonly message: MessageEvent | undefined;
+  readonly editor: Editor;
+}
+
+export interface ClusterPane {
+  /** The recent reports, oldest first, and when each arrived. */
+  readonly reports: readonly (ClusterEvent & { readonly time: number })[];
+  /** Whether a query is in flight. */
+  readonly isRequested: boolean;
+}
+
+export type Fault = 'exited' | 'killed' | 'frozen' | 'wiped';
+
+/** What `synod demo` adds to the pane. Processes are named as in the pane: `server 1`, `balancer 2`. */
+export interface DemoPanel {
+  /** The process on which the demo's keys act. */
+  readonly selected: string;
+  /** The processes that do not run, and why. */
+  readonly faults: ReadonlyMap<string, Fault>;
+  readonly counter: string;
+  /** '' once the hints are dismissed. */
+  readonly hint: string;
+}
+
+/** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
+export type WindowEffect =
+  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' }>
+  /** Quit at once, without waiting for pending posts. */
+  | { readonly type: 'quit' }
+  /** Ctrl-Z: give the terminal back to the shell. */
+  | { readonly type: 'suspend' }
+  /** Open the draft of a room in the person's own editor. The result comes back as an event `draft-edited`. */
+  | { readonly type: 'edit-draft'; readonly room: string; readonly text: string }
+  /** Find the names in a folder that begin with `start`. They come back as an event `files-listed`. */
+  | { readonly type: 'list-files'; readonly folder: string; readonly start: string }
+  /** Draw every cell again: another program wrote on the screen. */
+  | { readonly type: 'repaint' };
+
+export type WindowUpdated = Updated<WindowState, WindowEffect>;
+
+/** The timeline that has the keyboard: the open thread, or else the current room. */
+export function focusOf({ current, thread }: ChatModel): RoomModel {
+  return current.root ? current : (thread ?? current);
+}
+
+export function editOf({ chat, edits }: WindowState, room = focusOf(chat)): Edit | undefined {
+  return edits.find(({ key, root }) => key === room.key && root === room.root);
+}
+
+/** Sets or ends the edit of a room or thread. */
+export function withEdit(
+  state: WindowState,
+  edit?: Omit<Edit, 'key' | 'root'>,
+  room = focusOf(state.chat),
+): WindowState {
+  const others = state.edits.filter((one) => one !== editOf(state, room));
+  const edits = edit ? [...others, { ...edit, key: room.key, root: room.root }] : others;
+  return { ...state, edits, chat: { ...state.chat, menu: undefined } };
+}
+
+/** The editor that the input shows. */
+export function editorOf(state: WindowState, room = focusOf(state.chat)): Editor {
+  return editOf(state, room)?.editor ?? draftEditorOf(state, room);
+}
+
+/** Returns a room's line editor, synced with the chat model's draft and cursor, which Tab completion may have changed. */
+export function draftEditorOf({ editors }: WindowState, { draftId, draft, cursor }: RoomModel): Editor {
+  const editor = editors.get(draftId);
+  return editor ? followDraft(editor, draft, cursor) : editorWith(draft, cursor);
+}
+
+/** Stores a room's editor and copies its draft to the chat model. Also drops the editors of closed rooms. */
+export function withEditor(state: WindowState, editor: Editor, room = focusOf(state.chat)): WindowState {
+  if (editor === editorOf(state, room)) return state;
+  const edit = editOf(state, room);
+  if (edit) return withEdit(state, { ...edit, editor }, room);
+  const store = (model: ChatModel) => setDraft(model, textOf(editor), cursorIn(editor), room);
+  const chat = room.root ? inThread(state.chat, (model) => noEffects(store(model))).model : store(state.chat);
+  const open = new Set(roomsOf(roomAsCurrent(chat)).map(({ draftId }) => draftId));
+  const editors = new Map([...state.editors].filter(([id]) => open.has(id))).set(room.draftId, editor);
+  return { ...state, chat, editors };
+}
+
+export type HelpPage = 'basics' | 'all' | 'admins';
+
+/** `top` is the scroll position: the number of rows above the first visible one. */
+export type Overlay =
+  | { readonly type: 'help'; readonly top: number; readonly page: HelpPage }
+  /** The inbox or the search results. `at`: the index of the selected item. */
+  | { readonly type: 'inbox' | 'search' | 'pins'; readonly top: number; readonly at: number }
+  | Switcher;
+
+export interface Switcher {
+  readonly type: 'switcher';
+  readonly top: number;
+  /** The index of the selected choice. */
+  readonly at: number;
+  readonly typed: string;
+  /** Rooms, and people as `@nick`. Their order is fixed on opening, so that a new message cannot move the selection. */
+  readonly names: readonly string[];
+  /** Set if the switcher offers only the rows of this answer. */
+  readonly listing?: { readonly answer: AnswerEvent; readonly title: string; readonly choices: readonly Choice[] };
+  /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
+  readonly lookup: { readonly text?: string; readonly pending: number };
+}

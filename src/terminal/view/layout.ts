@@ -1,0 +1,78 @@
+/** The sizes of the window's panes. Pure. */
+
+import { isConversation } from '../../chat/values/names';
+import { NO_ROOM, viewerOf } from '../../ui/rooms';
+import type { WindowState } from '../state/state';
+import { clusterHeight } from './cluster-view';
+import { inputView } from './input-view';
+import type { Pane } from './room-view';
+import { BANNER_FROM_ROWS, hasConnectionProblem } from './status';
+import { ASCII_GLYPHS } from './style';
+
+/** The width of each pane in columns (0 if it is hidden), and the height of the panes in rows. */
+export interface Layout {
+  readonly rooms: number;
+  readonly people: number;
+  readonly conversation: number;
+  /** The open thread, if it fits beside the room. Otherwise it is shown in place of the room. */
+  readonly thread: number;
+  /** Rows of the banner, between the title and the panes. */
+  readonly banner: number;
+  /** Rows of the panes. Below them are the cluster pane, the status line and the input. */
+  readonly height: number;
+  /** Rows of the cluster pane. */
+  readonly cluster: number;
+}
+
+/** The minimum width of the message pane. To keep it, the list of people is hidden first, and then the list of rooms. */
+const MIN_CONVERSATION = 60;
+/** The minimum width of a room and of a thread that are side by side. */
+const MIN_BESIDE = 50;
+/** The width of a side list (rooms or people), in columns. */
+const LIST_WIDTH = 16;
+/** From this many columns on, the list of rooms is wider. */
+const WIDE_WINDOW = 130;
+const WIDE_ROOM_LIST = 24;
+/** The width of the vertical line between two panes, in columns. */
+const SEPARATOR = 1;
+/** The rows that the cluster pane leaves to the conversation, unless the window is tiny. */
+const MIN_ROWS = 4;
+/** One row for the title, one for the status line. */
+const FIXED_ROWS = 2;
+/** Placeholder styling for measuring messages. Their height in rows does not depend on colours or glyphs. */
+const UNSTYLED = { glyphs: ASCII_GLYPHS, theme: 'none', nicks: [], unreadThreads: [] } as const;
+
+/** @param inputRows how many rows the input has, if the caller knows it already */
+export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_GLYPHS).rows.length): Layout {
+  const { columns, rows } = state.size;
+  const { current, preferences } = state.chat;
+  const { panes } = preferences;
+  // An overlay covers all panes.
+  const lists = state.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
+  // Direct messages have no list of people.
+  const hasPeople = current.name !== NO_ROOM && !isConversation(current.name);
+  const rooms = lists >= 1 && panes !== 'off' ? (columns >= WIDE_WINDOW ? WIDE_ROOM_LIST : LIST_WIDTH) : 0;
+  const people = lists >= 2 && panes === 'on' && hasPeople && !state.chat.thread ? LIST_WIDTH : 0;
+  const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);
+  const rest = Math.max(4, columns - rooms - people - separators);
+  const half = Math.floor((rest - SEPARATOR) / 2);
+  const thread = state.chat.thread && !state.overlay && half >= MIN_BESIDE ? half : 0;
+  const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
+  const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
+  const free = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
+  const cluster = Math.min(clusterHeight(state), free - Math.min(MIN_ROWS, Math.ceil(free / 4)));
+  return { rooms, people, conversation, thread, banner, height: free - cluster, cluster };
+}
+
+/** The size and settings of the message pane. To draw it, the caller adds the real glyphs and colours. */
+export function paneOf(state: WindowState, { conversation, thread, height }: Layout = layoutOf(state)): Pane {
+  const width = (state.chat.current.root && thread) || conversation;
+  const { preferences, time: now, position, profiles } = state.chat;
+  const [{ timestamps, joins }, { isPrivate }] = [preferences, state.chat.current];
+  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, isPrivate, position, profiles, ...UNSTYLED };
+}
+
+/** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */
+export function pageOf(state: WindowState): number {
+  return Math.max(1, layoutOf(state).height - 2);
+}

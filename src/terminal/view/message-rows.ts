@@ -1,0 +1,199 @@
+/** Renders a message's text as rows, formatting its Markdown and collapsing it if it is long. Pure. */
+
+import type { Attachment } from '../../chat/values/attachments';
+import type { ProfileLookup } from '../../client/session/profiles';
+import { shownText } from '../../client/text/events';
+import { folded } from '../../client/text/folding';
+import { markLinks } from '../../client/text/links';
+import { type Block, blocksOf, type Span } from '../../client/text/markdown';
+import { mentionText } from '../../client/text/names';
+import type { ThemeName } from '../../config/preferences';
+import { formatBytes } from '../../lib/format';
+import { getOrInsert } from '../../lib/multimap';
+import type { DisplayedMessage } from '../../ui/room-model';
+import { cellsOf, graphemes, printable, printableLine, truncate, wrap } from '../state/cells';
+import { hyperlink, withLinks } from './links';
+import { ACCENT_STYLES, CODE_STYLES, type Glyphs, SGR } from './style';
+
+/** The layout parameters for rendering a message. */
+export interface Frame {
+  /** The prefix of the first row: timestamp, state mark and nick. */
+  readonly head: string;
+  /** Whether the text starts in the row below the head. */
+  readonly isHeadAlone?: boolean;
+  /** The prefix of all further rows. It ends with the glyph `continued` and a space. */
+  readonly margin: string;
+  readonly width: number;
+  readonly glyphs: Glyphs;
+  readonly isUnfolded: boolean;
+  readonly profiles?: ProfileLookup | undefined;
+}
+
+/** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
+const PLAIN = 0x80;
+const [BOLD, ITALIC, CODE, DIM, STRIKE] = [1, 2, 4, 8, 16];
+/** No flag is left for mentions, so they use a combination that Markdown cannot produce. */
+const MENTION = CODE | DIM;
+const STYLE_MARKS = /[\u0080-\u009f]/g;
+/** The rendered rows are cached for messages of at least this many UTF-16 units. */
+const MIN_CACHED_UNITS = 200;
+const cache = new WeakMap<DisplayedMessage, Map<string, readonly string[]>>();
+/** Max cached renderings of one message. It is laid out differently for measuring, drawing and highlighting. */
+const MAX_FRAMES = 4;
+
+/** Renders a message as rows with placeholder characters for styles, which `withStyles` turns into escape sequences. */
+export function messageRows(message: DisplayedMessage, frame: Frame): readonly string[] {
+  if (message.text.length < MIN_CACHED_UNITS) return rowsOf(message, frame);
+  const known = getOrInsert(cache, message, () => new Map());
+  const names = message.mentions?.map(({ person, from, to }) =>
+    mentionText(frame.profiles, { text: message.text.slice(from, to), mention: person }),
+  );
+  const key = [frame.head, frame.margin, frame.width, frame.isUnfolded, names].join();
+  if (known.size >= MAX_FRAMES && !known.has(key)) known.clear();
+  return getOrInsert(known, key, () => rowsOf(message, frame));
+}
+
+/** Replaces style placeholders with escape sequences. @param after the row's base style, which is restored after each reset */
+export function withStyles(row: string, theme: ThemeName, after: string): string {
+  return row.replace(STYLE_MARKS, (mark) => {
+    const flags = mark.charCodeAt(0) - PLAIN;
+    if (flags === MENTION) return SGR.reset + after + ACCENT_STYLES[theme];
+    const styles = [SGR.bold, SGR.italic, CODE_STYLES[theme], SGR.dim, SGR.strike].filter((_, at) => flags & (1 << at));
+    return SGR.reset + after + styles.join('');
+  });
+}
+
+function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
+  const { head, margin, width, isUnfolded, isHeadAlone } = frame;
+  const { file } = message;
+  const text = captionOf(message);
+  if (file && text === '' && !isHeadAlone && cellsOf(head) < width / 2) return [fileRow(`${head} `, file, width)];
+  const short = isUnfolded ? undefined : folded(text);
+  const lines = linesOf(
+    blocksOf(message.deleted ? shownText(message) : (short?.start ?? text), message.mentions),
+    frame,
+  );
+  const last = lines.at(-1);
+  if (message.edited && !message.deleted && !short) {
+    if (last && !last.isCode) lines[lines.length - 1] = { ...last, text: `${last.text} ${styled('(edited)', DIM)}` };
+    else lines.push({ text: styled('(edited)', DIM) });
+  }
+  if (short) lines.push({ text: styled(`${message.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
+  // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
+  const [top] = lines;
+  const isBeside = !isHeadAlone && top !== undefined && !top.isCode && (!top.before || lines.length === 1);
+  const first = isBeside ? (top.before ?? '') + top.text : '';
+  const rows = [
+    ...wrap(`${head} ${first}`, width, margin),
+    ...lines.slice(isBeside ? 1 : 0).flatMap((line) => {
+      if (line.isCode) return codeRows(line, frame);
+      const { text, before = '', indent = '' } = line;
+      return before === '' ? wrap(text, width, margin, true) : wrap(margin + before + text, width, margin + indent);
+    }),
+  ];
+  return [...carryStyles(withLinks(rows, file?.url), frame.glyphs), ...(file ? [fileRow(margin, file, width)] : [])];
+}
+
+/** A message's text without what the row of its file repeats: the name, or the link by which an IRC client has posted it. */
+function captionOf({ text, file }: DisplayedMessage): string {
+  const url = file?.url?.split('?')[0];
+  if (url && ` ${text}`.endsWith(` ${url}`)) return text.slice(0, -url.length).trimEnd();
+  return text === file?.name ? '' : text;
+}
+
+/** Renders a file as one row, in which its name is the link. */
+function fileRow(start: string, file: Attachment, width: number): string {
+  const [left, size] = [width - cellsOf(start), ` ${formatBytes(file.bytes)}`];
+  const name = truncate(printableLine(file.name), Math.max(left >> 1, left - size.length));
+  const hint = [`${size}, /save or /open`, size].find((one) => cellsOf(name + one) <= left) ?? '';
+  return truncate(start, width) + styled(file.url ? hyperlink(name, file.url) : name, BOLD) + styled(hint, DIM);
+}
+
+/** A line before wrapping. `before` is the prefix of its first row, and `indent` that of the others. */
+interface TextLine {
+  readonly text: string;
+  readonly before?: string;
+  readonly indent?: string;
+  readonly isCode?: true;
+}
+
+function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
+  const { glyphs, profiles } = frame;
+  const within = (inner: readonly Block[], first: string, others: string) => {
+    const lines = linesOf(inner, frame);
+    return (lines.length > 0 ? lines : [{ text: '' }]).map(({ before = '', indent = '', ...line }: TextLine, at) => {
+      return { ...line, before: (at === 0 ? first : others) + before, indent: others + indent };
+    });
+  };
+  const ownLines = (block: Block): readonly TextLine[] => {
+    switch (block.type) {
+      case 'text':
+        return block.spans
+          .map((span) => (span.mention ? { ...span, text: mentionText(profiles, span) } : span))
+          .map(spanText)
+          .join('')
+          .split('\n')
+          .map((text) => ({ text }));
+      case 'code': {
+        const code = printable(block.text)
+          .split('\n')
+          .map((text) => ({ text, isCode: true }) as const);
+        return block.language === '' ? code : [{ text: styled(block.language, DIM) }, ...code];
+      }
+      case 'quote':
+        return within(block.blocks, `${glyphs.quotation} `, `${glyphs.quotation} `);
+      case 'item':
+        return within(
+          block.blocks,
+          `${/^[*-]$/.test(block.mark) ? glyphs.bullet : block.mark} `,
+          ' '.repeat(block.mark.length + 1),
+        );
+    }
+  };
+  return blocks.flatMap((block) => [...(block.isSpaced ? [{ text: '' }] : []), ...ownLines(block)]);
+}
+
+/** Renders a span. A link's URL is printed after its label, because a terminal may have no other way to reveal it. */
+function spanText({ text, bold, italic, strike, code, href, mention }: Span, at: number, all: readonly Span[]): string {
+  const address =
+    href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
+  const flags = (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0);
+  return (
+    (mention === undefined ? styled(markLinks(printable(text)), flags) : styled(printable(text), MENTION)) + address
+  );
+}
+
+function styled(text: string, flags: number): string {
+  return flags === 0 ? text : String.fromCharCode(PLAIN + flags) + text + String.fromCharCode(PLAIN);
+}
+
+/** Wraps a line of code, keeping its spaces. Its first row is prefixed with the glyph `code`, and further rows with `continued`. */
+function codeRows(line: TextLine, { margin, width, glyphs }: Frame): readonly string[] {
+  const { text, before = '', indent = '' } = line;
+  const start = cellsOf(margin + before) < width / 2 ? margin + before : margin.trimStart();
+  const parts = [''];
+  let cells = cellsOf(start);
+  for (const grapheme of cells + cellsOf(text) <= width ? [text] : graphemes(text)) {
+    cells += cellsOf(grapheme);
+    if (cells > width) {
+      parts.push('');
+      cells = cellsOf(start) + cellsOf(grapheme);
+    }
+    parts[parts.length - 1] += grapheme;
+  }
+  const next = start === margin + before ? margin + indent : start;
+  return parts.map((part, at) => (at === 0 ? start.replace(glyphs.continued, glyphs.code) : next) + styled(part, CODE));
+}
+
+/** Closes an open style at the end of each row, and reopens it after the margin of the next row. */
+function carryStyles(rows: readonly string[], { continued }: Glyphs): readonly string[] {
+  const plain = String.fromCharCode(PLAIN);
+  let style = plain;
+  return rows.map((row) => {
+    const spaces = row.length - row.trimStart().length;
+    const at = spaces + (row.startsWith(`${continued} `, spaces) ? 2 : 0);
+    const carried = style === plain ? row : row.slice(0, at) + style + row.slice(at);
+    style = row.match(STYLE_MARKS)?.at(-1) ?? style;
+    return style === plain ? carried : carried + plain;
+  });
+}

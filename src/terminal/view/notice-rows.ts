@@ -1,0 +1,48 @@
+/** Renders the notices above the input. They take less than half of the window, and scroll if they need more. Pure. */
+
+import { getOrInsert } from '../../lib/multimap';
+import type { Notice } from '../../ui/model';
+import { printable, truncate } from '../state/cells';
+import type { WindowState } from '../state/state';
+import { textRows } from './room-view';
+import { ASCII_GLYPHS, type Glyphs, SGR } from './style';
+
+const STYLES = { info: '', secret: '', error: SGR.red, alarm: SGR.loud };
+/** The layout is computed for each incoming message, and must not wrap a long answer each time. */
+const cache = new WeakMap<Notice, Map<string, readonly string[]>>();
+
+export const isProblem = ({ kind }: Notice) => kind === 'error' || kind === 'alarm';
+
+/** Whether a notice goes away by itself. */
+export const isBrief = ({ kind, text }: Notice) => kind === 'info' && !text.includes('\n');
+
+function rowsOf(notice: Notice, width: number, glyphs: Glyphs): readonly string[] {
+  const known = getOrInsert(cache, notice, () => new Map());
+  const mark = isProblem(notice) ? '!! ' : '-- ';
+  const render = () => textRows(mark, printable(notice.text), { width, glyphs }, STYLES[notice.kind]);
+  return getOrInsert(known, width + glyphs.continued, render);
+}
+
+/** All rows, and which are visible: at first the start of the latest notice. Below an overlay, only problems are shown. */
+export function noticePage({ chat, size, overlay, noticeTop }: WindowState, glyphs = ASCII_GLYPHS) {
+  const each = chat.notices.filter((one) => !overlay || isProblem(one)).map((one) => rowsOf(one, size.columns, glyphs));
+  const rows = ([] as string[]).concat(...each);
+  const height = Math.max(1, Math.floor(size.rows / 2) - 2);
+  const wanted = noticeTop ?? rows.length - (each.at(-1)?.length ?? 0);
+  return { rows, height, top: Math.max(0, Math.min(wanted, rows.length - height)) };
+}
+
+export function noticeRows(state: WindowState, glyphs: Glyphs): readonly string[] {
+  const { notices } = state.chat;
+  if (notices.length === 0) return [];
+  const { rows, top, height } = noticePage(state, glyphs);
+  const visible = rows.slice(top, top + height);
+  const isCut = rows.length > height;
+  if (state.overlay || height === 1 || (!isCut && notices.every(isBrief))) return visible;
+  const keys = [
+    isCut && `${top + 1}-${top + height} of ${rows.length}: PgUp, PgDn`,
+    notices.some(({ kind }) => kind === 'secret') && 'F3 lets you copy it',
+    'Esc dismisses',
+  ];
+  return [...visible, SGR.dim + truncate(`   ${keys.filter(Boolean).join(' | ')}`, state.size.columns) + SGR.reset];
+}

@@ -1,0 +1,140 @@
+/** The switcher (Ctrl-K): finds a room, a person or an action by a few letters of its name. Pure. */
+
+import { simplify } from '../../chat/values/display-names';
+import { MAX_NAME_UNITS } from '../../chat/values/limits';
+import { fold, isConversation, nicksIn, roomLabel } from '../../chat/values/names';
+import { nameIn } from '../../chat/values/room-address';
+import type { ClientEvent } from '../../client/session/events';
+import { answerLines } from '../../client/text/events';
+import { fuzzyFilter } from '../../client/text/fuzzy';
+import { searchNames } from '../../client/text/names';
+import { countsOf } from '../../ui/attention';
+import { joinableNames } from '../../ui/completion';
+import { noEffects, sendQuery } from '../../ui/effects';
+import type { ChatModel } from '../../ui/model';
+import type { RoomModel } from '../../ui/room-model';
+import { findRoom, NO_ROOM, roomsOf } from '../../ui/rooms';
+import { startSearch } from '../../ui/search';
+import { type Choice, generalActions, messageActions, switchTo } from '../state/actions';
+import { graphemes } from '../state/cells';
+import { paste } from '../state/editor';
+import { chordOf, type Key, typedBy } from '../state/keys';
+import { choicesIn } from '../state/listing';
+import {
+  editOf,
+  editorOf,
+  focusOf,
+  type Switcher,
+  type WindowState,
+  type WindowUpdated,
+  withEditor,
+} from '../state/state';
+import { formatCounts } from '../view/status';
+
+const QUERY_ID = 'switcher';
+const PROFILES_ID = 'listed profiles';
+const EMPTY: Switcher = { type: 'switcher', top: 0, at: 0, typed: '', names: [], lookup: { pending: 0 } };
+const DIRECTORIES = ['directory', 'room-directory'] as const;
+
+/** Lists rooms with mentions first, then those with unread messages, the previous room, the others, and the current one. */
+export function openSwitcher(state: WindowState): WindowUpdated {
+  const { current, previous } = state.chat;
+  const rank = (room: RoomModel) => {
+    const { mentions, unread } = countsOf(room);
+    return room.key === current.key ? 4 : [mentions > 0, unread > 0, room.key === previous, true].indexOf(true);
+  };
+  const rooms = roomsOf(state.chat).toSorted((a, b) => rank(a) - rank(b));
+  const names = [...rooms.map(({ name }) => name), ...current.people.map(({ name }) => `@${name}`)];
+  return show(state, { ...EMPTY, names });
+}
+
+/** Opens an answer as a list, or adds the profiles to a list of members. @returns undefined for other events */
+export function onListing(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
+  const { chat, overlay } = state;
+  if (event.type === 'error' && event.id === PROFILES_ID) return noEffects(state);
+  if (event.type !== 'answer' || event.isNews || 'purpose' in event) return undefined;
+  if (event.what === 'profiles' && event.id === PROFILES_ID) {
+    if (overlay?.type !== 'switcher' || !overlay.listing) return noEffects(state);
+    const listing = { ...overlay.listing, choices: choicesIn(chat, overlay.listing.answer, event.rows) };
+    return show(state, { ...overlay, listing });
+  }
+  const choices = choicesIn(chat, event);
+  // A late answer becomes a notice instead, so that it does not take the keyboard from what the user does by now.
+  if (choices.length === 0 || overlay || editOf(state) || focusOf(chat).draft !== '') return undefined;
+  const title = (answerLines(event)[0] ?? '').replace(/^./, (first) => first.toUpperCase());
+  const opened = show(state, { ...EMPTY, listing: { answer: event, title, choices } });
+  if (event.what !== 'names') return opened;
+  const room = nameIn(event.args.room);
+  const args = isConversation(room) ? { nicks: nicksIn(room) } : { room };
+  return { ...opened, effects: [sendQuery({ type: 'query', what: 'profiles', args }, PROFILES_ID)] };
+}
+
+/** Stores the switcher, and looks up its text on the server, because one answer cannot list everybody in a large team. */
+function show(state: WindowState, switcher: Switcher): WindowUpdated {
+  const { typed, lookup } = switcher;
+  const text = typed.trim().replace(/^[#@]/, '');
+  if (switcher.listing || lookup.pending > 0 || lookup.text === text || state.chat.connection.state !== 'online')
+    return noEffects({ ...state, overlay: switcher });
+  return {
+    model: { ...state, overlay: { ...switcher, lookup: { text, pending: DIRECTORIES.length } } },
+    effects: DIRECTORIES.map((what) => sendQuery({ type: 'query', what, args: { text } }, QUERY_ID)),
+  };
+}
+
+/** Adds the rooms or people that the server has found. @returns undefined unless the event ends a query of the switcher */
+export function onLookup(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
+  if ((event.type !== 'answer' && event.type !== 'error') || event.id !== QUERY_ID) return undefined;
+  const { overlay } = state;
+  if (overlay?.type !== 'switcher') return noEffects(state);
+  const names = [...new Set([...overlay.names, ...namesIn(event)])];
+  return show(state, { ...overlay, names, lookup: { ...overlay.lookup, pending: overlay.lookup.pending - 1 } });
+}
+
+function namesIn(event: ClientEvent): readonly string[] {
+  if (event.type !== 'answer') return [];
+  if (event.what === 'room-directory') return joinableNames(event.rows);
+  return event.what === 'directory'
+    ? event.rows.flatMap(({ name, state }) => (state === 'active' ? `@${name}` : []))
+    : [];
+}
+
+/** Edits the switcher's text. No key reaches the draft, which is hidden meanwhile. */
+export function onSwitcherKey(state: WindowState, switcher: Switcher, key: Key): WindowUpdated {
+  const { typed } = switcher;
+  const chord = chordOf(key);
+  if (['C-k', 'M-k', 'C-g'].includes(chord)) return noEffects({ ...state, overlay: undefined });
+  if (['C-u', 'C-w'].includes(chord)) return setTyped(state, switcher, '');
+  if (['backspace', 'C-h'].includes(chord)) return setTyped(state, switcher, graphemes(typed).slice(0, -1).join(''));
+  return setTyped(state, switcher, typed + typedBy(key));
+}
+
+export function setTyped(state: WindowState, switcher: Switcher, typed: string): WindowUpdated {
+  // A list is often followed by a command about one of its rows.
+  if (switcher.listing && typed.startsWith('/'))
+    return noEffects(withEditor({ ...state, overlay: undefined }, paste(editorOf(state), typed)));
+  return typed.length > MAX_NAME_UNITS ? noEffects(state) : show(state, { ...switcher, typed, at: 0, top: 0 });
+}
+
+/** The choices that match the typed text, best first. The last one searches the messages for it. */
+export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly Choice[] {
+  const typed = switcher.typed.trim();
+  if (switcher.listing)
+    return switcher.listing.choices.filter(({ label, note }) => simplify(`${label} ${note}`).includes(simplify(typed)));
+  const names = [...new Set(switcher.names)].filter((name) => name !== NO_ROOM && name !== `@${chat.nick}`);
+  const nameFor = searchNames(chat.profiles, typed);
+  const places = names
+    .filter((name) => typed !== '' || findRoom(chat, name))
+    .map((name) => placeChoice(chat, name, isConversation(name) ? nameFor(name.slice(1)) : ''));
+  // Scattered letters do not match an action: a mistyped name must not run one.
+  const isNamed = ({ label }: Choice) => fold(` ${label}`).includes(fold(` ${typed}`));
+  const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];
+  const found = fuzzyFilter(all, typed, ({ label }) => label);
+  const search: Choice = { label: `Search for "${typed}"`, note: '', act: (now) => startSearch(now, typed) };
+  return typed === '' ? found : [...found, search];
+}
+
+function placeChoice(chat: ChatModel, name: string, displayName: string): Choice {
+  const room = findRoom(chat, name);
+  const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'not joined';
+  return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act: switchTo(name) };
+}

@@ -1,0 +1,214 @@
+/**
+ * A backup is a folder with a snapshot and the segments that it lists, in the same format as on a server:
+ *
+ *   backup.json            names the current snapshot
+ *   snapshots/, history/   immutable files (store/journal/files.ts)
+ *   parts/                 the parts of a server's snapshot, only while a backup is being made from it
+ *
+ * `backup.json` is replaced once all new files are durable and verified, and old files are removed only after that. An
+ * interrupted backup therefore always leaves a complete one: either the previous or the new.
+ */
+
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import type { ChatMachine } from '../../chat/machine';
+import { NEVER_ERASED } from '../../chat/state/erasure';
+import { areSameLog } from '../../chat/values/log-id';
+import { parseJson } from '../../config/json';
+import { syncDirectory } from '../../lib/directories';
+import { EXIT, ExitError } from '../../lib/exit';
+import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
+import { checkSegments } from '../../store/data-folder/examine';
+import { openStored } from '../../store/data-folder/load';
+import { type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
+import { rewrite } from '../../store/history/erasing';
+import type { History } from '../../store/history/history';
+import { type SegmentInfo, writeSegment } from '../../store/history/segment';
+import { systemFailure } from '../../store/journal/failures';
+import { finish } from '../../store/journal/file-tasks';
+import { KINDS } from '../../store/journal/files';
+import { FORMAT, LOCK, OLDEST_FORMAT, OWNER, refuseOldFormat } from '../../store/journal/folder';
+import { FolderDisk } from '../../store/journal/folder-disk';
+import { openFiles } from '../../store/journal/server-storage';
+import { type KeptFile, type Storage, StorageError } from '../../store/journal/storage';
+
+/** The file whose presence marks a backup as complete. */
+export const LABEL = 'backup.json';
+const NEXT_LABEL = `${LABEL}.new`;
+/** The temporary folder in which an import sorts its messages. */
+export const SCRATCH = 'synod-import.tmp';
+/** The folder in which an import keeps its downloads until it has succeeded. */
+export const DOWNLOADS = 'synod-downloads.tmp';
+/** The file that records which log round is being replayed. If that round crashes the backup, the next run can report it. */
+export const APPLYING = 'applying';
+/** The entries that a folder may have before its first backup is complete. */
+const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, DOWNLOADS, APPLYING, 'lost+found'];
+
+const Label = z.object({
+  format: z.int().max(FORMAT),
+  logId: z.string(),
+  round: z.int(),
+  snapshot: z.object({ name: z.string(), bytes: z.int() }),
+});
+type Label = z.infer<typeof Label>;
+
+/** Opens a backup for the duration of `use`. To write, the folder may also be empty or missing. @throws ExitError, StorageError */
+export async function withBackup<Result>(
+  folder: string,
+  mode: 'read' | 'write',
+  use: (backup: Backup) => Promise<Result>,
+): Promise<Result> {
+  await refuseOldFolder(folder);
+  const entries = inFolder(folder, 'cannot be read', () => (existsSync(folder) ? readdirSync(folder) : []));
+  if (!entries.includes(LABEL)) {
+    if (entries.includes(OWNER)) {
+      const advice = mode === 'read' ? 'to back it up, run synod backup FOLDER --id N' : 'name an empty folder';
+      throw new ExitError(EXIT.data, `${folder}: is the data folder of a server, and is not a backup; ${advice}`);
+    }
+    if (mode === 'read') throw noBackup(folder);
+    const other = entries.find((entry) => !UNFINISHED.includes(entry));
+    if (other) throw new ExitError(EXIT.data, `${folder}: holds ${other} and is not a backup; name an empty folder`);
+  }
+  const files = await openFiles(folder, mode).catch((error) => {
+    if (!(error instanceof StorageError && error.code === 'locked')) throw error;
+    throw new ExitError(EXIT.locked, `${folder}: another command is using this backup; try again when it has ended`);
+  });
+  try {
+    return await use(new Backup(folder, files));
+  } finally {
+    await files.close();
+  }
+}
+
+/** @throws StorageError if the folder is a backup or a data folder that is too old for this version */
+export async function refuseOldFolder(folder: string): Promise<void> {
+  for (const name of [LABEL, OWNER]) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
+}
+
+export class Backup {
+  constructor(
+    readonly folder: string,
+    readonly files: Storage,
+  ) {}
+
+  /** Reads backup.json. @returns undefined if no backup was completed in this folder yet */
+  label(): Label | undefined {
+    const file = path.join(this.folder, LABEL);
+    if (!existsSync(file)) return undefined;
+    const json = parseJson(
+      file,
+      inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')),
+    );
+    const { data } = Label.safeParse('value' in json ? json.value : undefined);
+    if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
+    return data;
+  }
+
+  /** Deletes the backup, whether it is complete or not. */
+  async clear(): Promise<void> {
+    rmSync(path.join(this.folder, LABEL), { force: true });
+    for (const kind of KINDS) await this.files.removeOthers(kind, new Set());
+  }
+
+  /** Loads the backup's snapshot, and verifies it and all its segments. */
+  async load(): Promise<Snapshot> {
+    const label = this.label();
+    if (!label) throw noBackup(this.folder);
+    return this.check(label.snapshot);
+  }
+
+  /**
+   * Checks that the existing backup may be overwritten. @throws ExitError if it is of another cluster, or has data `chat` lacks
+   */
+  async protect(chat: ChatMachine, round: number): Promise<void> {
+    const label = this.label();
+    if (!label) return;
+    const refusal = (what: string) =>
+      new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
+    if (label.logId !== chat.logId) throw refusal('belongs to another cluster, or predates a restore of this one');
+    if (label.round > round) throw refusal('is ahead of the cluster, so updating it would lose its latest messages');
+    const earlier = await openStored(this.files, label.snapshot);
+    if ('bad' in earlier || areSameLog(earlier.chat, chat)) return;
+    throw refusal('has messages that the cluster lost when it was rolled back to older copies');
+  }
+
+  /** Writes the events that are still in memory as a new segment. */
+  async flush(history: History): Promise<void> {
+    const events = history.takeSegment();
+    if (events) history.onKept(await finish(writeSegment(events), this.files));
+  }
+
+  /** Erases deleted data and makes this state the current backup. @param round `chat` includes all rounds below this one */
+  async commit(chat: ChatMachine, history: History, round: number): Promise<Snapshot> {
+    const { folder, files } = this;
+    await this.flush(history);
+    await eraseAll(files, chat, history);
+    const snapshot = await this.check(await keepSnapshot(files, chat, history.segments, round));
+    // Until the log has enabled this version, the previous one must be able to restore the backup: it is the way back.
+    const format = chat.isEnabled(PROTOCOL_VERSION) ? FORMAT : OLDEST_FORMAT;
+    const label: Label = { format, logId: chat.logId, round, snapshot: snapshot.file };
+    try {
+      writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
+      renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));
+      await syncDirectory(folder);
+    } catch (cause) {
+      throw systemFailure(folder, 'cannot be written', cause);
+    }
+    const needed = new Set([snapshot.file, ...snapshot.segments].map(({ name }) => name));
+    for (const kind of KINDS) await files.removeOthers(kind, needed);
+    return snapshot;
+  }
+
+  private async check(file: KeptFile): Promise<Snapshot> {
+    const damage = (what: string) =>
+      new ExitError(EXIT.data, `${this.folder}: ${what}; run synod backup again, or use another backup`);
+    const snapshot = await openStored(this.files, file);
+    if ('bad' in snapshot) throw damage(`${file.name} cannot be used: ${snapshot.bad}`);
+    const { damaged, holes, problems } = await checkSegments(snapshot, this.files);
+    const [problem] = [
+      ...damaged.map(({ name }) => `${name} is missing or damaged`),
+      ...holes.map(({ room, from, to }) => `${room}: messages ${from} to ${to} are missing`),
+      ...problems,
+    ];
+    if (problem) throw damage(problem);
+    return snapshot;
+  }
+}
+
+/** Rewrites the segments without any deleted data. All events must already be in segments. */
+export async function eraseAll(files: Storage, chat: ChatMachine, history: History): Promise<void> {
+  history.onApplied({ runs: [], erasure: chat.takeErasure(0) });
+  history.onRewritten(await finish(rewrite(history, history.owed, chat.position, chat.position), files));
+  // Reset the record of purging deleted data, because a server that starts from these files has nothing left to erase.
+  chat.lastErasure = NEVER_ERASED;
+}
+
+/**
+ * Writes a snapshot from which a restored cluster can start. `size` (log bytes applied) is 0, because that cluster's log is new.
+ */
+export function keepSnapshot(
+  files: Storage,
+  chat: ChatMachine,
+  segments: readonly SegmentInfo[],
+  round: number,
+): Promise<KeptFile> {
+  const head = { round, position: chat.position, size: 0, segments };
+  return files.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+}
+
+/** Runs a file system call and converts its errors. @throws StorageError */
+export function inFolder<Result>(place: string, failure: string, act: () => Result): Result {
+  try {
+    return act();
+  } catch (cause) {
+    throw systemFailure(place, failure, cause);
+  }
+}
+
+function noBackup(folder: string): ExitError {
+  return new ExitError(
+    EXIT.data,
+    `${folder}: holds no complete backup; name a folder that synod backup or import made`,
+  );
+}

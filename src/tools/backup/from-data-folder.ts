@@ -1,0 +1,116 @@
+/**
+ * Makes a backup from the data folder of a stopped server: its latest snapshot and the rounds after it, optionally only those
+ * before a given round. That option is the way to recover if one round crashes every server.
+ *
+ * A server records commits with a delay, so the backup includes all accepted rounds up to the first gap. The last of them may
+ * never have been committed. That is harmless, because a restored backup starts a new log.
+ */
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import path from 'node:path';
+import { ChatMachine } from '../../chat/machine';
+import { hasLogId } from '../../chat/values/log-id';
+import { EXIT, ExitError } from '../../lib/exit';
+import type { StoredState } from '../../paxos/effects';
+import { decodeBatch } from '../../protocol/wire/batch';
+import { RoundError } from '../../server/state/round-error';
+import { openStored } from '../../store/data-folder/load';
+import { historyOf, type Snapshot } from '../../store/data-folder/snapshot-file';
+import { isDamagedFile, type KeptFile, type Storage } from '../../store/journal/storage';
+import { APPLYING, type Backup, inFolder } from './folder';
+
+const TRANSFER_CHUNK_BYTES = 1024 * 1024;
+const OTHER_SERVER = 'use the folder of another server';
+
+export interface StoppedServer {
+  readonly id: number;
+  readonly dataDir: string;
+  readonly storage: Storage;
+  readonly log: StoredState | undefined;
+}
+
+/** @param before copy only rounds below this one @throws ExitError, StorageError, RoundError; the previous backup stays valid */
+export async function copyStopped(backup: Backup, server: StoppedServer, before = Infinity): Promise<Snapshot> {
+  const { id, dataDir, log } = server;
+  const noLog = new ExitError(EXIT.data, `${dataDir}: has no chat data yet; ${OTHER_SERVER}, or the last backup`);
+  if (!log) throw noLog;
+  const start = await startOf(server, log, before);
+  const { chat = new ChatMachine(), segments = [], round: first = 0 } = start ?? {};
+  const history = historyOf(start);
+  const values = new Map(log.accepted.map(({ round, value }) => [round, value]));
+  let round = first;
+  withProgressFile(backup, before, (recordRound) => {
+    for (let value = values.get(round); value && round < before; value = values.get(round)) {
+      recordRound(round);
+      const batch = decodeBatch(value);
+      try {
+        if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));
+      } catch (cause) {
+        throw new RoundError(id, round, cause);
+      }
+      round += 1;
+    }
+  });
+  if (!hasLogId(chat.logId)) throw noLog;
+  await backup.protect(chat, round);
+  for (const segment of segments) await copyFile(server, segment, backup.files);
+  return backup.commit(chat, history, round);
+}
+
+/** The latest complete snapshot that the log continues from, or undefined to replay the log from round 0. */
+async function startOf(
+  { dataDir, storage }: StoppedServer,
+  log: StoredState,
+  before: number,
+): Promise<Snapshot | undefined> {
+  const present = new Set((await storage.list('history')).map(({ name }) => name));
+  for (const file of (await storage.list('snapshots')).toReversed()) {
+    const snapshot = await openStored(storage, file, 'salvage');
+    if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
+    if (snapshot.segments.every(({ name }) => present.has(name))) return snapshot;
+  }
+  if (log.first === 0) return undefined;
+  if (before < log.first) {
+    const what = `its log begins at round ${log.first}`;
+    throw new ExitError(EXIT.data, `${dataDir}: ${what}; give --before a later round, or use an earlier backup`);
+  }
+  throw new ExitError(EXIT.data, `${dataDir}: has no snapshot whose history files are complete; ${OTHER_SERVER}`);
+}
+
+/**
+ * Records in a file which round is being applied, so that the next run can report it. A round may end the process without an
+ * exception: it may exhaust the memory, or take so long that the process is killed.
+ */
+function withProgressFile(
+  { folder }: Backup,
+  before: number,
+  apply: (recordRound: (round: number) => void) => void,
+): void {
+  const file = path.join(folder, APPLYING);
+  const last = inFolder(file, 'cannot be read', () => (existsSync(file) ? readFileSync(file, 'utf8') : ''));
+  const fd = inFolder(file, 'cannot be written', () => openSync(file, 'w'));
+  try {
+    if (last !== '' && Number(last) < before) {
+      const advice = `add --before ${last} to leave it out, or run this again to try once more`;
+      throw new ExitError(
+        EXIT.failure,
+        `${folder}: the previous backup crashed while applying round ${last}; ${advice}`,
+      );
+    }
+    apply((round) => inFolder(file, 'cannot be written', () => writeSync(fd, String(round), 0)));
+  } finally {
+    closeSync(fd);
+    rmSync(file);
+  }
+}
+
+async function copyFile({ dataDir, storage }: StoppedServer, file: KeptFile, to: Storage): Promise<void> {
+  if (await to.complete(file)) return;
+  try {
+    for (let offset = 0; offset < file.bytes; offset += TRANSFER_CHUNK_BYTES) {
+      await to.receive(file.name, offset, await storage.readRange(file.name, offset, TRANSFER_CHUNK_BYTES));
+    }
+  } catch (error) {
+    if (!isDamagedFile(error)) throw error;
+  }
+  if (!(await to.complete(file))) throw new ExitError(EXIT.data, `${dataDir}/${file.name} is damaged; ${OTHER_SERVER}`);
+}

@@ -1,0 +1,150 @@
+/**
+ * Starts a new cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
+ *
+ * The output depends only on the backup, the server IDs and `--fence-above`, so each host can restore independently. The first half
+ * of the new log ID is a hash of those inputs, so hosts restored from different backups cannot form a cluster. The servers add
+ * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
+ */
+
+import { Terminals } from '../../chat/features/credentials/terminals';
+import { recordBackup } from '../../chat/features/programs/alerts';
+import { Locks } from '../../chat/features/programs/locks';
+import { IdentityProvider, signInRules } from '../../chat/rules/identity-state';
+import { Credentials } from '../../chat/state/credentials';
+import { newCluster } from '../../chat/values/cluster';
+import { Digest } from '../../chat/values/digest';
+import { isRestored, restoredFrom } from '../../chat/values/log-id';
+import { NO_BALLOT } from '../../paxos/ballot';
+import type { DurableWrite } from '../../paxos/effects';
+import { loadStored } from '../../store/data-folder/load';
+import type { Snapshot } from '../../store/data-folder/snapshot-file';
+import { keepSegment, readSegment } from '../../store/history/segment';
+import { finish } from '../../store/journal/file-tasks';
+import { createStorage, isFree, openFiles, openStorage } from '../../store/journal/server-storage';
+import { type Storage, StorageError, type StorageIdentity } from '../../store/journal/storage';
+import { type Backup, keepSnapshot } from './folder';
+
+/**
+ * Fills unused data folders from a backup.
+ * @param fenceAbove the fencing tokens of all future locks are greater than this
+ * @returns the backup's snapshot, with the chat that the servers will start from @throws ExitError, StorageError
+ */
+export async function restoreBackup(backup: Backup, folders: readonly DataFolder[], fenceAbove = 0): Promise<Snapshot> {
+  const snapshot = await backup.load();
+  snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
+  recordBackup(snapshot.chat, snapshot.round);
+  await refuseUsedFolders(folders);
+  await restoreCluster(snapshot, backup.files, folders);
+  return snapshot;
+}
+
+/**
+ * Refuses to overwrite a data folder that a cluster has used. A restored but unused folder is accepted, to allow a retry.
+ * @throws StorageError
+ */
+export async function refuseUsedFolders(folders: readonly DataFolder[]): Promise<void> {
+  for (const { dataDir, identity } of folders)
+    if ((await usageOf(dataDir, identity)) !== 'unused')
+      throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move its contents elsewhere`);
+}
+
+/** Whether a server has a data folder open, or a cluster has ever used it. @throws StorageError */
+export async function usageOf(dataDir: string, identity: StorageIdentity): Promise<'unused' | 'used' | 'running'> {
+  if (await isFree(dataDir)) return 'unused';
+  let storage: Storage | undefined;
+  try {
+    // Try the lock first, because `openStorage` refuses another version's folder without asking whether its server runs.
+    await (await openFiles(dataDir, 'read')).close();
+    storage = await openStorage(dataDir, identity);
+    const { log, snapshot } = await loadStored(storage);
+    if (log && log.accepted.length > 0) return 'used';
+    if (snapshot) return isRestored(snapshot.chat.logId) ? 'unused' : 'used';
+    return (await storage.list('snapshots')).length + (await storage.list('history')).length === 0 ? 'unused' : 'used';
+  } catch (error) {
+    if (error instanceof StorageError && error.code !== 'not-permitted')
+      return error.code === 'locked' ? 'running' : 'used';
+    throw error;
+  } finally {
+    await storage?.close();
+  }
+}
+
+export interface DataFolder {
+  readonly dataDir: string;
+  readonly identity: StorageIdentity;
+}
+
+/**
+ * Overwrites data folders, as `restoreInto` does. No server can start from any of them until all are written.
+ * @throws StorageError
+ */
+export function restoreCluster(
+  snapshot: Snapshot,
+  files: Storage,
+  folders: readonly DataFolder[],
+  amend?: () => void,
+): Promise<void> {
+  // The calls of `createStorage` are nested, so that all folders stay locked and marked as unfinished until the innermost ends.
+  const open = (storages: readonly Storage[]): Promise<void> => {
+    const next = folders[storages.length];
+    if (next) return createStorage(next.dataDir, next.identity, (storage) => open([...storages, storage]));
+    return restoreInto(storages, snapshot, files, (folders[0] as DataFolder).identity, amend);
+  };
+  return open([]);
+}
+
+/**
+ * @param snapshot the backup's snapshot, whose chat state is mutated @param files the backup's files
+ * @param amend may change the snapshot's chat, after its sign-in codes have ended
+ */
+export async function restoreInto(
+  storages: readonly Storage[],
+  snapshot: Snapshot,
+  files: Storage,
+  identity: StorageIdentity,
+  amend?: () => void,
+): Promise<void> {
+  leaveOldCluster(snapshot, identity);
+  amend?.();
+  const { chat, round, segments } = snapshot;
+  for (const info of segments) {
+    const blocks = await finish(readSegment(info), files);
+    for (const storage of storages) await finish(keepSegment(info, blocks), storage);
+  }
+  for (const storage of storages) {
+    await keepSnapshot(storage, chat, segments, round);
+    await storage.write([firstWrite(round, identity)]);
+  }
+}
+
+/** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes and locks. */
+function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
+  chat.logId = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
+  chat.cluster = newCluster(chat.cluster.version);
+  const application = chat.newApplication(round, chat.time, chat.monotonicTime);
+  for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
+  // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
+  for (const row of chat.table(Credentials).rows()) if (row.usesLeft !== undefined) chat.revoke(row);
+  chat.table(Terminals).deleteAll(chat.table(Terminals).rows());
+  // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
+  if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).merge({ suspectedAt: chat.monotonicTime + 1 });
+  // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
+  for (const { name, claims } of chat.table(Locks).rows()) {
+    const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);
+    if (leased.length === 0) chat.table(Locks).delete(name);
+    else chat.table(Locks).put({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
+  }
+}
+
+/**
+ * The first journal record of a restored server. It marks all servers as having voted before, so that a majority can start
+ * without the rest. A server that later starts with an empty disk then recovers its state from that majority.
+ */
+function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
+  const vector = members.map(() => 1);
+  const voteSummary = members.map(() => ({ ballot: NO_BALLOT, votes: 0 }));
+  return {
+    state: { promised: NO_BALLOT, committed: round, incarnation: 1, standing: 'voter', vector, voteSummary },
+    cut: round,
+  };
+}

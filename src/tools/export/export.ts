@@ -1,0 +1,218 @@
+/** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
+
+import { decodeDetails } from '../../chat/api/event-kinds';
+import { GuestEndDates } from '../../chat/features/accounts/guest-end-dates';
+import { isLinkEnded } from '../../chat/features/credentials/device-links';
+import { Branding, pictureOf } from '../../chat/features/files/pictures';
+import { contentChunks, Files, type StoredFile } from '../../chat/features/files/uploads';
+import { Profiles } from '../../chat/features/profiles/profiles';
+import { isTimeZone } from '../../chat/features/settings/quiet-hours';
+import { Settings } from '../../chat/features/settings/settings';
+import type { ChatMachine } from '../../chat/machine';
+import { OwnBudgets } from '../../chat/rules/budgets';
+import { EmailAddresses, emailOf, Identities } from '../../chat/rules/identity-state';
+import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
+import { isBot } from '../../chat/state/people';
+import { Permissions } from '../../chat/state/permissions';
+import { conversationOf } from '../../chat/state/rooms';
+import { type Attachment, isOfFile } from '../../chat/values/attachments';
+import { type EventRun, eventsOf } from '../../chat/values/events';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../../chat/values/ids';
+import { AUDIT_ROOM, isConversation } from '../../chat/values/names';
+import { replyDetailsIn } from '../../chat/values/replies';
+import { runsOf } from '../../store/history/block';
+import { History } from '../../store/history/history';
+import { readFileChunk } from '../../store/history/reading';
+import { readSegment, type SegmentInfo } from '../../store/history/segment';
+import { isIndex } from '../../store/history/target-index';
+import { finish } from '../../store/journal/file-tasks';
+import type { Backup } from '../backup/folder';
+import { EXPORTED_MESSAGE_KINDS, isExported, MESSAGE_LINK, VERSION, type WrittenRecord } from './records';
+
+/** @throws ExitError before the first record if the backup is damaged */
+export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
+  const { chat, segments } = await backup.load();
+  yield { type: 'synod', version: VERSION, fenceAbove: chat.lastNumber };
+  yield* peopleOf(chat);
+  yield* roomsOf(chat);
+  const history = new History(segments, chat.position);
+  yield* picturesOf(chat, history, backup);
+  const linked = await linkedPositions(chat, segments, backup);
+  for (const segment of segments) {
+    for (const run of await runsIn(segment, backup)) {
+      const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);
+      if (!kind && !isExported(run.kind)) continue;
+      const eventFields = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
+      const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
+      for (const event of eventsOf([run])) {
+        const { index, position, text, target = 0 } = event;
+        // Skip events that the chat no longer retains. History files may still contain events of conversations that have ended.
+        if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
+        // The details of an edit are its mentions. People get new numbers in an import, so it finds the mentions again.
+        const details = run.kind === 'edit' ? {} : { ...decodeDetails(run.kind, run.details) };
+        const { root = 0, threadOnly } = replyDetailsIn(run.details);
+        const attached = 'file' in details ? (details.file as Attachment) : undefined;
+        const file = attached && chat.table(Files).ofMessage({ room: run.room, index })[0];
+        if (file) {
+          const sizes = { bytes: file.bytes, previewBytes: file.previewBytes, chunkBytes: file.chunkBytes };
+          for await (const chunk of chunksOf(file, history, backup))
+            yield { type: 'chunk', ...eventFields, file: file.id, ...sizes, data: chunk.toString('base64') };
+        }
+        if (kind)
+          yield {
+            type: 'message',
+            ...eventFields,
+            id: index - deleted,
+            ...(linked.has(position) && { position }),
+            ...(target > deleted && { target: target - deleted, ...(threadOnly && { threadOnly }) }),
+            ...(root > deleted && { root: root - deleted }),
+            kind,
+            text,
+            ...('bot' in details && details.bot === true && { bot: true }),
+            ...(file && { file: { id: file.id, name: attached.name, width: attached.width, height: attached.height } }),
+          };
+        else
+          yield {
+            type: 'event',
+            ...eventFields,
+            target: target - deleted,
+            kind: run.kind,
+            ...(text !== '' && { text }),
+            details,
+          };
+      }
+    }
+  }
+  yield { type: 'end' };
+}
+
+/** The events of a segment's rooms, in order. Alerts are left out, because they are about this cluster's hosts. */
+async function runsIn(segment: SegmentInfo, backup: Backup): Promise<readonly EventRun[]> {
+  return (await finish(readSegment(segment), backup.files))
+    .filter(({ room }) => !isIndex(room) && !isOfFile(room) && !room.includes(ALERT_SENDER))
+    .flatMap(runsOf)
+    .sort((a, b) => a.position - b.position);
+}
+
+/** The positions that links name. An import gives new positions, and needs these to correct the links. */
+async function linkedPositions(chat: ChatMachine, segments: readonly SegmentInfo[], backup: Backup) {
+  const linked = new Set<number>();
+  const scan = (text: string) => {
+    for (const [, , position] of text.matchAll(MESSAGE_LINK)) linked.add(Number(position));
+  };
+  for (const { topic } of chat.roomsByKey.values()) scan(topic);
+  for (const segment of segments) for (const { texts } of await runsIn(segment, backup)) scan(texts.toStrings().join());
+  return linked;
+}
+
+/** The chunks of a file, with its preview. Stops at the first one that was lost. */
+async function* chunksOf({ number, chunks }: StoredFile, history: History, backup: Backup): AsyncIterable<Buffer> {
+  for (let index = 1; index <= chunks; index += 1) {
+    const chunk = await finish(readFileChunk(history, number, index), backup.files);
+    if (!chunk) return;
+    yield Buffer.from(chunk);
+  }
+}
+
+/** The chat's name and icon, and the photos. A picture of which a chunk was lost is left out. */
+async function* picturesOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
+  const dataOf = async (file: StoredFile | undefined) => {
+    if (!file) return undefined;
+    const chunks: Buffer[] = [];
+    for await (const chunk of chunksOf(file, history, backup)) chunks.push(chunk);
+    return chunks.length < contentChunks(file) ? undefined : Buffer.concat(chunks, file.bytes).toString('base64');
+  };
+  const [[branding], [permissions]] = [chat.table(Branding).rows(), chat.table(Permissions).rows()];
+  if (branding || permissions)
+    yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), permissions };
+  for (const { key, nick } of chat.people.values()) {
+    const data = await dataOf(pictureOf(chat, key));
+    if (data) yield { type: 'photo', nick, data };
+  }
+}
+
+function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
+  for (const person of chat.people.values()) {
+    const { key, nick, role, state, muted, formerNicks, inviter, allowance, away, awayUntil } = person;
+    if (!isMember(chat, key)) continue;
+    const [{ name, realName, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
+    const until = chat.table(GuestEndDates).get(key)?.until ?? 0;
+    yield {
+      type: 'person',
+      nick,
+      ...(name && { name }),
+      ...(realName && { realName }),
+      ...(away && { status: away }),
+      ...(away && awayUntil && { statusUntil: iso(awayUntil) }),
+      ...(title && { title }),
+      ...(timeZone && isTimeZone(timeZone) && { timeZone }),
+      otherNicks: [...formerNicks],
+      key,
+      ...(role !== 'member' && role !== 'anonymous' && { role }),
+      ...(until > 0 && { until: iso(until) }),
+      ...(state === 'removed' && { removed: true }),
+      ...signOnOf(chat, key),
+      ...(muted && { muted: muted.reason ? `${muted.by}: ${muted.reason}` : muted.by }),
+      credentials: chat.everHeldBy(key).map(credentialOf),
+      ...(inviter !== '' && { inviter }),
+      // Without this field, an import would derive an invitee's allowance from their inviter's present role.
+      allowance: allowance ?? (inviter === '' || isBot({ role }) ? undefined : 'default'),
+      ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
+    };
+  }
+}
+
+/** A recovery code is exported as revoked, because it may be used after the export, and must not work again after an import. */
+function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }: Credential) {
+  const spent = kind === 'recovery code' && { isRevoked: true, hash: '' };
+  return { ...row, kind: kind as (typeof LASTING_KINDS)[number], ...spent, since: iso(since), lastUse: iso(lastUse) };
+}
+
+/** The refresh token is a secret, and is left out. */
+function signOnOf(chat: ChatMachine, key: PersonKey) {
+  const [address, linked] = [chat.table(EmailAddresses).get(key)?.id, chat.table(Identities).get(key)];
+  const email = emailOf(chat, key) ? { email: address } : { emailHash: address };
+  if (!linked || isLinkEnded(chat, key)) return email;
+  const { issuer, id, inAdminGroup, standing } = linked;
+  return { ...email, identity: { issuer, id, inAdminGroup, suspended: standing.isSuspended } };
+}
+
+function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
+  const named = (keys: readonly PersonKey[]) =>
+    keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
+  for (const { key, name, topic, ...room } of chat.roomsByKey.values()) {
+    if (isConversation(key) || key === AUDIT_ROOM || room.isDeleted) continue;
+    yield {
+      type: 'room',
+      name,
+      topic,
+      options: [...room.options],
+      members: named(room.members).sort(),
+      moderators: named(room.moderators),
+      invited: named(room.invited),
+      muted: named(room.quiet),
+      retention: { ageMs: room.retentionMs },
+    };
+  }
+}
+
+function roomOf(chat: ChatMachine, key: string): string | string[] {
+  if (!isConversation(key)) return chat.nameOf(key);
+  return conversationOf(key)
+    .map((person) => personOf(chat, person))
+    .sort();
+}
+
+/** Whether a person is exported. Anonymous users and unused invitations are not. */
+function isMember({ people }: ChatMachine, key: PersonKey): boolean {
+  return key !== HOST_ADMIN && people.get(key)?.until === 0;
+}
+
+/** How an export refers to a person: a member by nick, and anybody else by key. */
+function personOf(chat: ChatMachine, key: PersonKey): string {
+  return isMember(chat, key) ? chat.nickOf(key) : key;
+}
+
+function iso(ms: number): string {
+  return new Date(ms).toISOString();
+}

@@ -1,0 +1,73 @@
+/** Keeps the `synod://` links of an export on their messages, which get new positions in an import. Pure. */
+import { fold } from '../../../chat/values/names';
+import { parseLink } from '../../../client/text/history-location';
+import { type ChatRecord, MESSAGE_LINK, type RecordOf, shown } from '../../export/records';
+import type { NewChat, RoomRef } from './new-chat';
+import type { ImportReport } from './report';
+
+/** Where a record is. An import writes records by `time`, and those of the same time by `ordinal`. */
+interface Location {
+  readonly room: string;
+  readonly time: number;
+  readonly ordinal: number;
+}
+
+/**
+ * Passes the records on, and at their end reports the links that `ExportedLinks` cannot keep. A dry run does this too.
+ * @param timeOf the time by which the import sorts a record
+ */
+export function* reportingLostLinks(
+  records: Iterable<ChatRecord>,
+  timeOf: (record: RecordOf<'message' | 'event'>) => number,
+  report: ImportReport,
+): Iterable<ChatRecord> {
+  const targets = new Map<number, Location>();
+  const links: (readonly [link: string, from: Location])[] = [];
+  const privateRooms = new Set<string>();
+  let ordinal = 0;
+  const noteLinks = (text: string | undefined, from: Location) => {
+    for (const link of text?.match(MESSAGE_LINK) ?? []) links.push([link, from]);
+  };
+  for (const record of records) {
+    ordinal += 1;
+    if (record.type === 'room') {
+      if (record.options?.includes('invite-only')) privateRooms.add(fold(record.name));
+      noteLinks(record.topic, { room: record.name, time: Number.POSITIVE_INFINITY, ordinal });
+    } else if (record.type === 'message' || record.type === 'event') {
+      const location = { room: String(record.room), time: timeOf(record), ordinal };
+      if (record.type === 'message' && record.position) targets.set(record.position, location);
+      noteLinks(record.text, location);
+    }
+    yield record;
+  }
+  for (const [link, from] of links) {
+    const { room = '', position = 0 } = parseLink(link) ?? {};
+    const target = targets.get(position);
+    report.lost(shown(link), {
+      'the target of a synod:// link': !target,
+      'a synod:// link to a later message': target && (target.time - from.time || target.ordinal - from.ordinal) >= 0,
+      'a synod:// link with a former name of a private room':
+        target && privateRooms.has(fold(target.room)) && from.room !== target.room && fold(room) !== fold(target.room),
+    });
+  }
+}
+
+export class ExportedLinks {
+  /** The linked messages that are written so far, by their earlier positions. */
+  private readonly targets = new Map<number, { readonly room: RoomRef; readonly position: number }>();
+
+  place({ room, position: earlier }: RecordOf<'message'>, position?: number): void {
+    if (earlier && position) this.targets.set(earlier, { room, position });
+  }
+
+  /** A link without a target is made invalid, because its position would lead to another message. */
+  rewrite(text: string, from: RoomRef, chat: NewChat): string {
+    return text.replace(MESSAGE_LINK, (_, name, earlier) => {
+      const target = this.targets.get(Number(earlier));
+      // The link may have a former name, which an export lacks. The present one is for those who can see the room.
+      const isVisible = target && (String(target.room) === String(from) || chat.isPublic(target.room));
+      if (isVisible) return chat.linkTo(target.room, target.position, from);
+      return `synod://${name}/${target?.position ?? `lost-${earlier}`}`;
+    });
+  }
+}

@@ -1,0 +1,519 @@
+/**
+ * Builds the state of a new chat from records, with the chat's own rules for names, events and digests.
+ *
+ * People without a device count as invited. Their nicks are therefore reserved, and an admin's `synod invite` hands each account
+ * over to its owner, with its rooms and conversations (chat/features/accounts/invitations.ts).
+ */
+
+import { GuestEndDates } from '../../../chat/features/accounts/guest-end-dates';
+import { Branding, pictureOf, refusePicture, replacePicture } from '../../../chat/features/files/pictures';
+import {
+  applyChunk,
+  attachmentOf,
+  beginFile,
+  Files,
+  isWhole,
+  type StoredFile,
+} from '../../../chat/features/files/uploads';
+import { Pins } from '../../../chat/features/messages/pins';
+import { resolveMentions } from '../../../chat/features/notifications/named-mentions';
+import { setMarker } from '../../../chat/features/notifications/read-markers';
+import { updateProfile } from '../../../chat/features/profiles/profiles';
+import { Settings } from '../../../chat/features/settings/settings';
+import { ChatMachine } from '../../../chat/machine';
+import { type Application, roomOfKey } from '../../../chat/rules/application';
+import { OwnBudgets } from '../../../chat/rules/budgets';
+import { addHostAdmin } from '../../../chat/rules/host-admin';
+import { confirmedAt } from '../../../chat/rules/identity-policy';
+import { EmailAddresses, holderOfId, Identities, UNCHECKED } from '../../../chat/rules/identity-state';
+import { Nicks } from '../../../chat/state/nick-index';
+import { type EditablePerson, isBot, MAX_FORMER_NICKS, newPerson } from '../../../chat/state/people';
+import { Permissions } from '../../../chat/state/permissions';
+import {
+  conversationKey,
+  type EditableRoom,
+  MAX_AUTO_JOINED,
+  ROOM_OPTIONS,
+  type RoomOption,
+  Rooms,
+} from '../../../chat/state/rooms';
+import { messageKey } from '../../../chat/state/table';
+import type { AccessRules } from '../../../chat/values/access-rules';
+import { typeOf } from '../../../chat/values/attachments';
+import { newCluster } from '../../../chat/values/cluster';
+import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS } from '../../../chat/values/display-names';
+import type { EventRun, Happening } from '../../../chat/values/events';
+import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../../chat/values/ids';
+import type { ChatLimits } from '../../../chat/values/limits';
+import {
+  ALERT_SENDER_NICK,
+  AUDIT_ROOM,
+  conversationName,
+  fold,
+  HOST_ADMIN_NICK,
+  nickName,
+} from '../../../chat/values/names';
+import { storedDetails } from '../../../chat/values/notified';
+import { explain } from '../../../chat/values/refusals';
+import { isLongerThan, shorten } from '../../../chat/values/text';
+import { linkTo } from '../../../client/text/history-location';
+import { splitLine } from '../../../client/text/irc';
+import { formatBytes, hexOf } from '../../../lib/format';
+import type { Machine } from '../../../lib/machine';
+import { isKeyText, KEY_BYTES, keyText } from '../../../lib/signer';
+import { PROTOCOL_VERSION } from '../../../protocol/wire/frames';
+import { badInput, clean, type RecordOf, shown } from '../../export/records';
+import type { Downloads } from '../read/downloads';
+import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
+import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
+import { Naming } from './naming';
+import type { ImportReport } from './report';
+
+/** The round of all imported messages. */
+export const IMPORT_ROUND = 0;
+
+export interface ImportOptions {
+  readonly limits: ChatLimits;
+  readonly access: AccessRules;
+  /** The user who runs the import: their device key and, if they are one of the imported people, their nick. */
+  readonly me: { readonly key: PersonKey; readonly nick: string | undefined };
+  readonly machine: Pick<Machine, 'clock' | 'randomBytes'>;
+  /** Called with a notice for each thing that had to be changed or left out. */
+  readonly tell: (text: string) => void;
+  readonly report: ImportReport;
+  /** The approximate size of each history segment. */
+  readonly segmentBytes: number;
+  readonly downloads: Downloads;
+  /** Called often with what the import is doing. */
+  readonly progress: (text: string) => void;
+}
+
+/** `author`: a person's number, or 0 for an author without an account. */
+export interface ImportedMessage {
+  readonly index: number;
+  readonly author: number;
+  /** For a reply: the index of the first message of its thread. */
+  readonly root?: number | undefined;
+}
+export type RoomRef = RecordOf<'message'>['room'];
+
+export class NewChat {
+  private readonly state = new ChatMachine();
+  private readonly naming: Naming;
+  private readonly people = new Map<PersonEntry, PersonKey>();
+  private readonly nicks = new Map<PersonEntry, string>();
+  /**
+   * The nicks assigned so far. `Nicks` reports look-alike nicks of different owners as conflicts. Nicks from a Synod export are
+   * therefore all registered under one dummy owner, so that existing look-alikes are not renamed.
+   */
+  private readonly assignedNicks = new Nicks();
+  /** The key assigned to each imported room. */
+  private readonly rooms = new Map<RoomEntry, string>();
+
+  /** @throws ExitError */
+  constructor(
+    private readonly catalogue: Catalogue,
+    private readonly options: ImportOptions,
+  ) {
+    const { state } = this;
+    const { limits, access, machine } = options;
+    state.logId = hexOf(machine.randomBytes(8));
+    state.time = state.monotonicTime = machine.clock.wallMs();
+    state.lastNumber = catalogue.fenceAbove;
+    state.limits = limits;
+    state.cluster = newCluster(PROTOCOL_VERSION);
+    this.naming = new Naming(limits, catalogue.origin, options.tell);
+    const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
+    const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
+    // A removed person yields their name to an active one. A Synod export has no such conflicts, and keeps its order.
+    const yields = ({ record }: PersonEntry) => record?.removed && !catalogue.isExport;
+    const rank = (one: PersonEntry) => (one === importer ? 0 : !one.isPerson ? 3 : yields(one) ? 2 : 1);
+    const byClaim = (a: PersonEntry, b: PersonEntry) => rank(a) - rank(b);
+    for (const { record } of people) reserveCredentialIds(state, record);
+    for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
+      if (entry.isPerson) this.addPerson(entry);
+      else this.addAuthor(entry);
+    }
+    for (const [{ record }, key] of this.people) this.setAllowance(this.state.editPerson(key), record ?? {});
+    suspendBots(state);
+    // An export leaves out the built-in admin, but has the bots and webhooks that it owns.
+    if (people.some(({ record }) => record?.inviter === HOST_ADMIN)) addHostAdmin(state);
+    if (importer) this.addImporter(this.people.get(importer) as PersonKey);
+    const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
+    for (const entry of this.naming.inOrder('room', rooms)) {
+      // A room that is mentioned but never defined may be a private room spelled in another case. Make it private to be safe.
+      this.addRoom(entry, privateNames.has(fold(entry.name)));
+    }
+    state.setAccess(access);
+  }
+
+  /** Gives an author who is not among the people a removed account, because erasing and ignoring need one. */
+  addAuthor(entry: PersonEntry): void {
+    if (this.people.has(entry)) return;
+    const role = entry.isBot ? 'bot' : 'guest';
+    // An account would reserve the nick under which an anonymous user returns.
+    const isAnonymous = role === 'guest' && this.catalogue.isExport && this.options.access.anonymousUsers;
+    if (!entry.isAuthor || isAnonymous) return void this.nickOf(entry.id);
+    this.addPerson(entry, { role, removed: true });
+    this.options.report.imported('authors', `not among the people, as removed ${role}s`);
+  }
+
+  isPublic(room: RoomRef): boolean {
+    return typeof room === 'string' && !this.roomOf(room).options.includes('invite-only');
+  }
+
+  /** A link to a message. Elsewhere, a private room goes by its ID in the source, so that its name is not disclosed. */
+  linkTo(to: RoomRef, position: number, from: RoomRef): string {
+    if (typeof to !== 'string') {
+      const [own, ...others] = to.map((one) => this.nickOf(one));
+      return linkTo(conversationName(others), position, own);
+    }
+    const { key, name, formerNames } = this.roomOf(to);
+    if (to === from || this.isPublic(to)) return linkTo(name, position);
+    if (formerNames[0]) return linkTo(formerNames[0].name, position);
+    const alias = this.naming.give('room', { id: to, name: to }, (one) => !this.state.holderOfName(one));
+    this.state.table(Rooms).update(key, { formerNames: [{ name: alias, until: 0, isHeld: true }] });
+    return linkTo(alias, position);
+  }
+
+  /** The nick in the new chat, also of somebody who is not known yet. */
+  nickOf(written: string): string {
+    const entry = this.catalogue.people.add(written);
+    // The chat's own notices must not get a name that a person can take.
+    const isBuiltIn = this.catalogue.isExport && [ALERT_SENDER_NICK, HOST_ADMIN_NICK].includes(written);
+    return this.nicks.get(entry) ?? (isBuiltIn ? written : this.giveNick(entry));
+  }
+
+  setTopic(written: string, topic: string): string {
+    const room = this.roomOf(written);
+    room.topic = this.fitText(topic, `the topic of #${room.name}`);
+    return room.topic;
+  }
+
+  /**
+   * Imports a message. A text that is too long is split into several messages, and an empty one is dropped.
+   * @param monotonicTime the monotonic time from which the message's age counts; never below that of the previous message
+   * @param target the message that this one replies to
+   * @param content of the message's file, if that did not come in chunks
+   */
+  addMessage(
+    record: RecordOf<'message'>,
+    monotonicTime: number,
+    target?: ImportedMessage,
+    content?: Uint8Array,
+  ): readonly EventRun[] {
+    const { room, time, nick, kind, text, bot, file: named } = record;
+    const { state } = this;
+    const { textBytes } = state.limits;
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
+    const author = this.authorOf(nick);
+    const reply = target && { target: target.index, root: target.root, threadOnly: record.threadOnly === true };
+    const whole = clean(text);
+    const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
+    const stored = content && this.addFile(application, content, person);
+    const chunks = application.runs.splice(0);
+    const found = stored ?? (named && kind === 'message' ? state.table(Files).get(named.id) : undefined);
+    let file = found?.room === '' && isWhole(found) ? found : undefined;
+    if (named && !file)
+      this.options.tell(`left out the file ${shown(named.name)}, as its chunks do not all come before its message`);
+    for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
+      if (part.trim() === '') continue;
+      const place = this.roomOf(room);
+      const details = { bot: bot || undefined, file: file && named && attachmentOf(file, named) };
+      application.addEvent(place, author, { kind, text: part, ...reply, ...details });
+      if (file) state.table(Files).put({ ...file, use: 'attachment', room: place.key, messageIndex: place.messages });
+      file = undefined;
+    }
+    if (person !== undefined) state.editPerson(person).messages += application.runs.length;
+    return [...chunks, ...application.runs.map((run) => this.withMentions(run))];
+  }
+
+  /** Records the mentions of a message or an edit. Imported messages count as read, so they enter no inbox. */
+  private withMentions(run: EventRun): EventRun {
+    const found = resolveMentions(this.state, undefined, run.texts.at(0));
+    if (found.mentions.length === 0) return run;
+    const notified = { mention: found.mentions.flatMap(({ person }) => person || []) };
+    return { ...run, details: JSON.stringify({ ...storedDetails(run), ...found, notified }) };
+  }
+
+  /** Imports a chunk of a file. The first chunk creates the file, ignoring quotas. */
+  addChunk({ file: id, time, nick, data, ...size }: RecordOf<'chunk'>, monotonicTime: number): readonly EventRun[] {
+    const { state } = this;
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
+    const sender = state.people.get(this.people.get(this.catalogue.people.get(nick) as PersonEntry) ?? '');
+    const { bytes, previewBytes, chunkBytes } = size;
+    if (!state.table(Files).get(id)) beginFile(application, { id, bytes, previewBytes, chunkBytes }, sender);
+    const { number, chunks } = state.table(Files).get(id) as StoredFile;
+    applyChunk(application, { file: id, number, index: chunks + 1, bytes: Buffer.from(data, 'base64') });
+    return application.runs;
+  }
+
+  addChat({ name = '', icon, permissions }: RecordOf<'chat'>): readonly EventRun[] {
+    if (permissions) this.state.table(Permissions).put(permissions);
+    this.state.table(Branding).merge({ name: cleanProfileText(name) });
+    if (name.length > MAX_PROFILE_UNITS) this.options.tell("left out the end of the chat's name, as it is too long");
+    return icon ? this.addPicture(icon) : [];
+  }
+
+  /** Imports a person's photo, or without `nick` the chat's icon. @param data in base64 */
+  addPicture(data: string, nick?: string): readonly EventRun[] {
+    const { state, options } = this;
+    const content = Buffer.from(data, 'base64');
+    const owner = nick === undefined ? undefined : state.people.get(this.keyOf(nick));
+    const refusal = refusePicture({ type: typeOf(content), bytes: content.length });
+    const problem =
+      (nick && !owner && 'the import has no such person') ||
+      (pictureOf(state, owner?.key) && 'it appears twice') ||
+      (refusal && explain(refusal).message);
+    if (problem) {
+      options.tell(`left out ${nick ? `the photo of ${shown(nick)}` : "the chat's icon"}: ${problem}`);
+      return [];
+    }
+    const application = state.newApplication(IMPORT_ROUND, 0, 0);
+    replacePicture(state, this.addFile(application, content, owner?.key), owner?.key);
+    return application.runs;
+  }
+
+  private addFile(application: Application, content: Uint8Array, owner = ''): StoredFile | undefined {
+    const { state, options } = this;
+    const [id, chunkBytes] = [hexOf(options.machine.randomBytes(16)), state.limits.fileChunkBytes];
+    beginFile(application, { id, bytes: content.length, previewBytes: 0, chunkBytes }, state.people.get(owner));
+    const { number } = state.table(Files).get(id) as StoredFile;
+    for (let at = 0, index = 1; at < content.length; at += chunkBytes, index += 1)
+      applyChunk(application, { file: id, number, index, bytes: content.subarray(at, at + chunkBytes) });
+    return state.table(Files).get(id);
+  }
+
+  /** @param target the message that the event refers to. If undefined, the event is left out */
+  addEvent(record: RecordOf<'event'>, monotonicTime: number, target: ImportedMessage | undefined): readonly EventRun[] {
+    if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
+    const { state } = this;
+    const { room, time, nick, kind, text = '', details } = record;
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
+    const author = this.authorOf(nick);
+    const happening = { kind, target: target.index, text: shorten(clean(text), state.limits.textBytes) };
+    for (const [name, value] of Object.entries((kind !== 'edit' && details) || {}))
+      if (!(name in happening)) Reflect.set(happening, name, typeof value === 'string' ? clean(value) : value);
+    const place = this.roomOf(room);
+    application.addEvent(place, author, happening as Happening);
+    const message = { room: place.key, index: target.index, author: target.author };
+    state.trigger('eventImported', { kind, author: author.number }, message);
+    if (kind === 'pin' && !state.table(Pins).has(messageKey(message)))
+      this.options.report.skipped('other', 'a pin above the limit', shown(String(room)));
+    return application.runs.map((run) => (kind === 'edit' ? this.withMentions(run) : run));
+  }
+
+  /** Adds people to their rooms and marks everything as read. Call this after all messages are imported. */
+  finish(): ChatMachine {
+    const { state } = this;
+    for (const [{ record }, key] of this.rooms) {
+      const room = state.editRoom(key);
+      room.members = this.keysOf(record?.members).filter((one) => this.join(one, room));
+    }
+    for (const person of state.people.keys()) {
+      for (const { room } of state.memberships(person)) {
+        const index = state.editRoom(room).messages;
+        if (index > 0) setMarker(state, person, room, index);
+      }
+    }
+    for (const { id, use } of state.table(Files).rows())
+      if (use === 'upload') this.options.report.skipped('other', 'a file of no imported message', id);
+    const checkQuota = (whose: string, used: number, limit: 'fileQuota' | 'fileQuotaPerPerson') => {
+      if (used > state.limits[limit])
+        this.options.tell(
+          `the files of ${whose} take ${formatBytes(used)}; raise limits.${limit} to allow new uploads`,
+        );
+    };
+    checkQuota('this chat', state.table(Files).used, 'fileQuota');
+    for (const { key, nick } of state.people.values())
+      checkQuota(nick, state.table(Files).usedBy(key), 'fileQuotaPerPerson');
+    return state;
+  }
+
+  private join(key: PersonKey, room: EditableRoom): boolean {
+    const { state } = this;
+    if ((state.people.get(key)?.state ?? 'removed') === 'removed') return false;
+    const person = state.editPerson(key);
+    const fits = person.rooms.size < state.limits.roomsPerPerson;
+    if (fits) person.rooms = new Map(person.rooms).set(room.key, state.position + 1);
+    else this.options.tell(`${person.nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
+    // An invitation lets the person into a private room once they have left another.
+    if (!fits && room.options.includes('invite-only')) room.invited = [...new Set([...room.invited, key])];
+    return fits;
+  }
+
+  private addPerson(entry: PersonEntry, record: Partial<RecordOf<'person'>> = entry.record ?? {}): void {
+    const { state } = this;
+    const { devices = [], inviter = '', role = 'member', otherNicks = [] } = record;
+    const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
+    if (state.people.has(state.personOf(key))) {
+      throw badInput(`the person ${shown(entry.name)}`, 'has a key that appears twice in the import; remove one');
+    }
+    const nick =
+      this.nicks.get(entry) ?? this.giveNick(entry, (one) => !isKeyText(one) && !state.nicks.conflictFor(one, key));
+    const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
+    // The export format, which is stable, has both facts in one text.
+    const [by = '', reason = ''] = this.fitText(record.muted ?? '', `why ${nick} is muted`).split(/: (.*)/s);
+    const muted = record.muted ? { by, reason } : undefined;
+    const status = { away: this.fitText(record.status ?? '', `the status of ${nick}`), awayUntil: record.statusUntil };
+    const person = state.addPerson({ ...newPerson(key, nick), role, inviter, formerNicks, muted, ...status });
+    addCredentials(state, person, record);
+    const { name, realName = this.catalogue.origin.realNames?.get(entry.id), title, timeZone } = record;
+    this.options.report.lost(nick, {
+      'the end of a long name or title': [name, realName, title].some((one = '') => one.length > MAX_PROFILE_UNITS),
+      'the end of a name, from its @': AT_SIGN.test([name, realName].join()),
+      'an earlier username': otherNicks.length - formerNicks.length,
+      'the end date of somebody who is not a guest': record.until !== undefined && role !== 'guest',
+      'the e-mail address of a bot': isBot(person) && record.email,
+    });
+    updateProfile(state, key, { name, realName, title });
+    if (timeZone) state.table(Settings).merge({ key, timeZone });
+    if (record.ownBudget && isBot(person)) state.table(OwnBudgets).put({ key });
+    if (role === 'guest' && record.until) state.table(GuestEndDates).put({ key, until: record.until });
+    if (record.removed) this.remove(person);
+    this.addSignOn(person, record);
+    this.people.set(entry, key);
+  }
+
+  /** An export of 0.3.0 has no allowances. There, `ownBudget` marks the invitees of a former admin. */
+  private setAllowance(person: EditablePerson, { allowance, ownBudget }: Partial<RecordOf<'person'>>): void {
+    const inviter = this.state.people.get(person.inviter);
+    if (allowance !== undefined) person.allowance = allowance === 'default' ? undefined : allowance;
+    else if (inviter && inviter.role !== 'admin' && !ownBudget && !isBot(person)) {
+      person.allowance = 0;
+      if (person.role === 'member' && person.state !== 'removed')
+        this.options.tell(`${person.nick} was invited by a member, and cannot invite until an admin allows it`);
+    }
+  }
+
+  /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */
+  private addSignOn(person: EditablePerson, record: Partial<RecordOf<'person'>>): void {
+    const { emailHash, email = emailHash, identity, removed } = record;
+    if (isBot(person)) return;
+    const { state } = this;
+    const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
+    const other = holderOfId(state, EmailAddresses, email ?? '') ?? holderOfId(state, Identities, identity?.id ?? '');
+    if (other)
+      throw badInput(
+        `the person ${shown(person.nick)}`,
+        `has the same email or identity as ${shown(other.nick)}; remove one`,
+      );
+    if (email) addresses.put({ person: person.key, id: email });
+    if (!identity) return;
+    const { suspended: isSuspended, origin, ...linked } = identity;
+    const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
+    identities.put({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
+  }
+
+  private remove(person: EditablePerson): void {
+    for (const row of this.state.credentialsOf(person.key)) if (row.kind !== 'single sign-on') this.state.revoke(row);
+    this.state.updatePerson(person, { role: person.role === 'admin' ? 'member' : person.role, state: 'removed' });
+  }
+
+  private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean = () => true): string {
+    const ownerOf = (nick: string) =>
+      this.catalogue.isExport && nick === entry.name ? 'export' : `${this.assignedNicks.size}`;
+    const nick = this.naming.give(
+      'nick',
+      entry,
+      (one) => !this.assignedNicks.conflictFor(one, ownerOf(one)) && mayHave(one),
+    );
+    this.assignedNicks.add({ nick, key: ownerOf(nick) });
+    this.nicks.set(entry, nick);
+    return nick;
+  }
+
+  /** Makes the person named by `--me` an admin, and adds the importing device to their account. */
+  private addImporter(me: PersonKey): void {
+    const { state } = this;
+    const { key, nick } = this.options.me;
+    const known = state.people.get(state.personOf(key));
+    if (known && known.key !== me)
+      throw badInput(`--me ${nick}`, `your key already belongs to ${known.nick} in the import; leave out --me`);
+    const person = state.editPerson(me);
+    if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
+    if (state.credentialWithKey(key)?.isRevoked)
+      throw badInput(`--me ${nick}`, 'your key was revoked in this chat; name a new key file with --identity');
+    if (!state.credentialWithKey(key))
+      state.addCredential({ kind: 'device', owner: me, key, name: 'Terminal on the server' });
+    state.updatePerson(person, { role: 'admin' });
+    state.table(GuestEndDates).delete(me);
+  }
+
+  private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
+    const record: Partial<RecordOf<'room'>> = entry.record ?? { options: mayBePrivate ? ['invite-only'] : [] };
+    const name = this.naming.give('room', entry, (one) => !this.state.roomsByKey.has(fold(one)));
+    const room = roomOfKey(this.state, fold(name), name);
+    this.rooms.set(entry, room.key);
+    if (mayBePrivate && !entry.record) {
+      this.options.tell(`#${name} is invite-only, as a private room has the same name`);
+    }
+    this.setTopic(entry.id, record.topic ?? '');
+    for (const change of changesTo(record)) this.options.tell(`#${name}: ${change}`);
+    const options = record.options?.map((option) => (option === 'moderated' ? 'announcements' : option));
+    const has = (option: RoomOption) => options?.includes(option);
+    const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
+    if (has('auto-join') && !mayStart) this.options.tell(`#${name}: new members will not start in this room`);
+    this.state.setRoomOptions(
+      room,
+      ROOM_OPTIONS.filter((option) => has(option) && (option !== 'auto-join' || mayStart)),
+    );
+    room.moderators = this.keysOf(record.moderators);
+    room.invited = this.keysOf(record.invited);
+    room.quiet = this.keysOf(record.muted);
+    room.retentionMs = record.retention?.ageMs ?? 0;
+  }
+
+  roomOf(room: RoomRef): EditableRoom {
+    const key =
+      typeof room === 'string'
+        ? (this.rooms.get(this.catalogue.rooms.get(room) as RoomEntry) ?? AUDIT_ROOM)
+        : conversationKey(...room.map((one) => this.keyOf(one)));
+    const { roomsByKey, limits } = this.state;
+    if (!roomsByKey.has(key) && roomsByKey.size >= limits.rooms) {
+      throw badInput(
+        shown(String(room)),
+        `the cluster allows ${limits.rooms} rooms and conversations; raise limits.rooms`,
+      );
+    }
+    return roomOfKey(this.state, key, key);
+  }
+
+  private authorOf(written: string) {
+    const { state } = this;
+    const entry = this.catalogue.people.get(written) as PersonEntry;
+    const key = this.people.get(entry) ?? '';
+    const given = this.nickOf(written);
+    // Keep the capitalization of the nick as it was written on this message.
+    const own = this.catalogue.origin.nameOf(written);
+    const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;
+    return { session: NO_SESSION, seq: 0, nick, number: state.people.get(key)?.number ?? 0 };
+  }
+
+  /** @param who a person in the catalogue, or a key */
+  private keyOf(who: string): PersonKey {
+    return this.people.get(this.catalogue.people.get(who) as PersonEntry) ?? this.state.personOf(who);
+  }
+
+  private keysOf(people: readonly string[] = []): readonly PersonKey[] {
+    return [...new Set(people.map((who) => this.keyOf(who)))];
+  }
+
+  private fitText(text: string, what: string): string {
+    const whole = clean(text);
+    const note = shorten(whole, this.state.limits.topicBytes);
+    if (note !== whole) this.options.tell(`left out the end of ${what}, as it is too long`);
+    return note;
+  }
+}
+
+/** Describes the settings of a room of 0.3.0 that an import converts or drops. */
+function* changesTo({ options = [], speakers = [], retention }: Partial<RecordOf<'room'>>): Iterable<string> {
+  if (options.includes('moderated'))
+    yield 'the moderated mode becomes "Announcements": everybody can react, and reply in threads';
+  if (speakers.length > 0)
+    yield `voice is dropped for ${shown(speakers.join(', '))}; /op lets somebody post announcements`;
+  if (options.includes('free-topic')) yield 'the free topic is dropped: its moderators set the topic';
+  if (retention?.count || retention?.bytes)
+    yield 'retention by count or size is dropped; /retain limits the age of messages';
+}

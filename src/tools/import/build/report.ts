@@ -1,0 +1,48 @@
+/** Accounts for the records of an import: each one is either imported, or skipped for a reason. Pure. */
+import { getOrInsert } from '../../../lib/multimap';
+
+const OF_PEOPLE = ['people', 'authors', 'addresses', 'photos'] as const;
+const KINDS = [...OF_PEOPLE, 'channels', 'messages', 'reactions', 'pins', 'files', 'links', 'other'] as const;
+export type Kind = (typeof KINDS)[number];
+
+export class ImportReport {
+  /** For each kind of record: how many were imported in each way, and skipped for each reason. */
+  private readonly outcomes = new Map<Kind, Map<string, { count: number; readonly first?: string | undefined }>>();
+
+  /** @param how such as "as guests" */
+  imported(kind: Kind, how = ''): void {
+    this.outcome(kind, how).count += 1;
+  }
+
+  /** @param first the place of the record, which is shown if it is the first with this reason */
+  skipped(kind: Kind, why: string, first: string, count = 1): undefined {
+    if (count > 0) this.outcome(kind, why, first).count += count;
+  }
+
+  /** Counts the parts of an imported record that are lost. @param parts by their descriptions: how many, or whether any */
+  lost(first: string, parts: Readonly<Record<string, unknown>>): void {
+    for (const [what, some] of Object.entries(parts))
+      if (some) this.skipped('other', what, first, typeof some === 'number' ? some : 1);
+  }
+
+  /** One line with the sums for each kind of record that the export has, followed by a line for each outcome. */
+  lines(): readonly string[] {
+    return KINDS.flatMap((kind) => {
+      const all = [...(this.outcomes.get(kind) ?? [])];
+      const imported = all.filter(([, { first }]) => first === undefined);
+      const skipped = all.filter(([, { first }]) => first !== undefined);
+      const sum = (some: typeof imported) => some.reduce((total, [, { count }]) => total + count, 0);
+      if (all.length === 0) return [];
+      return [
+        `${kind}: ${sum(all)} read, ${sum(imported)} imported, ${sum(skipped)} skipped`,
+        ...imported.flatMap(([how, { count }]) => (how ? `  ${count} ${how}` : [])),
+        ...skipped.map(([why, { count, first }]) => `  ${count} skipped: ${why} (first: ${first})`),
+      ];
+    });
+  }
+
+  private outcome(kind: Kind, text: string, first?: string): { count: number } {
+    const ofKind = getOrInsert(this.outcomes, kind, () => new Map());
+    return getOrInsert(ofKind, text, () => ({ count: 0, first }));
+  }
+}

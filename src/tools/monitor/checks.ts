@@ -1,0 +1,270 @@
+/**
+ * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
+ * and the alerts to the admins all show its results.
+ */
+import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
+import { type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../../config/schema';
+import { balancerName, baseUrlOf, formatBytes, formatDuration } from '../../lib/format';
+import type { BalancerInfo } from '../../protocol/wire/frames';
+import type { Probe, ServerStatus } from '../../protocol/wire/peer';
+import { type Finding, ok, problem, type Verdict, warning } from './findings';
+
+/** A disk is nearly full below this share of free space, and it is a problem if that is also below `MIN_FREE_BYTES`. */
+const LOW_SHARE = 0.1;
+const MIN_FREE_BYTES = 1024 ** 3;
+/**
+ * A certificate runs out when less than this time, and less than this share of its lifetime, remain. Automatic renewal (ACME)
+ * happens with a third left, so it is overdue by then. A number of days alone would not suit certificates that last only hours.
+ */
+const SOON_MS = 14 * 86_400_000;
+const SOON_SHARE = 1 / 5;
+
+/** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
+export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
+
+export type BalancerReport =
+  | BalancerInfo
+  /** The balancer of another cluster answers at the configured address. */
+  | { readonly phase: 'other-cluster'; readonly cluster: string }
+  | { readonly phase: 'unreachable' }
+  | { readonly phase: 'not-queried' };
+
+/** What the servers and balancers report. `synod status --json` prints it. */
+export interface ClusterReport {
+  readonly cluster: string;
+  /** The id of the leader that a majority of the members follow; 0: none. */
+  readonly leader: number;
+  /** The IDs of the voting members according to the log. During a membership change, the configuration lists more servers. */
+  readonly members: readonly number[];
+  readonly servers: readonly ServerReport[];
+  readonly balancers: readonly (BalancerReport & { readonly id: number })[];
+  /** The healthiest entry of `balancers`: one that serves clients, or failing that, one that answers. */
+  readonly balancer: BalancerReport;
+}
+
+export interface Check extends Finding {
+  readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'tls' | 'backup';
+  /** What was checked. It is unique in the list, and the same whatever the result. */
+  readonly name: string;
+  /** For a server that votes, a balancer or a gateway: its host. */
+  readonly host?: string;
+}
+
+/** Runs all checks. One whose facts are unknown, such as the disk of a dead server, is left out. @param nowMs since 1970 */
+export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: number): readonly Check[] {
+  const probes = usableProbes(report, config);
+  return [
+    ...ofCluster(report),
+    ...report.servers.map((server) => ofServer(server, report, config)),
+    ...report.balancers.map((balancer) => ofBalancer(balancer, report, config)),
+    ...gatewaysOf(config).flatMap((gateway) => ofGateway(gateway, probes)),
+    ...answered(report.servers).flatMap((server) => ofDisk(server, config)),
+    ...ofCertificates(probes, config, nowMs),
+    ...ofBackup(report, config),
+  ];
+}
+
+/** The hosts with a gateway, and its public address. A single host has no address but the chat's. */
+export function gatewaysOf(config: ClusterConfig): readonly { readonly host: string; readonly url: string }[] {
+  const own = config.balancers.flatMap((balancer) => {
+    const url = hostUrlOf(config, balancer);
+    return url ? { host: hostOf(balancer.clients), url } : [];
+  });
+  if (own.length > 0 || !config.gateway || !config.url) return own;
+  return [{ host: hostOf(config.balancers[0].clients), url: baseUrlOf(config.url) }];
+}
+
+/** The servers that answered, except those whose log ID is not the most common one: they hold an unrelated history. */
+export function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
+  const having = (logId: string) => answered(servers).filter((server) => server.logId === logId).length;
+  const [common = ''] = answered(servers)
+    .map(({ logId }) => logId)
+    .filter(hasLogId)
+    .sort((a, b) => having(b) - having(a));
+  return answered(servers).filter(({ logId }) => !areOtherLogs(logId, common));
+}
+
+export function hostOfServer({ servers }: ClusterConfig, id: number): string {
+  return hostOf(servers.find((server) => server.id === id)?.rep as string);
+}
+
+function answered(servers: readonly ServerReport[]): readonly ServerStatus[] {
+  return servers.filter((server) => 'pid' in server);
+}
+
+function newestOf({ servers }: ClusterReport): ServerStatus | undefined {
+  return ofCommonLog(servers).toSorted((a, b) => b.committed - a.committed)[0];
+}
+
+function placed(name: string, host: string): string {
+  return isLoopbackHost(host) ? name : `${name} on ${host}`;
+}
+
+// ---- Servers and balancers ------------------------------------------------------------------------------------------
+
+function ofCluster({ leader, members, servers }: ClusterReport): readonly Check[] {
+  const failing = (name: string, text: string, advice: string) =>
+    ({ subject: 'cluster', name, ...problem(text, advice) }) as const;
+  const unknown = members.filter((id) => !servers.some((server) => server.id === id));
+  const wrongClocks = answered(servers).filter(({ clockAheadMs }) => clockAheadMs !== 0);
+  return [
+    ...unknown.map((id) =>
+      failing(`member ${id}`, `server ${id} is a member, but not in this configuration`, 'get the newest cluster.json'),
+    ),
+    ...(leader === 0 && answered(servers).length > 0
+      ? [failing('leader', 'no leader has a majority', 'bring a majority of the servers back')]
+      : []),
+    ...wrongClocks.map(({ id, clockAheadMs }) => {
+      const off = `${formatDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the others`;
+      return failing(`clock ${id}`, `server ${id} has a clock that is ${off}`, 'correct it: timedatectl set-ntp true');
+    }),
+  ];
+}
+
+/** What is wrong with a server in each state; '' if nothing is. */
+const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
+  unreachable: 'does not answer',
+  'not-queried': 'was not queried, because no server key is on this host',
+  new: 'waits for the other servers',
+  starting: 'is starting',
+  outdated: 'has an old copy of its data and is asking the others',
+  recovering: 'lost its data and is asking the others',
+  restoring: 'is getting its data from the others',
+  'catching-up': 'is catching up and has no clients meanwhile',
+  candidate: 'has no leader',
+  follower: '',
+  leader: '',
+};
+
+/** @param problems the ends of sentences about the process; '' for each thing that is in order */
+function ofProcess(name: string, problems: readonly string[]): Verdict {
+  const found = problems.filter((text) => text !== '');
+  return found.length === 0 ? ok(`${name} is up`) : problem(`${name} ${found.join(', and ')}`);
+}
+
+function ofServer(server: ServerReport, report: ClusterReport, config: ClusterConfig): Check {
+  const [name, host] = [`server ${server.id}`, hostOfServer(config, server.id)];
+  const isMember = report.members.includes(server.id);
+  const verdict = ofProcess(placed(name, host), [
+    isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
+    ...('pid' in server ? differences(server, report, config.limits.server.servingLagRounds) : []),
+    isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
+  ]);
+  return { subject: 'servers', name, ...(isMember && { host }), ...verdict };
+}
+
+/** Lists a server's problems relative to the most up-to-date server. Each check that passes yields ''. */
+function differences(server: ServerStatus, report: ClusterReport, lagRounds: number): readonly string[] {
+  const { leader } = report;
+  const newest = newestOf(report) ?? server;
+  if (areOtherLogs(server.logId, newest.logId)) return [`has another log than server ${newest.id}`];
+  const lag = newest.committed - server.committed;
+  return [
+    server.differs.length > 0 ? `has a different history than server ${server.differs.join(' and server ')}` : '',
+    lag > lagRounds ? `is ${lag} rounds behind` : '',
+    leader !== 0 && server.leader !== 0 && server.leader !== leader ? `follows server ${server.leader}` : '',
+  ];
+}
+
+function ofBalancer(balancer: ClusterReport['balancers'][number], report: ClusterReport, config: ClusterConfig): Check {
+  const host = hostOf(config.balancers.find(({ id }) => id === balancer.id)?.clients as string);
+  const shown = placed(balancerName(balancer.id, report.balancers.length), host);
+  const verdict = ofProcess(shown, problemsOfBalancer(balancer, answered(report.servers)));
+  return { subject: 'balancers', name: `balancer ${balancer.id}`, host, ...verdict };
+}
+
+function problemsOfBalancer(balancer: ClusterReport['balancers'][number], servers: readonly ServerStatus[]): string[] {
+  switch (balancer.phase) {
+    case 'unreachable':
+      return ['does not answer'];
+    case 'not-queried':
+      if (servers.length === 0) return ['was not queried, because no client key is on this host'];
+      return servers.some(({ balancers }) => balancers?.includes(balancer.id)) ? [] : ['does not answer'];
+    case 'other-cluster':
+      return [`belongs to another cluster, ${balancer.cluster}`];
+    default: {
+      const missing = servers.filter(({ id }) => !balancer.connected.includes(id));
+      const phase = balancer.phase === 'serving' ? '' : `is ${balancer.phase}`;
+      return [phase, ...missing.map(({ id }) => `has no connection to server ${id}`)];
+    }
+  }
+}
+
+// ---- Gateways and certificates --------------------------------------------------------------------------------------
+
+/** A probe, and the host of the server that made it. */
+type HostProbe = Probe & { readonly host: string };
+
+/**
+ * The servers' probes. If no public address works for any server, the network probably does not let hosts reach their own public
+ * addresses (no hairpin NAT), and whatever answers there is not a gateway. Then only the probes within each host count.
+ */
+function usableProbes({ servers }: ClusterReport, config: ClusterConfig): readonly HostProbe[] {
+  const all = answered(servers).flatMap(({ id, probes = [] }) =>
+    probes.map((probe) => ({ ...probe, host: hostOfServer(config, id) })),
+  );
+  return all.some(({ isLocal, status }) => !isLocal && status === 200) ? all : all.filter(({ isLocal }) => isLocal);
+}
+
+/** A gateway is up if it is ready for any server, so one server's bad route raises no alarm. */
+function ofGateway({ host, url }: { host: string; url: string }, probes: readonly HostProbe[]): readonly Check[] {
+  const isLocal = probes.every((probe) => probe.isLocal);
+  const tries = probes.filter((probe) => probe.url === url && probe.isLocal === isLocal);
+  const best = tries.find(({ status }) => status === 200) ?? tries.find(({ status }) => status !== 0) ?? tries[0];
+  if (!best) return [];
+  const check = { subject: 'gateways', name: `gateway ${host}`, host } as const;
+  const where = isLocal ? ' on its own host; no server reaches a public address' : '';
+  if (best.status === 200) return [{ ...check, ...ok(`${url} is ready${where}`) }];
+  const what = best.status === 0 ? `does not answer (${best.error})` : `answers with ${best.status}`;
+  // Only a warning, because scripts wait for `synod status --check` before the proxy runs or has its certificate.
+  return [{ ...check, ...warning(`${url} ${what}`, 'check its gateway and proxy, its name in DNS, and the firewall') }];
+}
+
+function ofCertificates(probes: readonly HostProbe[], config: ClusterConfig, nowMs: number): readonly Check[] {
+  const seen = probes.flatMap(({ certificate, ...probe }) => (certificate ? { ...probe, ...certificate } : []));
+  const checks = new Map<string, Check>();
+  // A host's own probe tells where a certificate is, so it replaces the others that saw the same one.
+  const isSeenLocally = (one: (typeof seen)[number]) =>
+    seen.some(({ isLocal, url, untilMs }) => isLocal && url === one.url && untilMs === one.untilMs);
+  for (const one of seen.toSorted((a, b) => a.untilMs - b.untilMs)) {
+    const { url, host, isLocal, fromMs, untilMs } = one;
+    const isOfOneHost = gatewaysOf(config).some((gateway) => gateway.url === url);
+    const name = `the certificate of ${isLocal && !isOfOneHost ? placed(url, host) : url}`;
+    if (checks.has(name) || (!isLocal && isSeenLocally(one))) continue;
+    checks.set(name, { subject: 'tls', name, ...ofValidity(name, untilMs - nowMs, untilMs - fromMs) });
+  }
+  return [...checks.values()];
+}
+
+function ofValidity(name: string, leftMs: number, lifetimeMs: number): Verdict {
+  const advice = "renew it, or read the proxy's log. Renewal can fail while a dead host is still in DNS";
+  if (leftMs <= 0) return problem(`${name} expired ${formatDuration(-leftMs)} ago`, advice);
+  const text = `${name} expires in ${formatDuration(leftMs)}`;
+  return leftMs <= Math.min(SOON_MS, SOON_SHARE * lifetimeMs) ? warning(text, advice) : ok(text);
+}
+
+// ---- Disks and backups ----------------------------------------------------------------------------------------------
+
+function ofDisk({ id, disk }: ServerStatus, config: ClusterConfig): readonly Check[] {
+  if (!disk) return [];
+  const { freeBytes, sizeBytes } = disk;
+  const check = { subject: 'disks', name: `disk ${id}` } as const;
+  const server = placed(`server ${id}`, hostOfServer(config, id));
+  const free = `${formatBytes(freeBytes)} of ${formatBytes(sizeBytes)} free`;
+  if (freeBytes >= LOW_SHARE * sizeBytes) return [{ ...check, ...ok(`${server} has ${free}`) }];
+  const advice = 'a server stops when its disk is full: free space, or keep fewer messages with /retain';
+  return [{ ...check, ...(freeBytes < MIN_FREE_BYTES ? problem : warning)(`${server} has only ${free}`, advice) }];
+}
+
+function ofBackup(report: ClusterReport, { storage, maxBackupAgeHours }: ClusterConfig): readonly Check[] {
+  const newest = newestOf(report);
+  if (!newest || storage === 'memory' || maxBackupAgeHours === 0) return [];
+  const { round = 0, ageMs = 0 } = newest.backup ?? {};
+  const leftMs = maxBackupAgeHours * 3_600_000 - ageMs;
+  const check = { subject: 'backup', name: 'backup' } as const;
+  const text = round > 0 ? `the last backup is ${formatDuration(ageMs)} old` : 'the chat has never been backed up';
+  const advice = 'run synod backup FOLDER every day, and keep the folder on another host';
+  if (leftMs <= 0) return [{ ...check, ...warning(text, advice) }];
+  if (round > 0) return [{ ...check, ...ok(text) }];
+  return [{ ...check, ...ok(`there is no backup yet; the first is due in ${formatDuration(leftMs)}`), advice }];
+}

@@ -1,0 +1,144 @@
+/** Builds the metrics and health status of servers, balancers and gateways from statistics that they already keep. */
+import type { BalancerFigures } from '../../balancer/core';
+import { votes } from '../../client/text/cluster';
+import type { Durations } from '../../lib/durations';
+import { SERVER_STATES } from '../../protocol/wire/client';
+import type { ServerFigures } from '../../server/state/metrics';
+import type { Check } from './checks';
+import { LEVELS } from './findings';
+
+export interface Sample {
+  /** The sample's own name, if it differs from the metric's, such as a histogram's `_bucket`. */
+  readonly metricName?: string;
+  readonly labels?: Readonly<Record<string, string | number>>;
+  readonly value: number;
+}
+
+/** One metric with its samples. A counter's `name` omits the `_total` suffix, as in OpenMetrics. */
+export interface Metric {
+  readonly type: 'counter' | 'gauge' | 'histogram';
+  readonly name: string;
+  readonly help: string;
+  readonly values: readonly Sample[];
+}
+
+export interface Health {
+  /** Whether the process can serve clients now. */
+  readonly isReady: boolean;
+  /** The process's state in a word or two, such as `starting` or `no leader`. */
+  readonly state: string;
+}
+
+/** What a process exposes to monitoring. */
+export interface Watched {
+  health(): Health;
+  metrics(): Promise<readonly Metric[]>;
+}
+
+export const STARTING: Watched = {
+  health: () => ({ isReady: false, state: 'starting' }),
+  metrics: async () => [],
+};
+
+export type Part = 'server' | 'balancer' | 'gateway';
+
+/** The metrics that every kind of process exports. */
+export function commonMetrics(part: Part, version: string, protocol: number, { isReady }: Health): readonly Metric[] {
+  return [
+    gauge('build_info', 'What this process is. Always 1', [{ labels: { part, version, protocol }, value: 1 }]),
+    gauge('ready', 'Whether it can serve clients now', [{ labels: { part }, value: Number(isReady) }]),
+  ];
+}
+
+// ---- A server -----------------------------------------------------------------------------------------------------
+
+export type DiskSpace = NonNullable<ServerFigures['status']['disk']>;
+
+export function serverHealth({ status, isServing }: ServerFigures): Health {
+  const state = status.leader === 0 && votes(status) ? 'no leader' : status.state;
+  return { isReady: isServing && votes(status), state };
+}
+
+export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefined): readonly Metric[] {
+  const { status, counters, servers } = figures;
+  const states = SERVER_STATES.map((state) => ({ labels: { state }, value: Number(state === status.state) }));
+  const lag = servers.find(({ id }) => id === status.id)?.lag ?? 0;
+  return [
+    gauge('server_id', 'The id of this server', status.id),
+    gauge('server_state', '1 for the current state of this server', states),
+    counter('server_leader_changes', 'Leader changes seen by this server', counters.leaderChanges),
+    gauge('server_committed_rounds', 'Rounds that are committed here', status.committed),
+    gauge('server_lag_rounds', 'Rounds that another server has committed and this one has not', lag),
+    counter('server_posts', 'Posts applied here. Each server applies all posts', counters.posts),
+    histogram('server_agreement_seconds', 'From the proposal of a round until its commit here', counters.agreements),
+    histogram('server_sync_seconds', 'A write to the journal with its sync', counters.syncs),
+    gauge('server_clients', 'Clients that it serves', status.clients),
+    gauge('server_people', 'People that the chat knows', figures.people),
+    gauge('server_rooms', 'Rooms and conversations', figures.rooms),
+    gauge('server_files', 'Files that people have sent, or are sending', status.files),
+    gauge('server_file_bytes', 'Bytes of the file quota that are in use', status.fileBytes),
+    gauge('server_file_quota_bytes', 'The quota of all files', status.fileQuota),
+    gauge(
+      'server_unindexed_events',
+      'Events not yet in the search index; up to 255 is normal until the next search',
+      figures.unindexed,
+    ),
+    gauge('server_differing_peers', 'Servers whose history differs from its own', status.differs.length),
+    counter('server_bad_messages', 'Messages that it dropped as malformed or misdirected', counters.badMessages),
+    gauge('server_disk_free_bytes', 'Free space on the disk of its data folder', disk?.freeBytes ?? []),
+    gauge('server_disk_size_bytes', 'Size of the disk of its data folder', disk?.sizeBytes ?? []),
+  ];
+}
+
+export function checkMetrics(checks: readonly Check[]): readonly Metric[] {
+  const samples = checks.map(({ subject, name, level }) => ({
+    labels: { subject, name },
+    value: LEVELS.indexOf(level),
+  }));
+  return [gauge('check', 'A check of synod status, as this server sees it. 0: ok, 1: warning, 2: problem', samples)];
+}
+
+// ---- A balancer ---------------------------------------------------------------------------------------------------
+
+export function balancerHealth({ phase }: BalancerFigures): Health {
+  return { isReady: phase === 'serving', state: phase };
+}
+
+export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
+  return [
+    gauge('balancer_clients', 'Clients that are connected', figures.clients),
+    gauge('balancer_waiting_clients', 'Clients that have no server', figures.waiting),
+    gauge('balancer_connected_servers', 'Servers that are connected', figures.connected.length),
+    counter('balancer_throttled_frames', 'Frames dropped because their client sent too many', figures.throttled),
+  ];
+}
+
+// ---- A gateway -------------------------------------------------------------------------------------------------------
+
+/** @param problem why the cluster does not answer through the gateway; '' if it does */
+export function gatewayHealth(problem: string): Health {
+  return { isReady: problem === '', state: problem || 'serving' };
+}
+
+export function gatewayMetrics(connections: number): readonly Metric[] {
+  return [gauge('gateway_connections', 'IRC clients and browsers that are connected', connections)];
+}
+
+// ---- Kinds of metrics ---------------------------------------------------------------------------------------------
+
+function gauge(name: string, help: string, value: number | readonly Sample[]): Metric {
+  return { type: 'gauge', name: `synod_${name}`, help, values: typeof value === 'number' ? [{ value }] : value };
+}
+
+function counter(name: string, help: string, value: number | readonly Sample[]): Metric {
+  return { ...gauge(name, help, value), type: 'counter' };
+}
+
+function histogram(name: string, help: string, durations: Durations): Metric {
+  const sample = (suffix: string, value: number) => ({ metricName: `synod_${name}_${suffix}`, value });
+  const buckets = durations.buckets().map(({ boundMs, count }) => {
+    return { ...sample('bucket', count), labels: { le: Number.isFinite(boundMs) ? boundMs / 1000 : '+Inf' } };
+  });
+  const values = [...buckets, sample('count', durations.count), sample('sum', durations.sumMs / 1000)];
+  return { ...gauge(name, help, values), type: 'histogram' };
+}

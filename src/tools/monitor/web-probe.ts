@@ -1,0 +1,131 @@
+/** Probes gateways as their users reach them, and thus through any reverse proxy. It sends no secret, so it accepts any certificate. */
+import { randomBytes } from 'node:crypto';
+import { request as overHttp, type RequestOptions } from 'node:http';
+import { request as overHttps } from 'node:https';
+import { isIPv6, type LookupFunction, type Socket } from 'node:net';
+import { connect, type TLSSocket } from 'node:tls';
+import { type ClusterConfig, hostOf } from '../../config/schema';
+import { baseUrlOf, toDate } from '../../lib/format';
+import { settledWithin } from '../../lib/machine';
+import { lookUp } from '../../protocol/transport/lookup';
+import type { Probe } from '../../protocol/wire/peer';
+import { gatewaysOf } from './checks';
+
+const TIMEOUT_MS = 5000;
+const LOOKUP_MS = 3000;
+/** Addresses that work are kept for this long, because each lookup keeps a helper process alive (ADR 30). */
+const ADDRESSES_MS = 3_600_000;
+
+export type WebProbe = Omit<Probe, 'isLocal'> & {
+  /** Why this host does not trust the certificate. */
+  readonly distrust?: string | undefined;
+};
+
+/** Requests a WebSocket upgrade, then disconnects. Never rejects. */
+export function probeWebApp(url: string): Promise<WebProbe> {
+  const headers = {
+    connection: 'Upgrade',
+    upgrade: 'websocket',
+    'sec-websocket-version': '13',
+    'sec-websocket-key': randomBytes(16).toString('base64'),
+    'sec-websocket-protocol': 'synod',
+  };
+  return request(url, '', { headers });
+}
+
+/** The addresses of a host name or IP address; none if the lookup fails or is slow. */
+export async function addressesOf(host: string): Promise<readonly string[]> {
+  const { answer } = lookUp(host.replace(/[[\]]/g, ''));
+  const found = await Promise.race([answer, settledWithin(LOOKUP_MS, answer)]);
+  return found && 'addresses' in found ? found.addresses : [];
+}
+
+/** The probes of one server: `/readyz` at every public address, and what its own host serves. */
+export class GatewayProbes {
+  latest: readonly Probe[] = [];
+  private readonly working = new Map<string, { readonly addresses: readonly string[]; readonly untilMs: number }>();
+
+  /** Updates `latest`. @param host the server's host */
+  async run(config: ClusterConfig, host: string): Promise<void> {
+    const gateways = gatewaysOf(config);
+    const own = gateways.filter((gateway) => gateway.host === host);
+    // Each host has a certificate of its own for the chat's name.
+    const urlsOf = (some: typeof gateways) => [
+      ...new Set([...some.map(({ url }) => url), ...(config.url ? [baseUrlOf(config.url)] : [])]),
+    ];
+    this.latest = await Promise.all([
+      ...urlsOf(gateways).map((url) => this.probePublic(url)),
+      ...(own.length > 0 ? urlsOf(own) : []).map((url) => probeReady(url, ['127.0.0.1', '::1'], true)),
+      ...(config.balancers.some(({ clients }) => hostOf(clients) === host) ? probeIrc(config) : []),
+    ]);
+  }
+
+  private async probePublic(url: string): Promise<Probe> {
+    const kept = this.working.get(url);
+    const { addresses, untilMs } =
+      kept && kept.untilMs > performance.now()
+        ? kept
+        : { addresses: await addressesOf(hostOf(url)), untilMs: performance.now() + ADDRESSES_MS };
+    if (addresses.length === 0) return { url, isLocal: false, status: 0, error: 'ENOTFOUND' };
+    const probe = await probeReady(url, addresses, false);
+    if (probe.status === 200) this.working.set(url, { addresses, untilMs });
+    else this.working.delete(url);
+    return probe;
+  }
+}
+
+async function probeReady(url: string, addresses: readonly string[], isLocal: boolean): Promise<Probe> {
+  const all = addresses.map((address) => ({ address, family: isIPv6(address) ? 6 : 4 }));
+  const lookup: LookupFunction = (_name, _options, found) => setImmediate(found, null, all);
+  const options = { lookup, autoSelectFamily: true };
+  const { status, error, certificate } = await request(url, 'readyz', options);
+  return { url, isLocal, status, error, certificate };
+}
+
+/** Reads the certificate with which this host's gateway serves IRC, if it has one. */
+function probeIrc({ gateway }: ClusterConfig): readonly Promise<Probe>[] {
+  if (!gateway?.tlsCert) return [];
+  const { tlsCert: url, tlsPort } = gateway;
+  const address = tlsPort ? { host: '127.0.0.1', port: tlsPort } : { host: gateway.host, port: gateway.port };
+  const socket = connect({ ...address, rejectUnauthorized: false, timeout: TIMEOUT_MS });
+  const certificate = new Promise<Probe['certificate']>((resolve) => {
+    socket.on('secureConnect', () => resolve(certificateOf(socket).certificate));
+    for (const event of ['error', 'timeout']) socket.on(event, () => resolve(undefined));
+  }).finally(() => socket.destroy());
+  return [certificate.then((found) => ({ url, isLocal: true, status: 0, error: '', certificate: found }))];
+}
+
+function request(url: string, path: string, more: RequestOptions): Promise<WebProbe> {
+  const options = { ...more, agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  return new Promise((resolve) => {
+    // A proxy whose gateway is down may present its certificate, and then never respond.
+    let tls: ReturnType<typeof certificateOf> | undefined;
+    const done = (status = 0, error = '') => {
+      resolve({ url, status, error, ...tls });
+      sent.destroy();
+    };
+    const sent = (url.startsWith('https:') ? overHttps : overHttp)(url + path, options)
+      .on('socket', (socket) =>
+        socket.once('secureConnect', () => {
+          tls = certificateOf(socket as TLSSocket);
+        }),
+      )
+      .on('upgrade', ({ statusCode }, socket: Socket) => {
+        socket.destroy();
+        done(statusCode);
+      })
+      .on('response', (answer) => done(answer.on('error', () => {}).statusCode))
+      .on('error', ({ code = 'error' }: NodeJS.ErrnoException) => done(0, code === 'ABORT_ERR' ? 'timeout' : code))
+      .end();
+  });
+}
+
+function certificateOf(socket: TLSSocket): Pick<WebProbe, 'certificate' | 'distrust'> {
+  const found = socket.getPeerX509Certificate();
+  // A time before 1970, or an invalid one, could not be encoded in a server's status.
+  const msOf = (time: string) => Math.max(0, toDate(time).getTime() || 0);
+  return {
+    certificate: found && { fromMs: msOf(found.validFrom), untilMs: msOf(found.validTo) },
+    distrust: socket.authorized ? undefined : String(socket.authorizationError),
+  };
+}

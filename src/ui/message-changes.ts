@@ -1,0 +1,203 @@
+/**
+ * Keeps loaded messages up to date. A `Change` says what happens to one message, and `changeMessages` is the only function that
+ * knows where messages are held (ADR 34). Pure.
+ */
+
+import { amended } from '../chat/api/event-kinds';
+import type { RowOf } from '../chat/api/queries';
+import { rootOf } from '../chat/values/replies';
+import type { RoomRef } from '../chat/values/room-address';
+import type { SidebarRow } from '../chat/values/sidebar-row';
+import type { ClientEvent, InboxEvent, ListedMessage, MessageEvent } from '../client/session/events';
+import { afterLater, changesText } from '../client/session/log-events';
+import { withoutIgnored } from '../client/text/relevance';
+import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
+import { mapEntries, messageAt, messagesIn, replaceMessage, viewEnd } from './messages';
+import type { ChatModel } from './model';
+import type { LoggedEntry, RoomModel } from './room-model';
+import { changeOpenThread, changeRooms, isUpToDate, replaceRoom, roomOf, viewerOf } from './rooms';
+import { hasUnread, updateUnread } from './unread';
+
+export interface Change {
+  /** The room and the index of the affected messages; undefined for any. */
+  readonly place?: RoomRef;
+  readonly index?: number | undefined;
+  /** Whether views must drop their own copies of texts. */
+  readonly removesText?: true;
+  /** @returns the same object if the message is not affected; undefined if it no longer exists */
+  apply(message: MessageEvent): MessageEvent | undefined;
+  /** Whether only a server can tell the message's badges afterwards. It is then fetched again once it is in view. */
+  outdates?(message: MessageEvent): boolean;
+}
+
+/** What a reply, edit, deletion, reaction, pin, erasure or retention changes. Messages fetched later come with it applied. */
+export function changesOf(model: ChatModel, event: ClientEvent): readonly Change[] {
+  if (event.type === 'sidebar-rows')
+    return event.rows.filter((row) => row.floor > (roomOf(model, row)?.row?.floor ?? 0)).map(retention);
+  if (event.type === 'answer' && event.what === 'erasures') return event.rows.length > 0 ? [erasure(event.rows)] : [];
+  if (event.type === 'room-event' && event.event === 'erased') return [erasure([event])];
+  if ((event.type !== 'message' && event.type !== 'room-event') || !event.target) return [];
+  const index = rootOf(event) as number;
+  const change: Change = { place: event, index, apply: (message) => afterLater(message, event) };
+  if (event.type === 'message' || !changesText(event)) return [change];
+  // A search result loses its highlights, because they are offsets into the old text.
+  const apply = ({ matches, ...message }: ListedMessage) => afterLater(message, event);
+  return [
+    { ...change, apply, removesText: true, outdates: (one) => event.event === 'delete' && mayHaveReply(one, index) },
+  ];
+}
+
+function retention(row: SidebarRow): Change {
+  return { place: row, removesText: true, apply: (message) => (message.index > row.floor ? message : undefined) };
+}
+
+function erasure(rows: readonly RowOf<'erasures'>[]): Change {
+  const through = new Map(rows.map(({ person, position }) => [person, position]));
+  return {
+    removesText: true,
+    apply: (one) => (one.position <= (through.get(one.author ?? 0) ?? 0) ? amended(one, 'delete', one) : one),
+    // The person's reactions, pins and replies go too.
+    outdates: (one) => Boolean(one.reactions || one.thread) || 'pinnedBy' in one,
+  };
+}
+
+/** `replies` lists only the latest replies of a long thread. */
+function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: number): boolean {
+  return (
+    replies.includes(reply) || (replies.length < (thread?.count ?? 0) && index < reply && reply < Math.min(...replies))
+  );
+}
+
+/** Applies a change to the timelines, the open thread, quotations, search results and the inbox. */
+export function changeMessages(before: ChatModel, change: Change): ChatModel {
+  const { place } = change;
+  const { thread, search, inbox } = before;
+  const key = place && roomOf(before, place)?.key;
+  const model = changeRooms(before, (room) => {
+    if (place && room.key !== key) return room;
+    const next = changeTimeline(room, change);
+    return change.removesText && hasUnread(room) ? updateUnread(next, viewerOf(before)) : next;
+  });
+  const whileListed = withoutDeleted(change, thread?.root);
+  return {
+    ...changeOpenThread(model, (same) => (!place || same.key === key ? changeTimeline(same, whileListed) : same)),
+    search: search && withMessages(search, withoutDeleted(change)),
+    inbox: inbox && {
+      ...withMessages(inbox, withoutDeleted(change)),
+      later: changeList(inbox.later, withoutDeleted(change)),
+      conversations: inbox.conversations.map((one) => ({
+        ...one,
+        last: one.last && changeList([one.last], withoutDeleted(change))[0],
+      })),
+      threads: inbox.threads.flatMap((one) => changeList([one.root], change).map((root) => ({ ...one, root }))),
+    },
+  };
+}
+
+/** Also removes deleted messages, except the one with the index `kept`. */
+function withoutDeleted(change: Change, kept?: number): Change {
+  return { ...change, apply: (one) => [change.apply(one)].find((changed) => !changed?.deleted || one.index === kept) };
+}
+
+function changeTimeline(before: RoomModel, { index, apply, outdates }: Change): RoomModel {
+  const room =
+    index === undefined
+      ? mapEntries(before, (entry) => (entry.type === 'message' ? apply(entry) : entry))
+      : replaceMessage(before, index, apply);
+  const quoted = new Map(room.quoted);
+  for (const [at, one] of quoted)
+    if (typeof one !== 'string' && at === (index ?? at)) quoted.set(at, apply(one) ?? 'gone');
+  if (!outdates) return { ...room, quoted };
+  const outdated = messagesIn(room.entries).filter((one) => room.outdated.has(one.index) || outdates(one));
+  return { ...room, quoted, outdated: new Set(outdated.map((one) => one.index)) };
+}
+
+/** Applies a change to a list of messages from any rooms. @returns the same list if nothing changes */
+function changeList(messages: readonly MessageEvent[], change: Change): readonly MessageEvent[] {
+  const { place, index, apply } = change;
+  const isAffected = (one: MessageEvent) =>
+    one.index === (index ?? one.index) && (!place || one.roomId === place.roomId);
+  const changed = messages.map((one) => (isAffected(one) ? apply(one) : one));
+  return changed.every((one, at) => one === messages[at]) ? messages : changed.filter((one) => one !== undefined);
+}
+
+function withMessages<Holder extends Pick<InboxEvent, 'messages'>>(holder: Holder, change: Change): Holder {
+  const messages = changeList(holder.messages, change);
+  return messages === holder.messages ? holder : { ...holder, messages };
+}
+
+export function isRemovedBy(changes: readonly Change[], message: MessageEvent): boolean {
+  return changes.reduce(changeList, [message]).every(({ deleted }) => deleted);
+}
+
+// ---- Quoted and outdated messages ---------------------------------------------------------------------------------
+
+/** Max messages that a room caches in order to quote them above their replies. */
+const MAX_QUOTED = 256;
+/** How many timeline entries, upward from the bottom of the view, may be on screen. */
+const VISIBLE_ENTRIES = 100;
+/** Max queries for single messages in flight per timeline. */
+const MAX_REQUESTED = 4;
+
+/** The parent message of a reply; undefined if it is neither loaded nor cached. */
+export function answeredBy(room: RoomModel, { target }: { readonly target?: number }): MessageEvent | undefined {
+  const found = target ? (messageAt(room, target) ?? room.quoted.get(target)) : undefined;
+  return typeof found === 'string' ? undefined : found;
+}
+
+/** The current room's pinned messages, as far as they have arrived. */
+export function pinnedMessages({ current, settings }: ChatModel): readonly MessageEvent[] {
+  const messages = current.pinned.flatMap((target) => answeredBy(current, { target }) ?? []);
+  return withoutIgnored(settings.ignored, messages).filter(({ deleted }) => !deleted);
+}
+
+/** Fetches the outdated messages in view, and the pinned ones and parents of replies in view that are not loaded. */
+export function fetchSingleMessages(model: ChatModel): Updated {
+  const room = model.current;
+  const wanted =
+    (room.hasReplies || room.outdated.size + room.pinned.length > 0) && isUpToDate(model) ? wantedInView(room) : [];
+  if (wanted.length === 0) return noEffects(model);
+  const requested = [...room.quoted.values()].filter((one) => one === 'requested');
+  const indexes = wanted.slice(0, MAX_REQUESTED - requested.length);
+  const quoted = new Map([...room.quoted, ...indexes.map((index) => [index, 'requested'] as const)].slice(-MAX_QUOTED));
+  const outdated = new Set([...room.outdated].filter((index) => !indexes.includes(index)));
+  const effects = indexes.map((index) =>
+    queryFor(
+      { type: 'message', draftId: room.draftId, index },
+      { type: 'history', room: room.name, before: index + 1, limit: 1 },
+    ),
+  );
+  return { model: replaceRoom(model, room, { ...room, quoted, outdated }), effects };
+}
+
+function wantedInView(room: RoomModel): readonly number[] {
+  const { entries, quoted, outdated } = room;
+  const wanted = new Set(room.pinned.filter((index) => !quoted.has(index) && !messageAt(room, index)));
+  for (let at = viewEnd(room) - 1, left = VISIBLE_ENTRIES; at >= 0 && left > 0; at -= 1) {
+    const entry = entries.at(at);
+    if (entry?.type !== 'message' || entry.threadOnly) continue;
+    left -= 1;
+    const { index, target } = entry;
+    if (outdated.has(index) && quoted.get(index) !== 'requested') wanted.add(index);
+    if (target && !room.root && !quoted.has(target) && !messageAt(room, target)) wanted.add(target);
+  }
+  return [...wanted];
+}
+
+/** Caches a fetched message for quotations, and updates its badges. @param page empty if the query failed */
+export function onSingleMessage(
+  before: ChatModel,
+  { draftId, index }: PurposeOf<'message'>,
+  page: readonly LoggedEntry[],
+): ChatModel {
+  const fetched = page.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
+  const { reactions = [], pinnedBy, thread, replies } = fetched ?? {};
+  const store = (room: RoomModel) => {
+    if (room.draftId !== draftId || room.quoted.get(index) !== 'requested') return room;
+    const next = fetched
+      ? replaceMessage(room, index, (one) => ({ ...one, reactions, pinnedBy, thread, replies }))
+      : room;
+    return { ...next, quoted: new Map(room.quoted).set(index, fetched ?? 'gone') };
+  };
+  return changeOpenThread(changeRooms(before, store), store);
+}

@@ -1,0 +1,53 @@
+/**
+ * Previews: public rooms that the user reads without joining. Only members get a room's events, so a preview subscribes to
+ * `revisions`, and fetches its messages again when they have changed. It closes when the user leaves it. Pure.
+ */
+
+import type { RowOf } from '../chat/api/queries';
+import { roomLabel } from '../chat/values/names';
+import type { AnswerEvent } from '../client/session/events';
+import { leaveRoom } from './drafts';
+import { noEffects, sendQuery, type Updated } from './effects';
+import { HISTORY_MESSAGES } from './fetch-messages';
+import { messagesIn } from './messages';
+import type { ChatModel } from './model';
+import { changeCurrent, changeRoom, closeRoom, findRoom, nameRoom, notice, showRoom } from './rooms';
+import { aboveFloor, isIdle } from './sidebar';
+
+/** Shows a room, as a preview unless it is open already. */
+export function showPreview(model: ChatModel, { name, topic }: RowOf<'rooms'>): ChatModel {
+  if (findRoom(model, name)) return showRoom(model, name);
+  const opened = changeRoom(model, name, (room) => ({ ...room, topic, preview: { position: model.position } }));
+  return showRoom(opened, name);
+}
+
+export function closeLeftPreview({ current: was }: ChatModel, model: ChatModel): ChatModel {
+  const room = was.preview && findRoom(model, was.key);
+  return room?.preview && isIdle(model, room) && room.failed.length === 0 ? closeRoom(model, room.name) : model;
+}
+
+/** Fetches the latest page after any event in the previewed room, and all loaded pages after an edit or a deletion. */
+export function refreshPreview(model: ChatModel, { args, rows }: AnswerEvent<'revisions'>): Updated {
+  const { id, name, preview, entries } = model.current;
+  if (!preview || !args.ids.includes(id)) return noEffects(model);
+  const row = rows.find((one) => one.id === id);
+  if (!row) return noEffects(notice(leaveRoom(model, name), `you can no longer read ${roomLabel(name)}`));
+  const next = changeCurrent(nameRoom(model, { room: row.name, roomId: id }), (room) => ({
+    ...aboveFloor(room, row.floor),
+    topic: row.topic,
+    quoted: new Map(),
+    preview: { position: row.latest },
+  }));
+  if (row.latest <= preview.position) return noEffects(next);
+  const outdated = row.position > preview.position ? messagesIn(entries) : [];
+  const pageEnds = new Set(outdated.map(({ index }) => Math.ceil(index / HISTORY_MESSAGES) * HISTORY_MESSAGES + 1));
+  const { thread } = model;
+  // Reopening a thread loses its scroll position, so only an edit or a deletion does that.
+  const wantedThread = thread && outdated[0] && { room: row.name, index: thread.highlighted ?? thread.root };
+  return {
+    model: { ...next, wantedThread, thread: thread?.later === 'none' ? { ...thread, later: 'maybe' } : thread },
+    effects: [...pageEnds, 0].map((before) =>
+      sendQuery({ type: 'history', room: row.name, before, limit: HISTORY_MESSAGES }),
+    ),
+  };
+}

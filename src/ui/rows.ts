@@ -1,0 +1,95 @@
+/** Which queries the model subscribes to, and where their rows go (ADR 65). Pure. */
+
+import { type QueryCall, queryOf } from '../chat/api/queries';
+import { keyOfCall } from '../chat/api/subscriptions';
+import { MAX_QUERIED_ROOMS } from '../chat/values/limits';
+import { isConversation } from '../chat/values/names';
+import type { WhichRoom } from '../chat/values/room-address';
+import type { AnswerEvent, ClientEvent } from '../client/session/events';
+import { answerLines } from '../client/text/events';
+import { onLevels } from './attention';
+import { noEffects, type Updated } from './effects';
+import type { ChatModel } from './model';
+import { hasUnloadedMembers, isJoined } from './room';
+import type { RoomModel } from './room-model';
+import { changeRooms, idOrName, NO_ROOM, notice, replaceRoom, requestedRoom } from './rooms';
+import { onRevisions, unjoinedRoomsOf } from './search';
+import { onSettings } from './settings';
+
+/** How many rooms have their members loaded. */
+const MAX_WATCHED_ROOMS = 8;
+
+/** Subscribes to the followed threads, the list on screen, and the members of the rooms shown last and of the first, which usually has everybody. */
+export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
+  // These events come in floods, and change no subscription.
+  const isOthersJoin = cause?.type === 'room-event' && cause.event === 'join' && cause.author !== model.person;
+  if (cause?.type === 'message' || isOthersJoin) return noEffects(model);
+  const { current, rooms, watchedRooms: before } = model;
+  const [first = current] = rooms.values();
+  const watchedRooms = [...new Set([current.id, first.id, ...(before ?? [])])]
+    .filter((id) => {
+      const room = requestedRoom(model, id);
+      if (id === 0 || !room) return false;
+      // A partner's presence comes from the first room's member list, unless that list is incomplete.
+      return isConversation(room.name) ? id === current.id && hasUnloadedMembers(first) : isJoined(room);
+    })
+    .slice(0, MAX_WATCHED_ROOMS);
+  const isSameList = callsOfList(previous).map(keyOfCall).join() === callsOfList(model).map(keyOfCall).join();
+  if (watchedRooms.join() === before?.join() && isSameList) return noEffects(model);
+  const next = changeRooms(model, (room) =>
+    room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
+  );
+  const calls = [
+    queryOf('threads'),
+    queryOf('reminders'),
+    queryOf('erasures'),
+    ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
+  ];
+  return {
+    model: { ...next, watchedRooms },
+    effects: [{ type: 'subscribe', calls: [...calls, ...callsOfList(model)] }],
+  };
+}
+
+/** What keeps the list and the preview on screen current. */
+function callsOfList(model: ChatModel): readonly QueryCall[] {
+  const { list, current, search, inbox } = model;
+  // Leaving a room ends its mentions and threads, so only saved messages can be from other rooms.
+  const saved = list === 'inbox' && inbox ? unjoinedRoomsOf(model, inbox.later) : [];
+  const found = (list === 'search' && search?.unjoinedRooms) || saved;
+  const ids = current.preview && current.id ? [current.id, ...found].slice(0, MAX_QUERIED_ROOMS) : found;
+  return [
+    ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),
+    ...(ids.length > 0 ? [queryOf('revisions', { ids })] : []),
+  ];
+}
+
+export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
+  const inRoom = (which: WhichRoom, change: Partial<RoomModel>) => {
+    const room = requestedRoom(model, which);
+    return room ? replaceRoom(model, room, { ...room, ...change }) : model;
+  };
+  switch (event.what) {
+    case 'own-settings':
+      return onSettings(model, event);
+    case 'levels':
+      return onLevels(model, event);
+    case 'threads':
+      return { ...model, followed: event.rows };
+    case 'names':
+      // An uncapped list belongs to a dialog's subscription, and stays out of the model.
+      if (!event.args.capped || requestedRoom(model, event.args.room)?.isKicked) return model;
+      return inRoom(event.args.room, { people: event.rows, wasEntered: true });
+    case 'pins':
+      return inRoom(event.args.room, { pinned: event.rows.map(({ index }) => index) });
+    case 'revisions':
+      return onRevisions(model, event);
+    case 'branding': {
+      const next = { ...model, branding: event.rows[0] };
+      const isRenamed = !model.connecting && next.branding?.name !== (model.branding?.name ?? '');
+      return isRenamed ? notice(next, answerLines(event).join('\n')) : next;
+    }
+    default:
+      return model;
+  }
+}

@@ -1,0 +1,92 @@
+/** The files that wait in a message input until the user sends them. They are kept in memory only. */
+
+import type { ClientEvent } from '../../client/session/events';
+import type { FileToSend } from '../../client/session/transfers';
+import { idOrName, recipientsOf } from '../../ui/rooms';
+import type { Chat } from './chat';
+import type { PreparedFile } from './files';
+
+export interface AttachedFile {
+  /** The ID of its upload. */
+  readonly id: string;
+  /** The key of the draft that it belongs to. */
+  readonly draft: string;
+  readonly file: File;
+  /** Undefined while the file is being read. */
+  prepared?: PreparedFile;
+  keepsLocation?: boolean;
+  /** Set during the upload. Restores the caption if the upload fails. */
+  onFailure?: (() => void) | undefined;
+}
+
+type Message = Pick<FileToSend, 'room' | 'text' | 'target' | 'inRoom'>;
+
+const MAX_FILES_PER_DRAFT = 20;
+
+export class Attachments {
+  private files: readonly AttachedFile[] = [];
+  private lastId = 0;
+  /** Images are decoded one at a time, to limit memory use. Uploads wait in the same queue, which keeps their order. */
+  private queue = Promise.resolve();
+
+  constructor(private readonly chat: Chat) {}
+
+  /** Whether closing the tab would lose a file that is waiting or uploading. */
+  get hasUnsent(): boolean {
+    return this.files.length > 0;
+  }
+
+  waitingIn(draft: string): readonly AttachedFile[] {
+    return this.files.filter((one) => one.draft === draft && !one.onFailure);
+  }
+
+  add(draft: string, files: readonly File[]): void {
+    const { toasts, redraw } = this.chat;
+    if (this.waitingIn(draft).length + files.length > MAX_FILES_PER_DRAFT)
+      return toasts.add(`You can send up to ${MAX_FILES_PER_DRAFT} files at a time.`, true);
+    for (const file of files) {
+      const attached: AttachedFile = { id: `upload ${++this.lastId}`, draft, file };
+      this.files = [...this.files, attached];
+      this.queue = this.queue.then(async () => {
+        try {
+          attached.prepared = await (await import('./files')).prepare(file);
+        } catch (error) {
+          toasts.add(`Could not attach ${file.name}: ${(error as Error).message}`, true);
+          attached.onFailure?.();
+          this.remove(attached);
+        }
+        redraw();
+      });
+    }
+    redraw();
+  }
+
+  remove(attached: AttachedFile): void {
+    this.files = this.files.filter((one) => one !== attached);
+    this.chat.redraw();
+  }
+
+  /** Uploads a draft's files, as one message each. The first one gets the caption. */
+  send(draft: string, message: Message, restoreCaption: () => void): void {
+    for (const [at, attached] of this.waitingIn(draft).entries()) {
+      attached.onFailure = at === 0 ? restoreCaption : () => {};
+      this.queue = this.queue.then(() => {
+        const { prepared, keepsLocation, id } = attached;
+        if (!prepared) return;
+        const file = { ...prepared.original, ...(!keepsLocation && prepared.withoutLocation) };
+        const { client, model } = this.chat;
+        const destination = { ...recipientsOf(model, message.room), room: idOrName(model, message.room) };
+        client.transfers.upload({ ...file, ...message, ...destination, text: at === 0 ? message.text : '' }, id);
+      });
+    }
+  }
+
+  /** Forgets a file once it is posted. A refused or cancelled one returns to its input. */
+  onEvent(event: ClientEvent): void {
+    const attached = (event.type === 'ack' || event.type === 'error') && this.files.find(({ id }) => id === event.id);
+    if (!attached) return;
+    if (event.type === 'ack') return this.remove(attached);
+    attached.onFailure?.();
+    attached.onFailure = undefined;
+  }
+}

@@ -1,0 +1,11 @@
+/** The browser implementation of `#crypto`. Web Crypto's SHA-256 is asynchronous, but a session needs its ID synchronously. */
+import { sha256 as hash } from '@noble/hashes/sha2.js';
+import { hexOf } from '../../lib/format';
+
+export function randomBytes(count: number): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(count));
+}
+
+export function sha256(bytes: Uint8Array): string {
+  return hexOf(hash(bytes));
+}

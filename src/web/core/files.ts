@@ -1,0 +1,52 @@
+/** Prepares a pasted, dropped or chosen file for upload, with the dimensions and a preview if it is an image. */
+
+import { safeName } from '../../chat/values/attachments';
+import { MAX_STRING_BYTES } from '../../chat/values/limits';
+import { withoutLocation } from '../../client/session/photo-location';
+import type { FileToSend } from '../../client/session/transfers';
+
+/** Preview settings as [longer side in pixels, quality]. They are tried in order until the result is small enough. */
+const PREVIEWS = [
+  [960, 0.8],
+  [720, 0.6],
+  [480, 0.5],
+  [240, 0.5],
+] as const;
+const MAX_PIXELS = 65_535;
+
+export interface PreparedFile {
+  readonly original: Omit<FileToSend, 'room'>;
+  /** Set for a photo that has location data: its content without it. */
+  readonly withoutLocation: Pick<FileToSend, 'bytes' | 'read'> | undefined;
+}
+
+export async function prepare(file: File): Promise<PreparedFile> {
+  const read = (offset: number, length: number) => bytesOf(file.slice(offset, offset + length));
+  // An image that the browser cannot decode is sent as an ordinary file.
+  const picture = file.type.startsWith('image/') && (await describePicture(file).catch(() => undefined));
+  const original = { name: safeName(file.name), bytes: file.size, read, ...picture };
+  return { original, withoutLocation: await withoutLocation(original) };
+}
+
+async function describePicture(file: File): Promise<Pick<FileToSend, 'width' | 'height' | 'preview'>> {
+  const picture = await createImageBitmap(file);
+  const { width, height } = picture;
+  if (Math.max(width, height) > MAX_PIXELS) return {};
+  // A small image needs no separate preview.
+  for (const [side, quality] of file.size > MAX_STRING_BYTES ? PREVIEWS : []) {
+    const scale = Math.min(1, side / Math.max(width, height));
+    const canvas = new OffscreenCanvas(Math.ceil(scale * width), Math.ceil(scale * height));
+    const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D;
+    context.imageSmoothingQuality = 'high';
+    context.drawImage(picture, 0, 0, canvas.width, canvas.height);
+    // A browser that cannot encode WebP returns PNG instead. Fall back to JPEG then.
+    const webp = await canvas.convertToBlob({ type: 'image/webp', quality });
+    const small = webp.type === 'image/webp' ? webp : await canvas.convertToBlob({ type: 'image/jpeg', quality });
+    if (small.size <= MAX_STRING_BYTES) return { width, height, preview: await bytesOf(small) };
+  }
+  return { width, height };
+}
+
+async function bytesOf(blob: Blob): Promise<Uint8Array> {
+  return new Uint8Array(await blob.arrayBuffer());
+}

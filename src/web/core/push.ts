@@ -1,0 +1,132 @@
+/**
+ * Notifications (ADR 46): keeps this browser's push subscription in sync with the preferences, reports when the user is active,
+ * and closes notifications for messages read here. worker/push.ts displays them.
+ */
+
+import { fold } from '../../chat/values/names';
+import type { RoomEvent } from '../../client/session/events';
+import { isSafariEndpoint, type Note } from '../../client/text/notifications';
+import { keyText } from '../../lib/signer';
+import { errorNotice, findRoom, roomsOf } from '../../ui/rooms';
+import type { Chat } from './chat';
+import { INPUTS } from './screen';
+import { load, save } from './storage';
+
+/** The state of the push subscription. With `failed`, notifications arrive only while the web app is open. */
+export type PushState = 'off' | 'trying' | 'on' | 'failed';
+
+/** The timeout for `pushManager.subscribe()`, whose promise never settles if the browser cannot reach its push service. */
+const SUBSCRIBE_MS = 15_000;
+const POLL_MS = 1000;
+/** How often an open tab checks that the servers still have its subscription. */
+const RENEW_MS = 60 * 60_000;
+const ONLY_OPEN = 'notifications work only while this tab is open';
+
+export let pushState: PushState = 'off';
+
+/** Call once, when the client is online. From then on the subscription follows the `notify` preference. */
+export function start(chat: Chat): void {
+  let [wanted, read, renewedMs] = [chat.model.preferences.notify, '', 0];
+  const onInput = () => {
+    read = '';
+    chat.client.active(!document.hidden);
+  };
+  for (const type of INPUTS)
+    addEventListener(type, () => document.hidden || onInput(), { capture: true, passive: true });
+  addEventListener('visibilitychange', onInput);
+  addEventListener('pagehide', () => chat.client.active(false));
+  if (!document.hidden) onInput();
+  const sync = (isRequested: boolean) => {
+    renewedMs = performance.now();
+    const update = chat.model.preferences.notify === 'off' ? turnOffPush : turnOnPush;
+    // All tabs share one subscription, so changing it takes a cross-tab lock.
+    void navigator.locks.request('push', () => update(chat, isRequested));
+  };
+  sync(false);
+  navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && sync(false));
+  setInterval(() => {
+    const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
+    wanted = chat.model.preferences.notify;
+    if (wanted !== before || performance.now() - renewedMs > RENEW_MS) sync(wanted !== before);
+    if (now !== read) void closeNotifications((note) => isDealtWith(chat, note));
+    read = now;
+  }, POLL_MS);
+}
+
+function isDealtWith({ model }: Chat, { room, index }: Note): boolean {
+  const isReminder = model.reminders.some((one) => one.due && one.room === room && one.index === index);
+  return !isReminder && index <= (findRoom(model, room)?.readThrough ?? 0);
+}
+
+/** Subscribes to push unless the servers already have the subscription. A failure is shown only if the user asked for push. */
+async function turnOnPush(chat: Chat, isRequested: boolean): Promise<void> {
+  if (pushState !== 'on') show(chat, 'trying');
+  const problem = await subscribe(chat).catch(({ message }: Error) => message);
+  show(chat, problem ? 'failed' : 'on');
+  if (problem && isRequested) chat.act((model) => errorNotice(model, `${ONLY_OPEN}: ${problem}`));
+}
+
+export async function turnOffPush(chat: Chat): Promise<void> {
+  const [endpoint] = load<[string]>('push') ?? [];
+  show(chat, 'off');
+  if (endpoint === undefined) return;
+  await chat.requests.post({ type: 'unsubscribe', endpoint });
+  save('push', undefined);
+  const worker = await navigator.serviceWorker.getRegistration();
+  void (await worker?.pushManager.getSubscription())?.unsubscribe().catch(() => {});
+}
+
+function show(chat: Chat, next: PushState): void {
+  if (next === pushState) return;
+  pushState = next;
+  chat.redraw();
+}
+
+async function subscribe(chat: Chat): Promise<string> {
+  if (!('PushManager' in window)) return 'this browser does not support push notifications';
+  if (Notification.permission !== 'granted') return 'your browser’s settings block notifications from this site';
+  const answer = await chat.requests.sendQuery({ type: 'query', what: 'push', args: {} });
+  const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
+  if (!known) return 'push notifications are not set up for this chat';
+  const { vapid, subscribed } = known;
+  const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, SUBSCRIBE_MS));
+  const subscription = await Promise.race([subscriptionFor(vapid, subscribed), timeout]);
+  if (!subscription) return 'this browser cannot reach its push service';
+  const { endpoint = '', keys: { p256dh = '', auth = '' } = {} } = subscription.toJSON();
+  const registered = [endpoint, auth];
+  if (subscribed && String(load('push')) === String(registered)) return '';
+  const outcome = await chat.requests.post({ type: 'subscribe', endpoint, p256dh, auth, form: 'web', vapid });
+  if (outcome.type === 'error') return outcome.message;
+  save('push', registered);
+  return '';
+}
+
+/** Reuses or recreates the push subscription. @param isKnown false if the servers lack it, which may mean that it expired */
+async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSubscription> {
+  const { pushManager } = await navigator.serviceWorker.ready;
+  const present = await pushManager.getSubscription();
+  const key = present?.options.applicationServerKey;
+  if (present && isKnown && key && keyText(new Uint8Array(key)) === vapid) return present;
+  await present?.unsubscribe();
+  return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: vapid });
+}
+
+/** Shows a notification via the service worker. Skipped if Safari will also get a push, as it would show the message twice. */
+export async function showNote(note: Note): Promise<void> {
+  const [endpoint = ''] = load<[string]>('push') ?? [];
+  if (pushState === 'on' && isSafariEndpoint(endpoint)) return;
+  (await navigator.serviceWorker.ready).active?.postMessage(note);
+}
+
+/** Closes a deleted message's notification. After a bulk deletion, which names no single message, closes all notifications. */
+export function closeDeleted({ room, target }: RoomEvent): Promise<void> {
+  return closeNotifications(
+    (note) => target === undefined || (note.index === target && fold(note.room) === fold(room)),
+  );
+}
+
+/** Closes the notifications that match, or by default all. */
+export async function closeNotifications(matches = (_: Note) => true): Promise<void> {
+  const worker = await navigator.serviceWorker?.getRegistration();
+  for (const shown of (await worker?.getNotifications?.()) ?? []) if (!shown.data || matches(shown.data)) shown.close();
+}

@@ -1,0 +1,143 @@
+/** The clients' transport in a browser: WebSockets to the gateway that served the web app, or to that of another host. */
+
+import { randomBytes } from '#crypto';
+import type { AddressBook } from '../../client/session/balancers';
+import { GatewayDealer, type GatewayOptions, type Greeting } from '../../client/session/gateway-dealer';
+import type { DeviceKey } from '../../client/session/identity';
+import { type Machine, systemClock, systemTimers } from '../../lib/machine';
+import type { ClientTransport, Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
+import { saveFileLogin } from './file-login';
+import type { GatewayCheck } from './gateway-check';
+import { GATEWAYS, load, save } from './storage';
+
+const OWN_URL = new URL('.', location.href).href;
+
+/** How long the hosts that the page's policy allows may take to answer, before the page is reloaded to get a newer policy. */
+const RELOAD_AFTER_MS = 1000;
+
+const machine: Machine = {
+  clock: systemClock,
+  pid: 0,
+  randomBytes,
+  timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
+};
+
+export class GatewaySockets implements ClientTransport {
+  /** The URL fragment from which invitation links are built. */
+  baseLink = '#';
+  /** The latest greeting at the web app's own URL. Another host may have left the cluster since. */
+  greeting: Greeting | undefined;
+  private balancerKey = '';
+  private heardMs = 0;
+  private readonly dealers = new Set<GatewayDealer>();
+  /** The socket that connects while the web app loads its key. The first client takes it over. */
+  private early: GatewayDealer | undefined;
+  private readonly options: GatewayOptions;
+
+  constructor(onGreeting: (greeting: Greeting) => void, check?: GatewayCheck) {
+    const isOpen = () => [...this.dealers].some(({ isUp }) => isUp);
+    this.options = {
+      machine,
+      openSocket: (url, protocol) => new WebSocket(url, protocol),
+      onBaseLink: (fragment) => {
+        this.baseLink = fragment;
+      },
+      onGreeting: (greeting, url) => {
+        this.balancerKey = greeting.balancerKey;
+        check?.onOpened();
+        if (url !== OWN_URL) return;
+        this.greeting = greeting;
+        onGreeting(greeting);
+      },
+      onFailed: () => void check?.onFailed(isOpen),
+    };
+    this.early = this.dial(OWN_URL);
+    this.reloadForNewHosts();
+    // The device has changed networks, so its sockets are dead or need not wait for their next attempt.
+    addEventListener('online', () => {
+      for (const dealer of [...this.dealers]) if (this.dealers.has(dealer)) dealer.connect();
+    });
+  }
+
+  keyAt(): string {
+    return this.balancerKey;
+  }
+
+  /** @param url for the first call, the web app's own */
+  connectDealer(url: string, onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
+    const onHeard: OnFrames = (frames) => {
+      this.heardMs = performance.now();
+      return onFrames(frames);
+    };
+    const dealer = (this.early ?? this.dial(url)).listen(onHeard, onConnectionChange);
+    this.early = undefined;
+    return {
+      send: (frames) => dealer.send(frames),
+      gateway: () => dealer.gateway(),
+      close: () => {
+        this.dealers.delete(dealer);
+        dealer.close();
+      },
+    };
+  }
+
+  close(): void {
+    for (const dealer of this.dealers) dealer.close();
+    this.dealers.clear();
+  }
+
+  /**
+   * A page's content security policy lists the hosts that there were when it was loaded. If only a newer host is left, the service
+   * worker can load the page again with the present list. Drafts and unsent messages are in storage.
+   */
+  private reloadForNewHosts(): void {
+    const knownAtLoad = (load<string[]>(GATEWAYS) ?? []).map((url) => new URL(url).host);
+    addEventListener('securitypolicyviolation', ({ blockedURI, timeStamp }) => {
+      const isNewHost = blockedURI.startsWith('ws') && !knownAtLoad.includes(new URL(blockedURI).host);
+      if (!isNewHost || !navigator.serviceWorker?.controller) return;
+      setTimeout(() => this.heardMs < timeStamp && location.reload(), RELOAD_AFTER_MS);
+    });
+  }
+
+  private dial(url: string): GatewayDealer {
+    const dealer = new GatewayDealer(url, this.options);
+    this.dealers.add(dealer);
+    return dealer;
+  }
+}
+
+/** The options that all clients in this browser share. */
+export function clientOptions(greeting: Greeting, transport: GatewaySockets, signer: DeviceKey) {
+  return {
+    endpoints: [OWN_URL],
+    addressBook: addressBookOf(signer),
+    cluster: greeting.cluster,
+    nick: '',
+    signer,
+    device: deviceName(),
+    baseLink: () => `${OWN_URL}${transport.baseLink}`,
+    limits: greeting.limits,
+    transport,
+    transportHasHeartbeat: true,
+    hidesHints: () => true,
+    machine,
+  };
+}
+
+function addressBookOf(signer: DeviceKey): AddressBook {
+  return {
+    all: () => [...new Set([OWN_URL, ...(load<string[]>(GATEWAYS) ?? [])])],
+    learn: ({ gateways }) => {
+      save(GATEWAYS, gateways);
+      void saveFileLogin(signer, gateways);
+    },
+  };
+}
+
+/** A name such as `Firefox on Android`. Order matters: Edge's user agent contains "Chrome", and Chrome's contains "Safari". */
+export function deviceName(): string {
+  const first = (names: readonly string[]) => names.find((name) => navigator.userAgent.includes(name));
+  const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';
+  const system = first(['Android', 'iPhone', 'iPad', 'Mac', 'Windows', 'Linux']);
+  return `${{ Edg: 'Edge', FxiOS: 'Firefox', CriOS: 'Chrome' }[browser] ?? browser}${system ? ` on ${system}` : ''}`;
+}

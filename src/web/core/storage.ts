@@ -1,0 +1,125 @@
+/** Browser storage for this device's key, unconfirmed posts, drafts and preferences. */
+
+import type { DeviceKey } from '../../client/session/identity';
+import { type Outbox, SavedSession } from '../../client/session/saved-session';
+import { attempt } from '../../lib/attempt';
+import { fromRow, toRow } from '../../lib/schema';
+import { mergeDrafts } from '../../ui/drafts';
+import type { Drafts } from '../../ui/model';
+import { fromOldDrafts, fromOldOutbox } from '../../ui/old-drafts';
+
+/** Increment the number in a storage key when the format of its value changes. */
+const OUTBOX = 'outbox 2 ';
+export const DRAFTS = 'drafts 2';
+export const EDITS = 'edits';
+export const PENDING_SIGN_INS = 'pending sign-ins';
+/** The invitation that the user wants to accept after signing out. */
+export const NEXT_LINK = 'tab link';
+export const GREETING = 'greeting 2';
+export const GATEWAYS = 'gateways';
+const NOT_SAVED =
+  'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
+
+/** Whether this page has created the browser's key. */
+export let isKeyNew = false;
+
+/**
+ * This browser's key, created on first use. Scripts can sign with it, but not export it.
+ * @param replace whether to discard the present key
+ * @throws Error with advice for the user
+ */
+export async function deviceKey(replace = false): Promise<DeviceKey> {
+  if (!isSecureContext) throw new Error('Synod needs a secure connection. Open it with an https:// address.');
+  // The lock keeps two tabs from each creating a key.
+  const pair = await navigator.locks
+    .request('key', () => loadOrCreateKeyPair(replace))
+    .catch(({ name }: Error) => {
+      throw new Error(
+        name === 'NotSupportedError'
+          ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
+          : 'Cannot sign you in: browser storage is full or disabled. Free up space or allow site data, then open the link again.',
+      );
+    });
+  return {
+    key: new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)),
+    sign: async (bytes) => new Uint8Array(await crypto.subtle.sign('Ed25519', pair.privateKey, bytes as BufferSource)),
+  };
+}
+
+async function loadOrCreateKeyPair(replace: boolean): Promise<CryptoKeyPair> {
+  const opening = indexedDB.open('synod');
+  opening.onupgradeneeded = () => opening.result.createObjectStore('keys');
+  const database = await resultOf(opening);
+  const stored = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
+  if (stored && !replace) return stored;
+  const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign']);
+  // The key must be durable before it is used to redeem a single-use invitation.
+  const transaction = database.transaction('keys', 'readwrite', { durability: 'strict' });
+  transaction.objectStore('keys').put(pair, 'device');
+  await new Promise((resolve, reject) => {
+    transaction.oncomplete = resolve;
+    transaction.onabort = () => reject(transaction.error);
+  });
+  isKeyNew = true;
+  return pair;
+}
+
+function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+}
+
+/** A value whose name starts with `tab` belongs to this tab alone. */
+function storageOf(name: string): Storage {
+  return name.startsWith('tab ') ? sessionStorage : localStorage;
+}
+
+/** Reads a stored JSON value. @returns undefined if it is missing or invalid */
+export function load<Value>(name: string, read = (value: unknown) => value as Value): Value | undefined {
+  return attempt(() => read(JSON.parse(storageOf(name)[name])));
+}
+
+/** Stores a JSON value, or deletes it if `value` is undefined. @returns an error message; '' on success */
+export function save(name: string, value: unknown): string {
+  try {
+    if (value === undefined) storageOf(name).removeItem(name);
+    else storageOf(name).setItem(name, JSON.stringify(value));
+    return '';
+  } catch {
+    return NOT_SAVED;
+  }
+}
+
+/** Keeps the drafts and unsent texts that release 0.3.0 saved, and deletes its sessions and its offline copy. */
+export function convertOldState(): void {
+  const outboxes = Object.keys(localStorage).filter((name) => /^outbox \S+$/.test(name));
+  const old = [...outboxes.flatMap((name) => load(name, fromOldOutbox) ?? []), ...fromOldDrafts(load('drafts') ?? [])];
+  save('last seen 2', undefined);
+  if (old.length > 0 && save(DRAFTS, mergeDrafts([...old, ...(load<Drafts>(DRAFTS) ?? [])])) !== '') return;
+  for (const name of [...outboxes, 'drafts']) save(name, undefined);
+}
+
+/** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new empty one. */
+export async function takeOutboxes(): Promise<Outbox[]> {
+  const files = [...Object.keys(localStorage).filter((name) => name.startsWith(OUTBOX)), OUTBOX + crypto.randomUUID()];
+  const isTaken = await Promise.all(files.map(lock));
+  return files
+    .filter((_, at) => isTaken[at])
+    .map((file) => ({
+      file,
+      saved: load(file, (row) => fromRow(SavedSession, row, file)),
+      // Save a session only if it has unconfirmed commands: starting a new session is faster than catching up an old one.
+      save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
+    }));
+}
+
+function lock(name: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    void navigator.locks.request(name, { ifAvailable: true }, (held) => {
+      resolve(held !== null);
+      return held && new Promise(() => {});
+    });
+  });
+}

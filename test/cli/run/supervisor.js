@@ -1,7 +1,0 @@
-// Runs a command under `supervise` in its own process: supervisor.js PROGRAM ARGUMENTS…
-'use strict';
-require('../typescript');
-const { supervise } = require('../../../src/cli/run/supervise');
-
-process.stdout.write(`${JSON.stringify({ event: 'supervising', pid: process.pid })}\n`);
-supervise(['the', 'child'], process.argv.slice(2)).then((status) => process.exit(status));

@@ -1,0 +1,231 @@
+/** The cluster under test, run with the commands that its operator has. Processes are named `server-1`, `balancer-1`, `gateway`. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { EXIT } from '../../../src/lib/exit';
+import { freePorts } from '../../support/harness/ports';
+import { type End, type Launch, RealCluster } from '../../support/harness/real-cluster';
+import type { Network } from './network';
+import { PATIENCE_S, run, untilNone } from './tools';
+
+/** Small, so that snapshots are taken and sent all the time, although people post slowly. */
+const LIMITS = { snapshotBytes: 64 * 1024 };
+const WRONG_CLOCK = path.join(__dirname, 'wrong-clock.js');
+
+function idOf(name: string): string {
+  return name.replace(/^\D+/, '');
+}
+
+export class Cluster extends RealCluster {
+  readonly config = this.file;
+  readonly balancers = ['balancer-1', 'balancer-2'];
+  gatewayPort = 0;
+  /** Where the gateway speaks HTTP. */
+  gatewayUrl = '';
+  /** The leader in the latest report of `synod status`. */
+  leader = '';
+  private problems: readonly string[] = [];
+  private gatewayStarts = 0;
+  /** Resolves when the gateway that was last killed has exited. */
+  gatewayExit: Promise<unknown> = Promise.resolve();
+  private reports = 0;
+  private lastId = 0;
+  private readonly ports = new Set<number>();
+
+  /** @param hosts with them, each server has a network namespace and a file system of its own */
+  constructor(
+    folder: string,
+    private readonly fail: (why: string) => void,
+    private readonly hosts?: { readonly network: Network; readonly diskBytes: number },
+  ) {
+    super(folder);
+  }
+
+  get network(): Network {
+    if (!this.hosts) throw new Error('there are no namespaces');
+    return this.hosts.network;
+  }
+
+  get servers(): string[] {
+    return this.read().servers.map(({ id }) => `server-${id}`);
+  }
+
+  async create(servers: number): Promise<void> {
+    await this.init(servers, this.balancers.length);
+    this.lastId = servers;
+    const config = this.read();
+    const addresses = async (name: string) => {
+      const { host, port } = await this.addHost(name);
+      return [`tcp://${host}:${port}`, `tcp://${host}:${port + 1}`] as const;
+    };
+    for (const one of config.balancers ?? []) [one.clients, one.servers] = await addresses(`balancer-${one.id}`);
+    for (const server of config.servers) [server.pub, server.rep] = await addresses(`server-${server.id}`);
+    this.configure((written) => Object.assign(written, config, { limits: LIMITS }));
+    for (const balancer of this.balancers) this.restart(balancer);
+    for (const server of this.servers) await this.install(server);
+    this.watch();
+    await this.untilHealthy();
+    this.gatewayPort = await this.freePair();
+    this.gatewayUrl = `http://127.0.0.1:${this.gatewayPort + 1}`;
+    await this.startGateway();
+  }
+
+  /** Runs `synod members`, and starts the newcomers when it has admitted them. Those who leave must end by themselves. */
+  async changeMembers(action: 'add' | 'remove' | 'replace', leavers: readonly string[], comers: number): Promise<void> {
+    const newcomers = Array.from({ length: comers }, (_, at) => `server-${this.lastId + 1 + at}`);
+    this.lastId += comers;
+    const words = leavers.map(idOf);
+    for (const name of newcomers) {
+      const { host, port } = await this.addHost(name);
+      words.push(`${idOf(name)}=${host}:${port}`);
+    }
+    for (const name of leavers) this.allow(name, EXIT.removed);
+    await this.kill('status');
+    await Promise.all([
+      this.synod('members', action, ...words, '--timeout', `${PATIENCE_S}`),
+      ...newcomers.map(async (name) => {
+        await untilNone(() => (this.servers.includes(name) ? [] : [`${name} is not in the configuration`]));
+        await this.install(name);
+      }),
+    ]);
+    for (const name of leavers) await this.untilEnded(name);
+    this.watch();
+  }
+
+  /** @returns where a new process can listen, on this port and the next */
+  private async addHost(name: string): Promise<{ host: string; port: number }> {
+    return { host: (await this.hosts?.network.add(name)) ?? '127.0.0.1', port: await this.freePair() };
+  }
+
+  /** Gives a server of the configuration its disk and its clock, and starts it. */
+  private async install(server: string): Promise<void> {
+    if (this.hosts) {
+      const data = path.join(this.diskOf(server), 'data');
+      mkdirSync(this.diskOf(server));
+      await run('mount', ['-t', 'tmpfs', '-o', `size=${this.hosts.diskBytes}`, server, this.diskOf(server)]);
+      for (const folder of [data, this.dataOf(server)]) mkdirSync(folder, { recursive: true });
+      await run('mount', ['--bind', data, this.dataOf(server)]);
+    }
+    this.setClock(server, 0);
+    this.restart(server);
+  }
+
+  /** Starts a server or a balancer that does not run. */
+  restart(name: string): void {
+    if (this.balancers.includes(name)) this.startBalancer(Number(idOf(name)));
+    else this.startServer(Number(idOf(name)));
+  }
+
+  kill(name: string): Promise<void> {
+    return this.signal(name, 'SIGKILL');
+  }
+
+  shutDown(name: string): Promise<void> {
+    void this.signal(name, 'SIGTERM');
+    return this.untilEnded(name);
+  }
+
+  untilEnded(name: string): Promise<void> {
+    return untilNone(() => (this.endOf(name) === undefined ? [`${name} has not ended`] : []));
+  }
+
+  /** Also the name of its network namespace, and of its log file. */
+  override nameOf(kind: string, id: number): string {
+    return `${kind}-${id}`;
+  }
+
+  protected override launchOf(name: string): Launch {
+    const isServer = name.startsWith('server');
+    const hasHost = isServer || this.balancers.includes(name);
+    return {
+      log: { file: this.logOf(name) },
+      ...(hasHost && this.hosts && { wrapper: this.hosts.network.enter(name) }),
+      ...(isServer && { preload: WRONG_CLOCK, env: { WRONG_CLOCK_FILE: this.clockOf(name) } }),
+    };
+  }
+
+  protected override onUnexpectedEnd(name: string, end: End): void {
+    this.fail(`${name} ended with ${end}: see ${this.logOf(name)}`);
+  }
+
+  /** Kills the gateway, and starts it again. */
+  async crashGateway(): Promise<void> {
+    this.gatewayExit = this.kill('gateway');
+    await this.gatewayExit;
+    await this.startGateway();
+  }
+
+  /** Resolves when it serves. */
+  private startGateway(): Promise<void> {
+    this.gatewayStarts += 1;
+    this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);
+    const timesReady = () => readFileSync(this.logOf('gateway'), 'utf8').split('gateway is ready').length - 1;
+    return untilNone(() => (timesReady() < this.gatewayStarts ? ['the gateway is not ready'] : []));
+  }
+
+  setClock(server: string, aheadMs: number): void {
+    writeFileSync(this.clockOf(server), `${aheadMs}`);
+  }
+
+  dataOf(server: string): string {
+    return this.dataDir(Number(idOf(server)));
+  }
+
+  /** A folder on the same file system as the server's data. */
+  diskOf(server: string): string {
+    return path.join(this.folder, `${server}.disk`);
+  }
+
+  /** Puts the data folders on the real disk, where they outlast the namespaces. */
+  async keepData(): Promise<void> {
+    for (const server of this.servers.filter((one) => existsSync(this.diskOf(one)))) {
+      await this.kill(server);
+      await run('umount', [this.dataOf(server)]);
+      await cp(path.join(this.diskOf(server), 'data'), this.dataOf(server), { recursive: true });
+    }
+  }
+
+  synod(...args: string[]): Promise<string> {
+    return run(process.execPath, [this.bin, ...args, '--config', this.file]);
+  }
+
+  /** Follows the status of the servers that the configuration has now. */
+  private watch(): void {
+    const { stdout } = this.start('status', ['status', '--json', '--watch'], 'pipe');
+    if (!stdout) return;
+    createInterface({ input: stdout }).on('line', (line) => {
+      const { leader, problems } = JSON.parse(line);
+      if (leader !== 0) this.leader = `server-${leader}`;
+      this.problems = problems;
+      this.reports += 1;
+    });
+  }
+
+  /** Until `synod status` finds nothing wrong. */
+  async untilHealthy(): Promise<void> {
+    // The next report may have been asked for before this call.
+    const fresh = this.reports + 2;
+    await untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : this.problems));
+    // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
+    const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
+    if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
+  }
+
+  private async freePair(): Promise<number> {
+    for (;;) {
+      const port = await freePorts(2);
+      if (this.ports.has(port) || this.ports.has(port + 1)) continue;
+      this.ports.add(port).add(port + 1);
+      return port;
+    }
+  }
+
+  private logOf(name: string): string {
+    return path.join(this.folder, `${name}.log`);
+  }
+
+  private clockOf(server: string): string {
+    return path.join(this.folder, `${server}.clock`);
+  }
+}

@@ -1,0 +1,219 @@
+/** People who talk in #lobby through windows, `--json`, IRC and HTTP, and the history of what they do and see. */
+import { randomUUID } from 'node:crypto';
+import { openSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ChatWindow } from '../../support/harness/chat-window';
+import { ircAccount } from '../../support/harness/irc-account';
+import { IrcClient } from '../../support/harness/irc-client';
+import { JsonClient } from '../../support/harness/json-client';
+import type { Cluster } from './cluster';
+import type { HistoryEvent } from './history';
+import type { Programs } from './http';
+import { untilNone } from './tools';
+
+/** Some 17 posts a second. The pauses are prime, so that posts meet in ever new ways. */
+const PEOPLE = [
+  { nick: 'json1', enter: withJson, pauseMs: 293 },
+  { nick: 'json2', enter: withJson, pauseMs: 331 },
+  { nick: 'irc1', enter: withIrc, pauseMs: 487 },
+  { nick: 'irc2', enter: withIrc, pauseMs: 503 },
+  { nick: 'irc3', enter: withIrc, pauseMs: 523 },
+  { nick: 'http1', enter: withHttp, pauseMs: 601 },
+  { nick: 'http2', enter: withHttp, pauseMs: 647 },
+  { nick: 'window1', enter: withWindow, pauseMs: 983 },
+  { nick: 'window2', enter: withWindow, pauseMs: 1049 },
+];
+/** A person stops posting while this many posts are unacknowledged. */
+const MAX_WAITING = 16;
+/** Added to posts with `--json`. A full disk shows only when a file has to grow, and a snapshot needs enough bytes. */
+const PADDING = ' and so on'.repeat(36);
+const READ_LINES_MS = 250;
+/** One in this many HTTP posts is resent despite its response, as if the response had been lost. */
+const REPEATED_POSTS = 5;
+
+export function withoutPadding(line: string): string {
+  return line.replace(PADDING, '');
+}
+
+class Person {
+  readonly waiting = new Set<string>();
+  posts = 0;
+  seen = 0;
+
+  constructor(
+    readonly nick: string,
+    private readonly history: HistoryEvent[],
+    readonly fail: (why: string) => void,
+  ) {}
+
+  post(say: Say): void {
+    if (this.waiting.size >= MAX_WAITING) return;
+    this.posts += 1;
+    const text = `${this.nick}-${this.posts}.`;
+    this.waiting.add(text);
+    this.record('post', text);
+    say(text);
+  }
+
+  ack(text: string): void {
+    this.waiting.delete(text);
+    this.record('ack', text);
+  }
+
+  saw(text: string): void {
+    this.seen += 1;
+    this.record('saw', withoutPadding(text));
+  }
+
+  private record(type: HistoryEvent['type'], text: string): void {
+    this.history.push({ type, who: this.nick, text, atMs: Math.round(performance.now()) });
+  }
+}
+
+type Say = (text: string) => void;
+
+export class People {
+  private readonly all: Person[] = [];
+  private timers: NodeJS.Timeout[] = [];
+
+  constructor(
+    private readonly history: HistoryEvent[],
+    private readonly fail: (why: string) => void,
+  ) {}
+
+  /** They begin to post when all are in the room. */
+  async start(cluster: Cluster, programs: Programs): Promise<void> {
+    const talkers = [];
+    for (const { nick, enter, pauseMs } of PEOPLE) {
+      const person = new Person(nick, this.history, (why) => this.fail(`${nick}: ${why}`));
+      this.all.push(person);
+      talkers.push({ person, pauseMs, say: await enter(person, cluster, programs) });
+    }
+    this.timers = talkers.map(({ person, pauseMs, say }) => setInterval(() => person.post(say), pauseMs));
+  }
+
+  /** Until all that was posted so far is acknowledged, and everybody has seen as many messages. */
+  untilServed(): Promise<void> {
+    const posts = this.all.reduce((sum, person) => sum + person.posts, 0);
+    const due = new Set(this.all.flatMap(({ waiting }) => [...waiting]));
+    return untilNone(() =>
+      this.all.flatMap(({ nick, waiting, seen }) => {
+        const late = [...waiting].find((text) => due.has(text));
+        if (late) return [`${late} is not acknowledged`];
+        return seen < posts ? [`${nick} has seen ${seen} of ${posts} messages`] : [];
+      }),
+    );
+  }
+
+  stop(): void {
+    for (const timer of this.timers) clearInterval(timer);
+  }
+}
+
+async function withJson(person: Person, { config }: Cluster): Promise<Say> {
+  const client = new JsonClient(config, person.nick);
+  client.onEvent = (event) => {
+    const { type, id, text, lost, doubled } = event;
+    if (type === 'ack') person.ack(`${id}`);
+    else if (type === 'message') person.saw(`${text}`);
+    else if (type === 'error' || type === 'discontinuity' || lost || doubled) person.fail(JSON.stringify(event));
+  };
+  client.exited.then((end) => person.fail(`ended with ${end}: ${client.stderr}`));
+  await client.joined();
+  return (text) => client.post(text, text + PADDING);
+}
+
+/**
+ * The echo of a message is its acknowledgement. After a crash of the gateway the client reconnects, skips the replayed messages that
+ * it has seen, and sends again those of its own that the replay lacks.
+ */
+async function withIrc(person: Person, cluster: Cluster): Promise<Say> {
+  const { config, gatewayPort } = cluster;
+  const setup = [`PASS ${await ircAccount(config, person.nick)}`, 'CAP REQ :echo-message server-time', 'CAP END'];
+  const client = await new IrcClient(person.nick, setup).enter(gatewayPort);
+  await client.does('JOIN #lobby');
+  const seen = new Set<string>();
+  let isConnected = true;
+  const say = (text: string) => isConnected && client.send(`PRIVMSG #lobby :${text}`);
+  const reconnect = async () => {
+    isConnected = false;
+    // The kernel closes a killed process's sockets one by one, so its listener may still accept a connection, and then reset it.
+    await cluster.gatewayExit;
+    await client.enter(gatewayPort);
+    await client.does();
+    isConnected = true;
+    for (const text of person.waiting) say(text);
+  };
+  client.onLine = (line) => {
+    if (line === '*closed' && isConnected) return void reconnect().catch(({ message }) => person.fail(message));
+    if (/^(\*closed|(@\S+ )?:\S+ (ERROR|FAIL|[45]\d\d) )/.test(line)) person.fail(line);
+    const [, nick, text] = /^@\S+ :([^!]+)\S* PRIVMSG #lobby :?(.*)$/.exec(line) ?? [];
+    if (text === undefined || (!isConnected && seen.has(text))) return;
+    seen.add(text);
+    if (nick === person.nick) person.ack(text);
+    person.saw(text);
+  };
+  return say;
+}
+
+/** Requests have no order, so each post waits for the answer to the one before. */
+async function withHttp(person: Person, _: Cluster, programs: Programs): Promise<Say> {
+  const { client, position } = await programs.add(person.nick, 'lobby');
+  const fail = (error: Error) => person.fail(error.message);
+  const read = async () => {
+    for await (const event of client.events(position)) {
+      if (event.type === 'message') person.saw(`${event.text}`);
+      else if (event.type === 'error' || event.type === 'discontinuity') person.fail(JSON.stringify(event));
+    }
+  };
+  read().catch(fail);
+  const post = async (text: string, isRepeated: boolean) => {
+    const key = randomUUID();
+    const send = () => client.post('post', { room: 'lobby', text }, key);
+    const answer = await send();
+    if (answer.status !== 200) throw new Error(`${text} got ${JSON.stringify(answer)}`);
+    person.ack(text);
+    const again = isRepeated ? await send() : answer;
+    if (!isDeepStrictEqual(again, answer)) throw new Error(`${text} got ${JSON.stringify([answer, again])}`);
+  };
+  let last = Promise.resolve();
+  return (text) => {
+    const isRepeated = person.posts % REPEATED_POSTS === 0;
+    last = last.then(() => post(text, isRepeated)).catch(fail);
+  };
+}
+
+/**
+ * A message on the screen without a mark is acknowledged. Messages can scroll by between two pictures, so they are also
+ * written to a file as the window gets them (window-messages.js).
+ */
+async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
+  const { nick, waiting } = person;
+  const preload = path.join(__dirname, 'window-messages.js');
+  const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
+  window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
+  await window.until(new RegExp(`${nick} has joined`));
+  // Each picture ends by restoring the cursor. Half a picture could have the start of one message before the text of another.
+  window.terminal.parser.registerEscHandler({ final: '8' }, () => {
+    const screen = window.text;
+    for (const text of waiting) if (screen.includes(`  ${nick}: ${text}`)) person.ack(text);
+    if (/✗|MESSAGES MISSING/.test(screen)) person.fail(`the window shows\n${screen}`);
+    return false;
+  });
+  follow(path.join(folder, `home-${nick}`, 'lines'), (text) => {
+    if (waiting.has(text)) person.ack(text);
+    person.saw(text);
+  });
+  return (text) => window.say(text);
+}
+
+function follow(name: string, onLine: (line: string) => void): void {
+  const file = openSync(name, 'a+');
+  let rest = '';
+  setInterval(() => {
+    const lines = (rest + readFileSync(file, 'utf8')).split('\n');
+    rest = lines.pop() ?? '';
+    lines.forEach(onLine);
+  }, READ_LINES_MS);
+}

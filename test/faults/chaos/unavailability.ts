@@ -1,0 +1,59 @@
+/** How long people waited during each kind of fault. Pure. */
+import { quantile } from '../../support/harness/figures';
+import type { History } from './history';
+
+export interface Unavailability {
+  /** The longest time in which posts waited and none was acknowledged. */
+  readonly everybodyMs: number;
+  /** The longest time that any post waited. */
+  readonly somebodyMs: number;
+}
+
+export interface Episode extends Unavailability {
+  readonly kind: string;
+}
+
+/** @param history from the start of a fault until all that was posted during it is acknowledged */
+export function unavailabilityIn(history: History): Unavailability {
+  const startMs = history[0]?.atMs ?? 0;
+  const posted = new Set(history.filter(({ type }) => type === 'post').map(({ text }) => text));
+  const earlier = history.filter(({ type, text }) => type === 'ack' && !posted.has(text));
+  const waiting = new Map(earlier.map(({ text }) => [text, startMs]));
+  let [stalledSinceMs, everybodyMs, somebodyMs] = [startMs, 0, 0];
+  for (const { type, text, atMs } of history) {
+    if (type === 'post') {
+      if (waiting.size === 0) stalledSinceMs = atMs;
+      waiting.set(text, atMs);
+    } else if (type === 'ack') {
+      everybodyMs = Math.max(everybodyMs, atMs - stalledSinceMs);
+      somebodyMs = Math.max(somebodyMs, atMs - (waiting.get(text) ?? atMs));
+      waiting.delete(text);
+      stalledSinceMs = atMs;
+    }
+  }
+  return { everybodyMs, somebodyMs };
+}
+
+/** In Markdown, a row for each kind. */
+export function tableOf(episodes: readonly Episode[]): string {
+  const head = [
+    'fault',
+    'times',
+    'everybody waited (ms): p50',
+    'p99',
+    'max',
+    'somebody waited (ms): p50',
+    'p99',
+    'max',
+  ];
+  const rows = [...new Set(episodes.map(({ kind }) => kind))].sort().map((kind) => {
+    const own = episodes.filter((episode) => episode.kind === kind);
+    const figures = (['everybodyMs', 'somebodyMs'] as const).flatMap((field) => {
+      const sorted = Float64Array.from(own, (episode) => episode[field]).sort();
+      return [0.5, 0.99, 1].map((share) => quantile(sorted, share));
+    });
+    return [kind, own.length, ...figures];
+  });
+  const rule = head.map((_, at) => (at === 0 ? '---' : '--:'));
+  return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}

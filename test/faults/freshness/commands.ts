@@ -1,0 +1,95 @@
+/** Invents commands from their descriptions, with arguments that fit the scene. A new public command needs no change here. */
+import { type Command, GroupCommand } from '../../../src/chat/api/commands';
+import { Say } from '../../../src/chat/features/messages/messages';
+import { type Random, randomInt } from '../../../src/lib/prng';
+import type { Schema } from '../../../src/lib/schema';
+
+export const DESCRIPTIONS = new Map<string, Schema<unknown>>(
+  [Say, ...GroupCommand.members.filter((one) => 'summary' in one || one.type === 'retain')].map((one) => [
+    one.type,
+    one,
+  ]),
+);
+
+/** The names that exist when a command is sent. */
+export interface Names {
+  readonly people: readonly string[];
+  readonly rooms: readonly string[];
+}
+
+type Choices = Readonly<Record<string, readonly unknown[]>>;
+
+/** There are few names, so that a name that was given up is soon taken by somebody else. */
+const NICKS = ['bea', 'cat', 'dan', 'rob'];
+const ROOMS = ['dev', 'ops', 'lab', 'hub'];
+
+/** Values by the name of the field. */
+function usualChoices({ people, rooms }: Names): Choices {
+  const index = [1, 1, 1, 2, 2, 3, 4, 5, 6];
+  return {
+    room: [...rooms, ...rooms, ...rooms, ...people.slice(0, 3).map((nick) => `@${nick}`)],
+    who: people,
+    nick: people,
+    index,
+    root: index,
+    target: [undefined, undefined, undefined, ...index],
+    text: ['', 'hello', 'deploy', '@channel', ...people.slice(0, 3).map((nick) => `hi @${nick}`)],
+    emoji: ['👍', '🎉'],
+    confirmed: [true],
+    tags: [undefined],
+    timeZone: ['UTC'],
+  };
+}
+
+/** Values for the fields that mean something else in one command. */
+function specialChoices(type: string): Choices {
+  if (/-bot\b/.test(type)) return { nick: ['helper'] };
+  const special: Readonly<Record<string, Choices>> = {
+    join: { room: ROOMS },
+    nick: { nick: NICKS },
+    'rename-room': { name: ROOMS },
+    'set-profile': { name: ['', 'Sam Lee', 'Kim', 'Rob'] },
+    'set-email': { email: ['sam@example.org'] },
+    'quiet-hours': { from: ['22:00'], to: ['07:00'] },
+    'close-conversation': { room: NICKS.map((nick) => `@${nick}`), index: [1, 1, 2] },
+    uninvite: { nick: ['invitee'] },
+    retain: { ageMs: [0, 1000] },
+    lock: { leaseMs: [60_000] },
+  };
+  return special[type] ?? {};
+}
+
+export function pick<Item>(random: Random, items: readonly Item[]): Item {
+  return items[randomInt(random, 0, items.length)] as Item;
+}
+
+export function inventCommand(type: string, names: Names, random: Random): Command {
+  if (type === 'direct') return inventCommand('say', { ...names, rooms: [] }, random);
+  const choices = { ...usualChoices(names), ...specialChoices(type) };
+  const invent = ({ holds }: Schema<unknown>): unknown => {
+    switch (holds.kind) {
+      case 'record':
+        return Object.fromEntries(
+          Object.entries(holds.fields).map(([name, one]) => [
+            name,
+            choices[name] ? pick(random, choices[name]) : invent(one),
+          ]),
+        );
+      case 'text':
+        return 'main';
+      case 'count':
+        return holds.min + pick(random, [0, 1]);
+      case 'flag':
+        return pick(random, [true, true, false]);
+      case 'one of':
+        return pick(random, holds.names);
+      case 'list':
+        return pick(random, [[], [invent(holds.item)]]);
+      case 'converted':
+        return holds.from(invent(holds.inner));
+      default:
+        throw new Error(`${type} has a field of the kind ${holds.kind}: list its values in specialChoices`);
+    }
+  };
+  return { type, ...(invent(DESCRIPTIONS.get(type) as Schema<unknown>) as object) } as Command;
+}

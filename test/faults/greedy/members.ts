@@ -1,0 +1,278 @@
+/** A greedy member, and a calm one who must not suffer from it. Both are real clients, in the simulator or on a real cluster. */
+
+import type { Command } from '../../../src/chat/api/commands';
+import { MAX_KEEP_MS } from '../../../src/chat/values/limits';
+import { Client } from '../../../src/client/session/client';
+import type { ClientEvent } from '../../../src/client/session/events';
+import type { ClusterConfig } from '../../../src/config/schema';
+import type { Machine } from '../../../src/lib/machine';
+import { type Random, randomInt } from '../../../src/lib/prng';
+import type { Signer } from '../../../src/lib/signer';
+import type { Transport } from '../../../src/protocol/transport/transport';
+import { hashOfCode } from '../../../src/protocol/wire/proof';
+import { runOf, WORST_PIECES } from '../../support/greedy/contents';
+import { Greed, type Holdings } from '../../support/greedy/greed';
+import { person } from '../../support/people';
+
+const KEPT_NICKS = 100;
+/** Where its bots start. */
+const HOME = 'greed';
+/** The first key number of the accounts that it makes. */
+const FIRST_ACCOUNT = 20_000;
+/** How likely a session replaces its subscriptions when it acts. */
+const RESUBSCRIBING = 0.2;
+const CALM_FILE_BYTES = 2000;
+/** Ends the id of a calm member's post that has an idempotency key. */
+const KEYED = ' keyed';
+
+/** What a greedy member and all accounts below it have in common. */
+class Tally {
+  /** Commands that got an outcome. */
+  applied = 0;
+  refused = 0;
+  /** Accounts that were asked for, and those that were made. */
+  requested = 0;
+  made = 0;
+}
+
+/** A client's identity and connection settings. */
+export interface Seat {
+  readonly nick: string;
+  readonly signer: Signer;
+  readonly config: ClusterConfig;
+  readonly transport: Transport;
+  readonly machine: Machine;
+  /** The code with which a bot or an invitee signs in. */
+  readonly code?: string;
+}
+
+export interface Appetite {
+  /** How likely it sends a file each time that it acts, and its size. By default always, and the largest. */
+  readonly files?: { readonly chance: number; readonly bytes: number };
+  readonly random: Random;
+  readonly sessions: number;
+  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. Every second invitee is a guest. */
+  readonly accounts: { readonly bots: number; readonly invitees: number };
+  /** Commands in one burst, at most. */
+  readonly burst: number;
+  /** How many queries each session subscribes to. */
+  readonly subscriptions: number;
+  /** The longest text, bytes. */
+  readonly maxBytes: number;
+  /** The nicks of those whom it bothers. */
+  readonly others: readonly string[];
+}
+
+export class GreedyMember {
+  private readonly accounts: GreedyMember[] = [];
+  /** The seats of the accounts that it has asked for, by the id of the command; undefined until it first acts. */
+  private wanted: Map<string, Seat> | undefined;
+  private readonly clients: Client[];
+  private readonly greed: Greed;
+  /** The member's rooms, according to the events received so far. */
+  private rooms = new Set<string>();
+  /** The latest nicks that it has taken, or has tried to invite. */
+  private nicks: readonly string[] = [];
+  private consumers: Holdings['consumers'] = [];
+
+  constructor(
+    private readonly seat: Seat,
+    private readonly appetite: Appetite,
+    readonly tally = new Tally(),
+  ) {
+    const { random, maxBytes, others, sessions } = appetite;
+    this.greed = new Greed(seat.code === undefined ? 'g' : `${seat.nick}-`, {
+      random,
+      limits: seat.config.limits.chat,
+      maxBytes,
+      others: () => others,
+    });
+    this.clients = Array.from({ length: sessions }, (_, at) => this.connect(at));
+  }
+
+  /** Each session that waits for nothing sends a burst and a file, asks for much, and now and then subscribes anew. */
+  act(): void {
+    const { random, burst } = this.appetite;
+    this.wanted ??= this.queryAccounts();
+    for (const account of this.accounts) account.act();
+    for (const client of this.clients) {
+      if (client.state.unconfirmed > 0) continue;
+      const holdings = { rooms: [...this.rooms], nicks: this.nicks, consumers: this.consumers };
+      if (client.state.unanswered === 0) {
+        client.sendQuery({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
+        client.sendQuery({ type: 'query', what: 'rooms', args: {} });
+        client.sendQuery({ type: 'query', what: 'consumers', args: {} });
+        const worst = runOf(WORST_PIECES[randomInt(random, 0, WORST_PIECES.length)] as string, 256);
+        client.sendQuery({ type: 'query', what: 'people', args: { mask: worst } });
+        client.sendQuery({ type: 'search', room: '', text: worst.slice(0, 32), before: 0, limit: 500 });
+        client.sendQuery({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
+      }
+      if (random.next() < RESUBSCRIBING)
+        client.subscribe(this, this.greed.subscriptions(this.appetite.subscriptions, holdings));
+      if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {
+        const bytes = this.appetite.files?.bytes ?? this.seat.config.limits.chat.fileBytes;
+        const read = async (_: number, length: number) => new Uint8Array(length).fill(0xff).fill(0xd8, 1, 2);
+        // These bytes begin like a JPEG, so the servers also accept them as a photo.
+        client.transfers.upload({ room: '', use: 'photo', name: 'photo', bytes: 100, read }, 'photo');
+        client.transfers.upload({ room: holdings.rooms[0] ?? '', name: 'file', bytes, read }, 'upload');
+      }
+      const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
+      this.remember(
+        commands.flatMap((one) =>
+          one.type === 'invite-person' ||
+          one.type === 'invite-guest' ||
+          one.type === 'add-bot' ||
+          one.type === 'add-webhook'
+            ? [`${one.nick}`]
+            : [],
+        ),
+      );
+      // A client that posted these like other commands would repeat them in each new session, and do nothing else.
+      const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
+      for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
+      if (end >= 0) client.close();
+    }
+  }
+
+  /** Tries to create one room more than its share, which random bursts do not reach in a short run. */
+  exceedRoomShare(): void {
+    const client = this.clients[0] as Client;
+    for (let count = 0; count <= this.seat.config.limits.chat.foundedPerPerson; count += 1) {
+      const room = `${HOME}-${count}`;
+      client.post({ type: 'join', room }, 'greedy');
+      client.post({ type: 'say', room, text: 'keeps the room', kind: 'message' }, 'greedy');
+      client.post({ type: 'leave', room, text: '' }, 'greedy');
+    }
+  }
+
+  dispose(): void {
+    for (const one of [...this.clients, ...this.accounts]) one.dispose();
+  }
+
+  private queryAccounts(): Map<string, Seat> {
+    const [{ bots, invitees }, client] = [this.appetite.accounts, this.clients[0] as Client];
+    const wanted = new Map<string, Seat>();
+    client.post({ type: 'join', room: HOME }, 'greedy');
+    for (let at = 0; at < bots + invitees; at += 1) {
+      this.tally.requested += 1;
+      const nick = `${at < bots ? 'b' : 'p'}${this.tally.requested}`.replace(
+        /\d/g,
+        (digit) => 'abcdefghjk'[Number(digit)] as string,
+      );
+      const code = hashOfCode(nick);
+      const invitation: Command =
+        (at - bots) % 2 === 0
+          ? { type: 'invite-person', nick, code }
+          : { type: 'invite-guest', nick, room: nick, until: 0, code };
+      if (at >= bots && invitation.type === 'invite-guest') client.post({ type: 'join', room: nick }, 'greedy');
+      client.post(at < bots ? { type: 'add-bot', nick, room: HOME, renew: false, code } : invitation, nick);
+      wanted.set(nick, { ...this.seat, nick, code: nick, signer: person(FIRST_ACCOUNT + this.tally.requested) });
+    }
+    return wanted;
+  }
+
+  private onAck(id: string): void {
+    this.tally.applied += 1;
+    const seat = this.wanted?.get(id);
+    if (!seat) return;
+    this.tally.made += 1;
+    const more = Number(seat.nick.startsWith('p') && this.seat.code === undefined);
+    const appetite = { ...this.appetite, sessions: 1, accounts: { bots: more, invitees: more } };
+    this.accounts.push(new GreedyMember(seat, appetite, this.tally));
+  }
+
+  private onRoomEvent({ event, room, text }: Extract<ClientEvent, { readonly type: 'room-event' }>): void {
+    if (event === 'join') this.rooms.add(room);
+    else if (event === 'leave' || event === 'kick' || event === 'room-deleted') this.rooms.delete(room);
+    else if (event === 'renamed' && this.rooms.delete(room)) this.rooms.add(text);
+    else if (event === 'nick') this.remember([text]);
+  }
+
+  private remember(nicks: readonly string[]): void {
+    this.nicks = [...this.nicks, ...nicks].slice(-KEPT_NICKS);
+  }
+
+  /** A session that ends, for instance by its own command, is replaced. */
+  private connect(at: number): Client {
+    const client = clientOf(this.seat, this.appetite.maxBytes, (event) => {
+      if (event.type === 'ack') this.onAck(event.id);
+      else if (event.type === 'error') this.tally.refused += 1;
+      else if (event.type === 'welcome') this.rooms = new Set(event.rooms);
+      else if (event.type === 'answer' && event.what === 'consumers') this.consumers = event.rows;
+      else if (event.type === 'room-event') this.onRoomEvent(event);
+      else if (event.type === 'ended') {
+        client.dispose();
+        this.clients[at] = this.connect(at);
+      }
+    });
+    return client;
+  }
+}
+
+export class CalmMember {
+  /** How long each command waited, milliseconds. */
+  readonly waitsMs: number[] = [];
+  private readonly client: Client;
+  private sent = 0;
+  /** The position of the post with its idempotency key, once that is confirmed. */
+  private keyedPosition: number | undefined;
+
+  /** @param onRefused gets what went wrong */
+  constructor(
+    private readonly seat: Seat,
+    onRefused: (what: string) => void,
+  ) {
+    this.client = clientOf(seat, seat.config.limits.client.textBytes, (event) => {
+      if (event.type === 'ack' && event.id.endsWith(KEYED)) {
+        this.keyedPosition ??= event.position;
+        if (event.position !== this.keyedPosition) onRefused(`the idempotency key of ${seat.nick} was forgotten`);
+      }
+      if (event.type === 'ack') this.waitsMs.push(event.afterMs ?? 0);
+      else if (event.type === 'error') onRefused(`${seat.nick} was told ${event.code}: ${event.message}`);
+      else if (event.type === 'ended') onRefused(`the session of ${seat.nick} ended with ${event.status}`);
+    });
+    this.post({ type: 'join', room: 'calm' });
+  }
+
+  /** Whether all that it did has an outcome. */
+  get isServed(): boolean {
+    return this.client.state.unconfirmed === 0 && this.client.transfers.size === 0;
+  }
+
+  say(room = 'calm'): void {
+    this.post({ type: 'say', room, text: `line ${this.sent} of ${this.seat.nick}`, kind: 'message' });
+  }
+
+  /** Makes a room, posts there, invites a new person, sends a file, and repeats its one post with an idempotency key. */
+  takeShare(): void {
+    const name = `${this.seat.nick}-${this.sent}`;
+    this.post({ type: 'join', room: name });
+    this.say(name);
+    this.post({ type: 'invite-person', nick: name, code: hashOfCode(name) });
+    this.post({ type: 'uninvite', nick: name });
+    this.post({ type: 'leave', room: name, text: '' });
+    const [key, command] = [
+      hashOfCode('key'),
+      { type: 'say', room: 'calm', text: 'only once', kind: 'message' } as const,
+    ];
+    for (let times = 0; times < 2; times += 1)
+      this.post({ type: 'once', key, request: key, keepMs: MAX_KEEP_MS, command }, KEYED);
+    const read = async (_: number, length: number) => new Uint8Array(length).fill(1);
+    this.client.transfers.upload({ room: 'calm', name, bytes: CALM_FILE_BYTES, read }, name);
+  }
+
+  dispose(): void {
+    this.client.dispose();
+  }
+
+  private post(command: Command, mark = ''): void {
+    this.sent += 1;
+    this.client.post(command, this.sent + mark);
+  }
+}
+
+function clientOf({ config, ...seat }: Seat, textBytes: number, onEvent: (event: ClientEvent) => void): Client {
+  const endpoints = config.balancers.map(({ clients }) => clients);
+  const limits = { ...config.limits.client, textBytes };
+  return new Client({ ...seat, endpoints, cluster: config.cluster, device: 'laptop', history: 0, limits, onEvent });
+}

@@ -1,0 +1,91 @@
+/** What `npm run model-check` runs. Each bound and flaw is a macro of paxos.pml: `newBallots` is NEW_BALLOTS. */
+
+export const DEFAULT_BOUNDS = {
+  /** How many ballots the first members have, and those after the change. Without `newBallots` there is no change. */
+  ballots: 2,
+  newBallots: 0,
+  rounds: 1,
+  /** The highest incarnation. A server that needs a higher one never votes again. */
+  incarnations: 2,
+  restarts: 0,
+  wipes: 0,
+  rollbacks: 0,
+  /** The servers that may lose their disks. Server 1 is the lowest bit. */
+  faulty: 0,
+  /** The servers that may take ballot 1. One is enough for each group of interchangeable servers. */
+  firstCandidates: 0b011,
+  /** 1: one reply at a time may be delayed. */
+  late: 0,
+  /** 1: replies may reach a later process of the server that asked. */
+  outliving: 0,
+  /** 1: the first members propose nothing but the change. */
+  onlyChange: 0,
+  /** No disk is lost before this many votes. Random runs would otherwise use up their faults at once. */
+  votesBeforeLoss: 0,
+  /** See the head of paxos.pml. */
+  pruned: 1,
+};
+export type Bounds = Partial<typeof DEFAULT_BOUNDS>;
+
+/** A situation that a search must reach, lest it pass because nothing happens. They are defined at the end of paxos.pml. */
+type Witness = 'adopted' | 'gap' | 'recovered' | 'outdated' | 'trusted' | 'joined';
+
+export interface Search {
+  readonly bounds: Bounds;
+  readonly witnesses: readonly Witness[];
+}
+
+const WIPE = { wipes: 1, faulty: 0b001 };
+const ROLLBACK = { rollbacks: 1, faulty: 0b001 };
+const CHANGE = { ballots: 1, newBallots: 2, rounds: 2, onlyChange: 1, firstCandidates: 0b100 };
+const AFTER_WIPE: readonly Witness[] = ['adopted', 'recovered'];
+const AFTER_ROLLBACK: readonly Witness[] = [...AFTER_WIPE, 'outdated', 'trusted'];
+
+/** Exhaustive searches that must find no violation. docs/explanation/safety.md has their sizes. */
+export const SEARCHES: Readonly<Record<string, Search>> = {
+  smallest: { bounds: WIPE, witnesses: AFTER_WIPE },
+  restarts: { bounds: { restarts: 2, late: 1, firstCandidates: 0b001 }, witnesses: ['adopted'] },
+  ballots: { bounds: { ballots: 3, late: 1, pruned: 0, firstCandidates: 0b001 }, witnesses: ['adopted'] },
+  rounds: { bounds: { rounds: 2, late: 1, pruned: 0, firstCandidates: 0b001 }, witnesses: ['adopted', 'gap'] },
+  wipe: { bounds: { ...WIPE, late: 1 }, witnesses: AFTER_WIPE },
+  'wipe-unpruned': { bounds: { ...WIPE, pruned: 0 }, witnesses: AFTER_WIPE },
+  'wipe-ballots': { bounds: { ...WIPE, ballots: 3 }, witnesses: AFTER_WIPE },
+  'wipe-rounds': { bounds: { ...WIPE, rounds: 2 }, witnesses: [...AFTER_WIPE, 'gap'] },
+  rollback: { bounds: { ...ROLLBACK, late: 1 }, witnesses: AFTER_ROLLBACK },
+  change: { bounds: { newBallots: 1, rounds: 2, firstCandidates: 0b101 }, witnesses: ['joined'] },
+  'change-wipe': { bounds: { ...CHANGE, ...WIPE }, witnesses: [...AFTER_WIPE, 'joined'] },
+  'change-rollback': { bounds: { ...CHANGE, ...ROLLBACK }, witnesses: [...AFTER_ROLLBACK, 'joined'] },
+  'two-wipes': { bounds: { wipes: 2, faulty: 0b011, firstCandidates: 0b101 }, witnesses: AFTER_WIPE },
+  'wipe-restart': { bounds: { ...WIPE, restarts: 1 }, witnesses: AFTER_WIPE },
+  'wipe-rollback': { bounds: { ...WIPE, ...ROLLBACK }, witnesses: AFTER_WIPE },
+  'rollback-restart': { bounds: { ...ROLLBACK, restarts: 1 }, witnesses: AFTER_ROLLBACK },
+  'wipe-old-replies': { bounds: { ...WIPE, late: 1, outliving: 1 }, witnesses: AFTER_WIPE },
+  'rollback-old-replies': { bounds: { ...ROLLBACK, outliving: 1 }, witnesses: AFTER_ROLLBACK },
+  'two-wipes-old-replies': { bounds: { ...WIPE, wipes: 2, incarnations: 3, outliving: 1 }, witnesses: AFTER_WIPE },
+};
+
+/** Mutants of test/faults/simulator/mutants.ts that paxos.pml has as well. Each must break agreement under the allowed faults. */
+export const PLANTED_BUGS: Readonly<Record<string, Bounds>> = {
+  'accepts-below-its-promise': {},
+  'crash-vector-ignored': WIPE,
+  'votes-again-after-f-answers': WIPE,
+  'votes-again-without-the-promise-it-was-told': WIPE,
+  'an-older-copy-is-not-noticed': ROLLBACK,
+  'members-begin-afresh-with-another-disk': { ...CHANGE, ...WIPE },
+  'believes-replies-to-an-earlier-process': { ...ROLLBACK, outliving: 1 },
+};
+
+/** Faults that the safety rules exclude. Each must break agreement without any bug. The first is the case of ADR 15. */
+export const EXCEPTIONS: Readonly<Record<string, Bounds>> = {
+  'unrecorded-vote': ROLLBACK,
+  'silent-peer': ROLLBACK,
+};
+
+const WIDE = { rounds: 2, incarnations: 7, late: 1, outliving: 1, pruned: 0, firstCandidates: 0b111 };
+
+/** Bounds that are too wide to search. In random runs within them, the real code must be in the model's state after each step. */
+export const WALKS: readonly Bounds[] = [
+  { ...WIDE, ballots: 5, faulty: 0b111, restarts: 2, wipes: 1, rollbacks: 2 },
+  { ...WIDE, ballots: 3, newBallots: 3, faulty: 0b1111, wipes: 2 },
+  { ...WIDE, ballots: 3, newBallots: 3, faulty: 0b1111, rollbacks: 2 },
+];

@@ -1,0 +1,35 @@
+/** Checks that each queue of a server stays within its bound. */
+import { invariant } from '../../../src/lib/assert';
+import type { CoreInternals, Watched } from './checks';
+import { Violation } from './trace';
+
+interface Bound {
+  readonly what: string;
+  readonly value: number;
+  readonly max: number;
+}
+
+/** @returns how many bounds were checked */
+export function checkBounds({ id, core, shell }: Watched): number {
+  const { context } = core as unknown as CoreInternals;
+  const { limits } = context.options;
+  const { pendingBytesOfAll, waitingBytes, readings } = limits.server;
+  const pending = context.pending as unknown as { readonly bytesOfAll: number };
+  const files = context.files as unknown as { readonly readings: number; readonly queue: readonly unknown[] };
+  const bounds: readonly Bound[] = [
+    { what: 'bytes of commands that wait', value: pending.bytesOfAll, max: pendingBytesOfAll },
+    // A server whose disk was found stuck is about to exit, so its backlog is ignored.
+    {
+      what: 'bytes that wait for the disk',
+      value: shell.commit.failed ? 0 : shell.commit.bytes,
+      max: waitingBytes,
+    },
+    { what: 'readings', value: files.readings + files.queue.length, max: readings },
+  ];
+  for (const { what, value, max } of bounds) {
+    // Catches a rename of the private fields that are read above.
+    invariant(Number.isFinite(value), `there are no ${what} to look at`);
+    if (value > max) throw new Violation('bounded', `server ${id} has ${value} ${what}, at most ${max}`);
+  }
+  return bounds.length;
+}

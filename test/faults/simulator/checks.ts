@@ -1,0 +1,758 @@
+/**
+ * Invariants of the servers, checked after every event against a reference log and a reference state machine.
+ * history.ts checks what clients see.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { type Batch, countOf } from '../../../src/chat/api/commands';
+import { ALL_MESSAGE_KINDS } from '../../../src/chat/api/event-kinds';
+import { ChatMachine } from '../../../src/chat/machine';
+import type { ChatImage } from '../../../src/chat/snapshot';
+import { eventsOf } from '../../../src/chat/values/events';
+import type { PersonKey } from '../../../src/chat/values/ids';
+import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../../src/paxos/ballot';
+import { checkReplica } from '../../../src/paxos/invariants';
+import { type Change, senderGeneration } from '../../../src/paxos/members';
+import type { Accept, PaxosMessage, PromiseMessage, RecoverReply } from '../../../src/paxos/messages';
+import type { Replica } from '../../../src/paxos/replica';
+import { decodeBatch } from '../../../src/protocol/wire/batch';
+import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
+import type { PeerEnvelope } from '../../../src/protocol/wire/peer';
+import type { Applier } from '../../../src/server/applier';
+import type { ServerCore } from '../../../src/server/core';
+import type { Checkpoints } from '../../../src/server/disk/checkpoints';
+import type { RunningServer } from '../../../src/server/process';
+import type { ServerContext, ServerEffect } from '../../../src/server/state/context';
+import { judgeRollback } from '../../unit/paxos/allowed-faults';
+import { checkBounds } from './bounds';
+import type { VirtualDisk } from './disk';
+import { GREEDY_KEY } from './greedy';
+import type { Posted } from './history';
+import { KeptFiles, type KeptMessage, readRoom } from './kept-files';
+import type { AdminActions } from './member';
+import { Pages } from './pages';
+import { RarePaths } from './rare-paths';
+import { Repeats } from './repeats';
+import { Starts } from './starts';
+import { firstDifference } from './states';
+import { Violation } from './trace';
+
+/** The private fields of a server's core, which only the checks read. */
+export interface CoreInternals {
+  readonly replica: Replica;
+  readonly applier: Applier;
+  readonly context: ServerContext;
+  readonly restoring: { readonly active: boolean };
+  readonly checkpoints: Checkpoints;
+}
+
+/** The private fields of the I/O shell around the core. */
+export interface ShellInternals extends RunningServer {
+  perform(effects: readonly ServerEffect[]): void;
+  readonly core: ServerCore;
+  readonly commit: { readonly bytes: number; readonly failed: boolean };
+}
+
+/** One server process, from its start to its exit. */
+export interface Watched {
+  readonly id: number;
+  readonly core: ServerCore;
+  readonly shell: ShellInternals;
+  /** Undefined if the server uses in-memory storage. */
+  readonly disk: VirtualDisk | undefined;
+}
+
+/** A server's host as the checks see it, whether it runs or not. */
+export interface CheckedHost {
+  readonly id: number;
+  readonly disk: VirtualDisk;
+  readonly watched: Watched | undefined;
+  /** The newest protocol version that this host has ever run. */
+  readonly newestVersion: number;
+}
+
+interface Seen {
+  /** Whether this process is or was a voter. */
+  hasVoted: boolean;
+  committed: number;
+  applied: number;
+  events: number;
+}
+
+/** The expensive checks run once per this many events of a server. */
+const FULL_CHECK_EVERY = 16;
+/** The largest allowed error of the log's time. Most clocks are at most an hour off; only one is off by days. */
+const CLOCKS_DIFFER_MS = 2 * 3_600_000;
+/** The log's time must not go back by less than this: small differences between leaders' clocks are hidden. */
+const LEADERS_DIFFER_MS = 1000;
+/** How many of the latest rounds are checked for still being stored on a quorum. */
+const REMEMBERED_ROUNDS = 32;
+/** The most work of one command within the limits of config.ts, bytes. */
+const ONE_COMMAND_WORK = 20_000;
+/** The work that an `advance` may cause for each of its answers, in bytes. */
+const ONE_ANSWER_WORK = 2500;
+
+export class Checks {
+  /** The first value that any server committed in each round, and the ballot in which that server held it. */
+  readonly chosen: Uint8Array[] = [];
+  private readonly chosenIn: Ballot[] = [];
+  private readonly reference = new ChatMachine();
+  /** The reference state's digests, indexed by the number of applied rounds. */
+  private readonly digests: string[] = [];
+  /** The text of every message in the log, by position. */
+  private readonly messages = new Map<number, string>();
+  /** Identifies each post by its text, or by its command for greedy accounts, which repeat their texts. */
+  private readonly posts: string[] = [];
+  /** The numbers of the greedy member and of all accounts that it has made. */
+  private readonly greedy = new Set<number>();
+  private readonly rooms = new Map<string, KeptMessage[]>();
+  private readonly files: KeptFiles;
+  private readonly seen = new Map<ServerCore, Seen>();
+  /** The highest ballot that each incarnation of each server has promised to a peer. */
+  private readonly promised = new Map<string, Ballot>();
+  /** The round after the last one that each incarnation has voted in. */
+  private readonly acceptedEnd = new Map<string, number>();
+  /** The vote count that each incarnation has announced. */
+  private readonly votes = new Map<string, number>();
+  /** All announced votes, as `server.incarnation round`. */
+  private readonly accepted = new Set<string>();
+  /** The incarnation in which each server last promised or voted. It may have lost its disk since. */
+  private readonly lastVotedIn = new Map<number, number>();
+  readonly starts = new Starts();
+  /** The servers that have promised each ballot. */
+  private readonly promisers = new Map<string, Set<number>>();
+  private readonly led = new Set<string>();
+  private highestLed: Ballot = NO_BALLOT;
+  private readonly pages = new Pages();
+  private readonly repeats = new Repeats();
+  /** The number of members' admin actions in the audit room. */
+  private audited = 0;
+  /** Cached until the next round is chosen. */
+  private referenceImage: ChatImage | undefined;
+  /** The members of each generation. */
+  private readonly generations: (readonly number[])[];
+  count = 0;
+
+  /**
+   * @param hosts the hosts of all servers
+   * @param isLost whether a server has lost its data, and must recover before it votes again
+   */
+  constructor(
+    private readonly hosts: readonly CheckedHost[],
+    private readonly founders: readonly number[],
+    private readonly isLost: (id: number) => boolean,
+    /** The true time, in milliseconds since the epoch. */
+    private readonly wallMs: () => number,
+    readonly paths = new RarePaths(),
+  ) {
+    this.digests.push(this.reference.digest());
+    this.files = new KeptFiles(paths);
+    this.generations = [founders];
+  }
+
+  /** The last change of members that was chosen. */
+  get change(): Change | undefined {
+    return this.reference.cluster.change;
+  }
+
+  /** The version that the log has switched on. */
+  get version(): number {
+    return Math.max(OLDEST_VERSION, this.reference.cluster.version);
+  }
+
+  /** Whether the log has activated the newest protocol version that all of these servers support. */
+  isSwitchedOn(servers: readonly Watched[]): boolean {
+    return servers.some(({ core }) => core.members.maxVersion <= this.version);
+  }
+
+  get members(): readonly number[] {
+    return this.generations.at(-1) ?? [];
+  }
+
+  /** The checks for a cluster that was rolled back to its first `rounds` rounds. */
+  asOf(rounds: number): Checks {
+    const earlier = new Checks(this.hosts, this.founders, this.isLost, this.wallMs, this.paths);
+    for (let round = 0; round < rounds; round += 1) {
+      earlier.choose(0, round, this.chosen[round] as Uint8Array, this.chosenIn[round] as Ballot);
+    }
+    return earlier;
+  }
+
+  /** The position of the last event. */
+  get position(): number {
+    return this.reference.position;
+  }
+
+  hasNick(nick: string): boolean {
+    return this.reference.nicks.holderOf(nick) !== undefined;
+  }
+
+  /** How many messages were said in a room. */
+  messagesOf(room: string): number {
+    return this.reference.roomsByKey.get(room)?.messages ?? 0;
+  }
+
+  /** The texts of a room's messages up to a position. */
+  messagesBefore(room: string, end: number): readonly string[] {
+    return this.messagesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
+  }
+
+  /** Checks that a starting server has loaded its promise and its peers' vote summaries from disk. */
+  onStarted(server: Watched): void {
+    const { id, core, disk } = server;
+    this.starts.onStarted(server);
+    this.paths.watch(core);
+    this.watchPages(server);
+    const { memory } = (core as unknown as CoreInternals).replica.context;
+    const state = disk?.durable.state;
+    // A snapshot of a peer may have brought it into a later generation just now.
+    if (!state || memory.generation > (state.members?.generation ?? 0)) return;
+    this.count += 1;
+    const isHeard = state.voteSummary.every(({ ballot, votes }, position) => {
+      const known = memory.voteSummaryOf(position);
+      return compareBallots(known.ballot, ballot) >= 0 && known.votes >= votes;
+    });
+    if (isHeard && compareBallots(memory.promised, state.promised) >= 0) return;
+    throw new Violation('restarts', `server ${id} starts without all that is on its disk`);
+  }
+
+  /** Runs after each event of a server. */
+  after(server: Watched): void {
+    const opened = server.core as unknown as CoreInternals;
+    const { replica, applier } = opened;
+    const seen = this.seenOf(server.core);
+    seen.events += 1;
+    this.starts.after(server);
+    seen.hasVoted ||= replica.context.memory.standing === 'voter';
+    if (replica.context.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
+    if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
+    if (replica.election.role === 'leader') this.onLeads(server, replica.election.ballot);
+    if (this.files.after(server, this.reference)) this.count += 1;
+    this.paths.after(server.core, this.led.size);
+    if (seen.events % FULL_CHECK_EVERY === 0) this.checkFully(server, opened);
+  }
+
+  /** Checks a message to peers: it breaks no promise, claims only what is durable, and omits no vote. */
+  checkSent(server: Watched, { message }: PeerEnvelope): void {
+    if (message.type === 'Accept') return this.checkProposal(server, message);
+    if (message.type === 'RecoverReply') return this.checkPageComplete(server, message);
+    if (message.type === 'Accepted') {
+      this.count += 1;
+      this.mayVote(server);
+      const { ballot, rounds } = message;
+      if (this.hasMovedOn(server, message)) return;
+      this.keepsPromise(server, ballot);
+      this.votes.set(
+        this.incarnationKey(server),
+        Math.max(message.votes, this.votes.get(this.incarnationKey(server)) ?? 0),
+      );
+      // A vote is a promise as well.
+      this.promise(server, ballot);
+      for (const { from, to } of rounds) {
+        this.acceptedEnd.set(
+          this.incarnationKey(server),
+          Math.max(to + 1, this.acceptedEnd.get(this.incarnationKey(server)) ?? 0),
+        );
+        for (let round = from; round <= to; round += 1) {
+          this.accepted.add(`${this.incarnationKey(server)} ${round}`);
+          this.isDurable(server, round, ballot);
+        }
+      }
+    } else if (message.type === 'Promise' && message.granted) {
+      this.count += 1;
+      this.mayVote(server);
+      this.checkPageComplete(server, message);
+      // The answer may be from earlier, if the disk was slow (peer-requests.ts). It says what was promised then.
+      if (compareBallots(message.ballot, message.promised) < 0) {
+        const [low, high] = [showBallot(message.ballot), showBallot(message.promised)];
+        throw new Violation('promises', `server ${server.id} promises ${low}, it has promised ${high}`);
+      }
+      this.promise(server, message.ballot);
+      this.promisersOf(showBallot(message.ballot)).add(server.id);
+      const durable = server.disk?.durable.state?.promised;
+      if (server.disk && (!durable || compareBallots(durable, message.ballot) < 0)) {
+        throw new Violation(
+          'durable first',
+          `server ${server.id} promises ${showBallot(message.ballot)} before its disk`,
+        );
+      }
+    }
+  }
+
+  /** Whether the message waited for the disk while its sender entered the next generation. */
+  private hasMovedOn({ core }: Watched, message: PaxosMessage): boolean {
+    return senderGeneration(message) !== (core as unknown as CoreInternals).replica.context.memory.generation;
+  }
+
+  /** Checks that a later leader proposes only the chosen value for a committed round. */
+  private checkProposal({ id }: Watched, { ballot, round, value }: Accept): void {
+    this.paths.onAccept(showBallot(ballot), round, value);
+    const known = this.chosen[round];
+    if (!known || compareBallots(ballot, this.chosenIn[round] as Ballot) <= 0) return;
+    this.count += 1;
+    if (Buffer.compare(known, value) === 0) return;
+    throw new Violation(
+      'one value',
+      `server ${id} proposes another value in ${showBallot(ballot)} for the committed round ${round}`,
+    );
+  }
+
+  /** Checks that only a voter votes or promises, as any other server may have lost earlier votes. */
+  private mayVote(server: Watched): void {
+    const { id, core } = server;
+    const seen = this.seenOf(core);
+    // It may have become a voter just now, without another event.
+    seen.hasVoted ||= this.isVoter(server);
+    if (seen.hasVoted) return;
+    throw new Violation('only voters vote', `server ${id} votes or promises, and may have forgotten what it said`);
+  }
+
+  /** Checks that a page of accepted values omits neither a committed round nor a later accepted one. */
+  private checkPageComplete(server: Watched, page: PromiseMessage | RecoverReply): void {
+    const { id, core } = server;
+    const { from, next, accepted, committed } = page;
+    const { memory } = (core as unknown as CoreInternals).replica.context;
+    const { log } = memory;
+    if (this.hasMovedOn(server, page)) return;
+    // A RecoverReply need not list values for incarnation 0, for truncated rounds, or if its sender is no voter.
+    if (page.type === 'RecoverReply' && (page.incarnation === 0 || page.first > from || page.standing !== 'voter'))
+      return;
+    this.count += 1;
+    const told = new Set(accepted.map(({ round }) => round));
+    const end = next < 0 ? Math.max(committed, log.end) : next;
+    for (let round = from; round < end; round += 1) {
+      const held = log.get(round);
+      // A value accepted after the page was built has at least the promised ballot.
+      const isOlder = held !== undefined && compareBallots(held.ballot, page.promised) < 0;
+      // If the disk was slow, the server may have learned since that the round is committed, without ever accepting it.
+      const isLearned = round < memory.committed && !this.accepted.has(`${this.incarnationKey(server)} ${round}`);
+      if (told.has(round) || (round >= committed && (!isOlder || isLearned))) continue;
+      throw new Violation('nothing is left out', `server ${id} does not tell what it accepted in round ${round}`);
+    }
+  }
+
+  /** When a recovered server votes again, checks that a quorum still stores the latest chosen values. */
+  onVotesAgain(server: Watched): void {
+    const life = this.incarnationKey(server);
+    const { promised, log, votes } = (server.core as unknown as CoreInternals).replica.context.memory;
+    if (
+      votes < (this.votes.get(life) ?? 0) ||
+      compareBallots(promised, this.promised.get(life) ?? NO_BALLOT) < 0 ||
+      log.end < (this.acceptedEnd.get(life) ?? 0)
+    ) {
+      throw new Violation('promises', `server ${server.id} votes in a life in which it said more than it knows`);
+    }
+    for (let round = Math.max(0, this.chosen.length - REMEMBERED_ROUNDS); round < this.chosen.length; round += 1) {
+      this.isRemembered(round, this.chosen[round] as Uint8Array, this.chosenIn[round] as Ballot);
+    }
+    const knowing = this.hosts.filter((host) => this.isLost(host.id) || knows(host, this.highestLed));
+    if (this.isQuorum(knowing, this.highestLed)) return;
+    throw new Violation('promises', `only ${knowing.length} servers still know of ${showBallot(this.highestLed)}`);
+  }
+
+  /** Whether all servers have applied every chosen round, match the reference state, vote, and see a majority. */
+  equal(servers: readonly Watched[]): boolean {
+    return servers.every(({ core }) => {
+      const { replica, applier, context } = core as unknown as CoreInternals;
+      const { committed, standing } = replica.context.memory;
+      const isAll = committed === this.chosen.length && applier.applied === committed;
+      return (
+        isAll && standing === 'voter' && replica.view().majority && context.chat.digest() === this.reference.digest()
+      );
+    });
+  }
+
+  /**
+   * Whether the safety rules allow rolling back this server's disk now. A pause or slow disk may still be in effect, so the
+   * simulator cannot promise that every peer will answer in time.
+   * @param servers all servers of the cluster, with those that are joining or leaving
+   */
+  mayRollBack({ id }: Watched, servers: readonly CheckedHost[]): boolean {
+    const incarnation = this.lastVotedIn.get(id) ?? 0;
+    const memoryOf = ({ core }: Watched) => (core as unknown as CoreInternals).replica.context.memory;
+    const verdict = judgeRollback(id, {
+      lastVote: { incarnation, votes: this.votes.get(`${id}.${incarnation}`) ?? 0 },
+      generation: this.generations.length - 1,
+      members: this.members,
+      servers: new Map(servers.map((host) => [host.id, host.watched && memoryOf(host.watched)])),
+    });
+    return verdict === 'safe';
+  }
+
+  /** Checks that the audit room has at least the acknowledged admin actions, and at most the unrefused ones. */
+  checkAuditLog(adminActions: readonly AdminActions[]): void {
+    this.count += 1;
+    const written = this.audited;
+    const sum = (count: (one: AdminActions) => number) => adminActions.reduce((total, one) => total + count(one), 0);
+    const [min, max] = [sum(({ acked }) => acked), sum(({ tried, refused }) => tried - refused)];
+    if (written >= min && written <= max) return;
+    throw new Violation('written down', `${written} rulings are in the record, not ${min} to ${max}`);
+  }
+
+  /** Checks that each acknowledged post is in the log at its acknowledged position, and that no post is there twice. */
+  committedOnce(posts: readonly Posted[]): void {
+    const found = new Set<string>();
+    for (const post of this.posts) {
+      if (found.has(post)) throw new Violation('exactly once', `${post} was committed twice`);
+      found.add(post);
+    }
+    for (const { text, acked } of posts) {
+      this.count += 1;
+      if (!acked || this.messages.get(acked.position) === text) continue;
+      throw new Violation('exactly once', `${text} was acknowledged at ${acked.position}, where it is not`);
+    }
+  }
+
+  /** No server is writing segments or snapshots. */
+  filesAreWritten(servers: readonly Watched[]): boolean {
+    return servers.every((server) => this.files.isDone(server));
+  }
+
+  /** Runs the periodic checks and the file checks once more, at the end of a run. */
+  atEnd(servers: readonly Watched[]): void {
+    for (const server of servers) this.checkFully(server, server.core as unknown as CoreInternals);
+    this.files.atEnd(servers);
+  }
+
+  /**
+   * Reads all that is kept of every room on a server, as a client does.
+   * @param onRead called with the violation, or with nothing if all messages were read correctly
+   */
+  readAll({ id, core }: Watched, onRead: (wrong?: Violation) => void): void {
+    const { context } = core as unknown as CoreInternals;
+    const rooms = [...this.rooms.keys()];
+    const next = () => {
+      const room = rooms.pop();
+      if (room === undefined) return onRead();
+      const floor = this.reference.floorOf(room);
+      const kept = this.messagesIn(room).filter(({ position }) => position > floor);
+      const onMessages = (messages: readonly KeptMessage[] = []) => {
+        this.count += 1;
+        if (isDeepStrictEqual(messages.toReversed(), kept)) return next();
+        // Retention deleted more messages during the read.
+        if (this.reference.floorOf(room) > floor) {
+          rooms.push(room);
+          return next();
+        }
+        const what = `server ${id} has ${messages.length} messages of ${room}, not ${kept.length}, or others`;
+        onRead(new Violation('nothing is left out', what));
+      };
+      context.files.run(() => readRoom(context, room, floor), onMessages);
+    };
+    next();
+  }
+
+  /** Whether the log has this message at this position. */
+  hasMessage({ position, text }: { readonly position: number; readonly text: string }): boolean {
+    return [...this.rooms.keys()].some((room) =>
+      this.messagesIn(room).some((message) => message.position === position && message.text === text),
+    );
+  }
+
+  isVoter({ core }: Watched): boolean {
+    return (core as unknown as CoreInternals).replica.context.memory.standing === 'voter';
+  }
+
+  /** Whether the server is a member of the latest generation, and has entered it. */
+  private isPresent({ id, core }: Watched): boolean {
+    const { generation } = (core as unknown as CoreInternals).replica.context.memory;
+    return generation === this.generations.length - 1 && this.members.includes(id);
+  }
+
+  /** Whether the server would still be a voter after a crash; without a disk, whether it is one now. */
+  votesDurably(server: Watched): boolean {
+    if (!this.isVoter(server) || !this.isPresent(server)) return false;
+    if (!server.disk) return true;
+    const { state } = server.disk.durable;
+    const { incarnation } = (server.core as unknown as CoreInternals).replica.context.memory;
+    return state?.standing === 'voter' && state.incarnation === incarnation;
+  }
+
+  /** Whether the server is fetching a snapshot and history from its peers. */
+  isRestoring({ core }: Watched): boolean {
+    return (core as unknown as CoreInternals).restoring.active;
+  }
+
+  isLeader({ core }: Watched): boolean {
+    return (core as unknown as CoreInternals).replica.election.role === 'leader';
+  }
+
+  private messagesIn(room: string): KeptMessage[] {
+    const messages = this.rooms.get(room) ?? [];
+    this.rooms.set(room, messages);
+    return messages;
+  }
+
+  private seenOf(core: ServerCore): Seen {
+    let seen = this.seen.get(core);
+    if (!seen) {
+      seen = { hasVoted: false, committed: 0, applied: 0, events: 0 };
+      this.seen.set(core, seen);
+    }
+    return seen;
+  }
+
+  /** Checks that a committed round never changes its value, and that the log has no gap. */
+  private onCommitted({ id }: Watched, replica: Replica, seen: Seen): void {
+    const { log } = replica.context.memory;
+    if (log.committed < seen.committed) {
+      throw new Violation('committed stays', `server ${id} went back from round ${seen.committed} to ${log.committed}`);
+    }
+    for (let round = Math.max(seen.committed, log.first); round < log.committed; round += 1) {
+      const { value, ballot } = log.get(round) ?? {};
+      if (!value || !ballot) throw new Violation('no hole', `server ${id} has nothing in the committed round ${round}`);
+      this.count += 1;
+      const known = this.chosen[round];
+      if (!known) {
+        this.isRemembered(round, value, ballot);
+        this.choose(id, round, value, ballot);
+      } else if (Buffer.compare(known, value) !== 0) {
+        throw new Violation('one value', `server ${id} has another value in the committed round ${round}`);
+      }
+    }
+    seen.committed = log.committed;
+  }
+
+  private choose(id: number, round: number, value: Uint8Array, ballot: Ballot): void {
+    if (round !== this.chosen.length) {
+      throw new Violation('no hole', `server ${id} committed round ${round}, nobody ${this.chosen.length}`);
+    }
+    if (generationOf(ballot.counter) !== this.generations.length - 1) {
+      throw new Violation('members', `server ${id} commits in round ${round} what other members chose`);
+    }
+    this.chosen.push(Uint8Array.from(value));
+    this.chosenIn.push(ballot);
+    this.referenceImage = undefined;
+    const batch = value.length > 0 ? decodeBatch(value) : undefined;
+    if (batch && 'bad' in batch) throw new Violation('one value', `round ${round} does not decode: ${batch.bad}`);
+    this.paths.onChosen(round, batch, this.reference);
+    if (batch && this.members.length > 1 && Math.abs(batch.time - this.wallMs()) > CLOCKS_DIFFER_MS) {
+      throw new Violation(
+        'time',
+        `round ${round} is of ${new Date(batch.time).toISOString()}, which one clock says only`,
+      );
+    }
+    if (batch) {
+      const { time } = this.reference;
+      for (const entry of batch.entries) if (entry.type === 'version') this.onVersion(entry.version);
+      const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
+      if (deferred.size > 0) this.paths.take('commands deferred to a later round');
+      const advances = advancesIn(batch);
+      const maxOfOne = Math.max(ONE_COMMAND_WORK, ONE_ANSWER_WORK * Math.max(0, ...advances.values()));
+      if (work.total > this.reference.limits.roundWork + maxOfOne)
+        throw new Violation('bounded', `round ${round} causes ${work.total} bytes of work`);
+      if (this.change) this.generations[this.change.generation] = this.change.tickets.map((ticket) => ticket.id);
+      const backMs = time - this.reference.time;
+      if (backMs > 0 && backMs < LEADERS_DIFFER_MS) {
+        throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
+      }
+      this.count += this.repeats.check(outcomes);
+      const nameOf = postNames(advances);
+      for (const number of accountsFrom(this.reference, GREEDY_KEY)) this.greedy.add(number);
+      for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(
+        runs.filter(({ kind }) => kind !== 'chunk'),
+      )) {
+        // Greedy accounts repeat their texts, so their posts are told apart by their commands.
+        if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
+        if (kind === 'message') this.messages.set(position, text);
+        if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
+        // Greedy accounts rename and delete their rooms.
+        if (!this.greedy.has(author)) this.pages.onEvent({ kind, room, position });
+        if (kind === 'delete') this.paths.take('a message deleted');
+        if (kind === 'delete' || kind === 'edit') {
+          this.rooms.set(
+            room,
+            this.messagesIn(room).map((message) => (message.index === target ? { ...message, text } : message)),
+          );
+        }
+        // Only the simulated members (c1, c2, …) count their admin actions.
+        if (kind === 'audit' && /^c\d/.test(nick)) this.audited += 1;
+      }
+    }
+    this.digests.push(this.reference.digest());
+  }
+
+  private watchPages({ id, core }: Watched): void {
+    const { context } = core as unknown as CoreInternals;
+    const { sendTo } = context;
+    const checked: typeof sendTo = (client, message) => {
+      if (message.type === 'history') {
+        this.count += 1;
+        if (message.runs.some(({ kind }) => kind === 'omitted')) this.paths.take('a page with omitted events');
+        const room = context.chat.resolveRoom(client.person, message.room) ?? String(message.room);
+        this.pages.check(id, room, message.runs, this.reference.floorOf(room));
+      }
+      sendTo(client, message);
+    };
+    Object.assign(context, { sendTo: checked });
+  }
+
+  /** Checks that a protocol version is activated only after all members have run it. One may have been downgraded since. */
+  private onVersion(version: number): void {
+    if (version <= this.version) return;
+    this.count += 1;
+    this.paths.take('a version switched on');
+    const old = this.hosts.filter(({ newestVersion }) => newestVersion < version).map(({ id }) => id);
+    // It may have been proposed just before the members changed.
+    if (this.generations.slice(-2).some((members) => !members.some((id) => old.includes(id)))) return;
+    throw new Violation('versions', `version ${version} is switched on, which server ${old.join(', ')} never spoke`);
+  }
+
+  /** Checks that the server's digest equals the reference's after the same rounds. */
+  private onApplied({ id, core }: Watched, { applier, context, replica }: CoreInternals, seen: Seen): void {
+    const { applied } = applier;
+    this.count += 1;
+    if (applied < seen.applied) {
+      throw new Violation('applied in order', `server ${id} went back from ${seen.applied} to ${applied}`);
+    }
+    if (applied > this.chosen.length) {
+      throw new Violation(
+        'applied in order',
+        `server ${id} applied ${applied} rounds, ${this.chosen.length} are chosen`,
+      );
+    }
+    if (applied > replica.context.memory.committed) {
+      throw new Violation(
+        'applied in order',
+        `server ${id} applied ${applied}, it has ${replica.context.memory.committed}`,
+      );
+    }
+    // Both versions have one data format here, so an old one may start from a snapshot that a real one would refuse.
+    if (seen.applied > 0 && applied > seen.applied && context.chat.cluster.version > core.members.maxVersion) {
+      throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
+    }
+    if (context.chat.digest() !== this.digests[applied]) {
+      throw new Violation('equal states', `the state of server ${id} is another one after round ${applied}`);
+    }
+    seen.applied = applied;
+  }
+
+  /** The periodic checks: queue bounds, replica invariants, and the full state of a caught-up server. */
+  private checkFully(server: Watched, { replica, applier, context }: CoreInternals): void {
+    checkReplica(replica);
+    this.count += 1 + checkBounds(server);
+    if (applier.applied !== this.chosen.length) return;
+    this.referenceImage ??= this.reference.image();
+    const section = firstDifference(this.referenceImage, context.chat.image());
+    if (section === undefined) return;
+    throw new Violation('equal states', `server ${server.id} differs in its ${section} after round ${applier.applied}`);
+  }
+
+  /** Checks that a quorum stores a chosen value, counting servers that must recover before they vote. */
+  private isRemembered(round: number, value: Uint8Array, ballot: Ballot): void {
+    this.count += 1;
+    const knowing = this.hosts.filter((host) => this.isLost(host.id) || holds(host, round, value));
+    if (this.isQuorum(knowing, ballot)) return;
+    const ids = knowing.map(({ id }) => id).join(', ') || 'nobody';
+    throw new Violation('quorums remember', `of ${this.hosts.length} servers only ${ids} know what round ${round} is`);
+  }
+
+  /** Checks that a majority, including the leader, has promised the leader's ballot and still remembers it. */
+  private onLeads({ id }: Watched, ballot: Ballot): void {
+    const name = showBallot(ballot);
+    if (this.led.has(name)) return;
+    this.led.add(name);
+    if (compareBallots(ballot, this.highestLed) > 0) this.highestLed = ballot;
+    this.count += 1;
+    const promisers = this.promisersOf(name).add(id);
+    const knowing = this.hosts.filter((host) => {
+      return promisers.has(host.id) && (host.id === id || this.isLost(host.id) || knows(host, ballot));
+    });
+    if (this.isQuorum(knowing, ballot)) return;
+    const count = `${promisers.size} promises of ${this.hosts.length} servers, ${knowing.length} of which are remembered`;
+    throw new Violation('promises', `server ${id} leads in ${name} with ${count}`);
+  }
+
+  /** Whether these are a majority of the members that this ballot belongs to. */
+  private isQuorum(hosts: readonly CheckedHost[], { counter }: Ballot): boolean {
+    const members = this.generations[generationOf(counter)] ?? [];
+    return 2 * hosts.filter(({ id }) => members.includes(id)).length > members.length;
+  }
+
+  private promisersOf(ballot: string): Set<number> {
+    const known = this.promisers.get(ballot) ?? new Set();
+    this.promisers.set(ballot, known);
+    return known;
+  }
+
+  private promise(server: Watched, ballot: Ballot): void {
+    const life = this.incarnationKey(server);
+    this.lastVotedIn.set(server.id, (server.core as unknown as CoreInternals).replica.context.memory.incarnation);
+    if (compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) > 0) this.promised.set(life, ballot);
+  }
+
+  /** Checks that a server votes in no ballot below its highest promise. */
+  private keepsPromise(server: Watched, ballot: Ballot): void {
+    const promised = this.promised.get(this.incarnationKey(server));
+    if (promised && compareBallots(ballot, promised) < 0) {
+      const [low, high] = [showBallot(ballot), showBallot(promised)];
+      throw new Violation('promises', `server ${server.id} accepts ${low}, it has promised ${high}`);
+    }
+  }
+
+  private isDurable({ id, disk }: Watched, round: number, ballot: Ballot): void {
+    if (!disk || round < disk.durable.first) return;
+    const held = disk.durable.accepted(round);
+    if (held && compareBallots(held.ballot, ballot) >= 0) return;
+    throw new Violation(
+      'durable first',
+      `server ${id} accepts round ${round} in ${showBallot(ballot)} before its disk`,
+    );
+  }
+
+  private incarnationKey({ id, core }: Watched): string {
+    return `${id}.${(core as unknown as CoreInternals).replica.context.memory.incarnation}`;
+  }
+}
+
+/** Whether a server durably stores this value for the round, or has truncated the round. */
+function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array): boolean {
+  if (watched && !watched.disk) {
+    const { log } = (watched.core as unknown as CoreInternals).replica.context.memory;
+    const held = log.get(round);
+    return round < log.first || (held !== undefined && Buffer.compare(held.value, value) === 0);
+  }
+  if (round < disk.durable.first) return true;
+  const held = disk.durable.accepted(round);
+  return held !== undefined && Buffer.compare(held.value, value) === 0;
+}
+
+/** Whether a server would still keep the promise of a ballot after a crash. */
+function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
+  const inMemory =
+    watched && !watched.disk ? (watched.core as unknown as CoreInternals).replica.context.memory : undefined;
+  const promised = inMemory?.promised ?? disk.durable.state?.promised;
+  return promised !== undefined && compareBallots(promised, ballot) >= 0;
+}
+
+/** How many answers each `advance` of a round carries, by its session and sequence number. */
+function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
+  const advances = new Map<string, number>();
+  for (const entry of entries) {
+    const group = 'group' in entry ? entry.group : entry;
+    if (group.type !== 'group') continue;
+    let seq = group.firstSeq;
+    for (const command of group.commands) {
+      if (command.type === 'advance') advances.set(`${group.session} ${seq}`, command.answers.length);
+      seq += countOf(command);
+    }
+  }
+  return advances;
+}
+
+/** @returns what names each post of a round by its command. Only an `advance` makes several posts, and those are numbered */
+function postNames(advances: ReadonlyMap<string, number>): (session: string, seq: number) => string {
+  const count = new Map<string, number>();
+  return (session, seq) => {
+    const command = `${session} ${seq}`;
+    const before = count.get(command) ?? 0;
+    count.set(command, before + 1);
+    return `${command}, post ${1 + (before % (advances.get(command) ?? 1))}`;
+  };
+}
+
+/** The numbers of a person, of all whom they invited, and of the bots of all these. */
+function accountsFrom(state: ChatMachine, key: PersonKey): readonly number[] {
+  const keys = [key, ...state.inviteesOf(key)].flatMap((one) => [one, ...state.botsOf(one)]);
+  return keys.flatMap((one) => state.people.get(one)?.number ?? []);
+}

@@ -1,0 +1,248 @@
+/**
+ * The disk of a virtual host: calls to it take a moment, may fail, and are broken off when their process is killed.
+ * What is on it is in files.ts. Damage is done while no process has it open.
+ */
+import { type Random, randomInt } from '../../../src/lib/prng';
+import type { Disk } from '../../../src/store/journal/disk';
+import { LAST_WRITE_MARKER } from '../../../src/store/journal/last-write-marker';
+import { setAside } from '../../../src/store/journal/set-aside';
+import {
+  type DiskCall,
+  diskOf,
+  EMPTY_FOLDER,
+  type FolderCopy,
+  VirtualFile,
+  VirtualFiles,
+} from '../../support/virtual-files';
+import { Durable } from './durable';
+import type { VirtualProcess } from './process';
+import type { Scheduler } from './scheduler';
+
+/** A disk call takes between `min` and `min + more` milliseconds. */
+interface CallTime {
+  readonly min: number;
+  readonly more: number;
+}
+
+const SYNC_MS: CallTime = { min: 0.2, more: 0.8 };
+const OTHER_MS: CallTime = { min: 0.01, more: 0.04 };
+
+/** A copy of a data folder, with the state that was durable at that time. */
+export interface Copy {
+  readonly files: FolderCopy;
+  readonly durable: Durable;
+  readonly damaged: readonly string[];
+  /** How often the disk had been rolled back to a copy. */
+  readonly rollbacks: number;
+}
+
+export class VirtualDisk {
+  readonly files = new VirtualFiles();
+  /** The writes that were acknowledged to the server, for the checks. */
+  durable = new Durable();
+  private readonly inFlight = new Set<DiskCall<unknown>>();
+  /** The duration of a sync until `untilMs`. */
+  private slow: CallTime & { readonly untilMs: number } = { ...SYNC_MS, untilMs: 0 };
+  /** The next write or sync fails with this. */
+  failure: 'ENOSPC' | 'EIO' | undefined;
+  /** Kills the process just before or after the last of `calls` further modifying calls. */
+  kill:
+    | { calls: number; readonly when: 'before' | 'after'; readonly counts?: (call: DiskCall<unknown>) => boolean }
+    | undefined;
+  /** Called once, when a server has next read the journal. */
+  whenRead: (() => void) | undefined;
+
+  /** Files that were damaged or removed, and not yet replaced. */
+  private readonly damaged = new Map<string, VirtualFile>();
+  /**
+   * What happened to the journal since it was last read. A loss of power may take the last number from `last-write`, and
+   * that number is needed to detect damage at the journal's end. So the two faults are never combined.
+   */
+  private journalIs: 'whole' | 'damaged' | 'without power' = 'whole';
+  private rollbacks = 0;
+
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    /** Told of every sync, and of every failure. */
+    private readonly note: (what: string) => void,
+  ) {}
+
+  open(process: VirtualProcess): Disk {
+    process.whenKilled(() => {
+      for (const call of this.inFlight) call.breakOff(this.random, 'killed');
+      this.inFlight.clear();
+      this.kill = undefined;
+    });
+    return diskOf(this.files, (call) => this.run(process, call));
+  }
+
+  /** Makes syncs slow for the next `forMs`. */
+  slowDown(forMs: number, sync: CallTime): void {
+    this.slow = { ...sync, untilMs: Math.max(this.slow.untilMs, this.scheduler.nowMs + forMs) };
+  }
+
+  /** Ends slowness and failures, but leaves the content as it is. */
+  repair(): void {
+    this.slow = { ...SYNC_MS, untilMs: 0 };
+    this.failure = undefined;
+    this.kill = undefined;
+  }
+
+  // ---- While it is closed ------------------------------------------------------------------------------------------
+
+  wipe(): void {
+    this.rollBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], rollbacks: 0 });
+  }
+
+  /** Loses a random part of the unsynced data. @param share the fraction that is lost; random by default */
+  losePower(share?: number): void {
+    if (this.journalIs === 'damaged') return;
+    this.files.losePower(this.random, share);
+    this.journalIs = 'without power';
+  }
+
+  get mayDamageJournal(): boolean {
+    return this.durable.state !== undefined && this.journalIs === 'whole';
+  }
+
+  /** Called when a server has loaded the journal with the expected content. */
+  onJournalRead(): void {
+    this.journalIs = 'whole';
+    this.whenRead?.();
+    this.whenRead = undefined;
+  }
+
+  /** Copies the disk, even while a process has it open. */
+  copy(): Copy {
+    const { rollbacks, damagedFiles: damaged } = this;
+    return { files: this.files.copy(), durable: this.durable.copy(), damaged, rollbacks };
+  }
+
+  rollBack({ files, durable, damaged }: Copy): void {
+    this.rollbacks += 1;
+    this.journalIs = 'whole';
+    this.files.rollBack(files);
+    this.durable = durable.copy();
+    this.damaged.clear();
+    for (const path of damaged) this.damaged.set(path, this.files.has(path) ? this.files.get(path) : new VirtualFile());
+  }
+
+  /** As src/store/journal/set-aside.ts does it, where nobody needs the damaged journal any more. */
+  async setAside(place: string, history: boolean): Promise<void> {
+    this.files.rollBack(EMPTY_FOLDER, await setAside(diskOf(this.files), place, history));
+    this.durable = new Durable();
+    this.journalIs = 'whole';
+    this.rollbacks += 1;
+  }
+
+  /**
+   * Rolls back only one file or folder.
+   * @returns false if no server could detect the result, as when the disk was rolled back since the copy
+   */
+  rollBackPart({ files, rollbacks }: Copy, path: string): boolean {
+    if (rollbacks !== this.rollbacks || !this.mayDamageJournal) return false;
+    this.files.rollBack(files, path);
+    this.journalIs = 'damaged';
+    return true;
+  }
+
+  /** Damages the file at `path`, or one in that folder. @returns a description; undefined if there is no file */
+  damage(path: string, how: number): string | undefined {
+    const paths = this.files.paths(path).filter((one) => this.files.get(one).size > 0);
+    const hit = paths[randomInt(this.random, 0, paths.length)];
+    if (hit === undefined) return undefined;
+    const file = this.files.get(hit);
+    if (path === 'journal') this.journalIs = 'damaged';
+    else this.damaged.set(hit, file);
+    if (how < 0.6) {
+      file.flip(this.random);
+      return `${hit} has another bit`;
+    }
+    if (how < 0.8) {
+      file.cut(randomInt(this.random, 0, file.size));
+      return `${hit} is cut`;
+    }
+    this.files.rollBack(EMPTY_FOLDER, hit);
+    return `${hit} is removed`;
+  }
+
+  /** Whether the file exists and is undamaged. */
+  hasWhole(path: string): boolean {
+    return this.files.has(path) && !this.isDamaged(path);
+  }
+
+  /** Whether the disk has this segment or a rewritten version of it, undamaged. A partial download does not count. */
+  hasVersionOf(path: string): boolean {
+    const segments = this.files.paths('history').filter((one) => !one.endsWith('.part'));
+    return segments.some((one) => areVersions(one, path) && this.hasWhole(one));
+  }
+
+  /** Whether the file was damaged or removed, and not replaced since. */
+  readonly isDamaged = (path: string): boolean => {
+    const file = this.damaged.get(path);
+    return file !== undefined && (!this.files.has(path) || this.files.get(path) === file);
+  };
+
+  get damagedFiles(): readonly string[] {
+    return [...this.damaged.keys()].filter(this.isDamaged);
+  }
+
+  // ---- Calls --------------------------------------------------------------------------------------------------------
+
+  private run<Result>(process: VirtualProcess, call: DiskCall<Result>): Promise<Result> {
+    // The kernel takes such a small write at once, so killing the process cannot lose it.
+    if (call.type === 'write' && call.path === LAST_WRITE_MARKER) return Promise.resolve(call.run());
+    const { min, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
+    return new Promise((resolve, reject) => {
+      this.inFlight.add(call);
+      this.scheduler.after(min + more * this.random.next(), () => {
+        if (!process.isAlive) return;
+        const isKilled = this.isKilledBy(call);
+        if (isKilled && this.kill?.when === 'before') return process.kill();
+        this.inFlight.delete(call);
+        const answer = this.answerTo(call, resolve, reject);
+        if (isKilled) process.kill();
+        process.guard(answer)();
+      });
+    });
+  }
+
+  private get syncTime(): CallTime {
+    return this.scheduler.nowMs < this.slow.untilMs ? this.slow : SYNC_MS;
+  }
+
+  private isKilledBy(call: DiskCall<unknown>): boolean {
+    if (!this.kill || call.type === 'read' || this.kill.counts?.(call) === false) return false;
+    this.kill.calls -= 1;
+    return this.kill.calls <= 0;
+  }
+
+  /** Executes the call. @returns a function that reports the result to the process */
+  private answerTo<Result>(
+    call: DiskCall<Result>,
+    resolve: (result: Result) => void,
+    reject: (error: unknown) => void,
+  ): () => void {
+    const { failure } = this;
+    if (failure && (call.type === 'write' || call.type === 'sync')) {
+      this.failure = undefined;
+      this.note(`${call.type} of ${call.path} fails: ${failure}`);
+      call.breakOff(this.random, 'failed');
+      return () => reject(Object.assign(new Error(`${failure}: ${call.type}`), { code: failure }));
+    }
+    if (call.type === 'sync') this.note(`synced: ${call.path}`);
+    try {
+      const result = call.run();
+      for (const path of this.damaged.keys()) if (this.hasWhole(path)) this.damaged.delete(path);
+      return () => resolve(result);
+    } catch (error) {
+      return () => reject(error);
+    }
+  }
+}
+
+/** A segment that is written again, without deleted messages or with more of them, keeps the position in its name. */
+function areVersions(path: string, other: string): boolean {
+  return path.startsWith('history/') && path.split('-')[0] === other.split('-')[0];
+}

@@ -1,0 +1,65 @@
+/**
+ * A greedy member, who sends bursts during the faults, and a calm one whom it bothers. Both keep out of the rooms of the
+ * others, whose transcripts are judged.
+ */
+
+import { person, personKey } from '../../support/people';
+import { CalmMember, GreedyMember, type Seat } from '../greedy/members';
+import type { VirtualCluster } from './cluster';
+import { streamOf } from './plan';
+import { Host, type VirtualProcess } from './process';
+import { Violation } from './trace';
+
+const [GREEDY, CALM] = [9001, 9002];
+export const GREEDY_KEY = personKey(GREEDY);
+const BURST_MS = 150;
+/** The share of runs in which the greedy member begins by using up its rooms. In the others its bursts can create some. */
+const ROOMS_FIRST = 0.25;
+
+export class Greedy {
+  private readonly greedyProcess: VirtualProcess;
+  private readonly calmProcess: VirtualProcess;
+  private readonly calm: CalmMember;
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    seed: number,
+  ) {
+    this.greedyProcess = cluster.process(new Host('greedy'));
+    this.calmProcess = cluster.process(new Host('calm'));
+    const appetite = {
+      random: streamOf(seed, 33),
+      sessions: 1,
+      accounts: { bots: 1, invitees: 1 },
+      burst: 16,
+      subscriptions: 8,
+      files: { chance: 0.05, bytes: 3000 },
+      maxBytes: 1500,
+      others: ['calm'],
+    };
+    const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
+    if (streamOf(seed, 34).next() < ROOMS_FIRST) this.greedyProcess.guard(() => greedy.exceedRoomShare())();
+    // The greedy member waits until the calm one has joined, as it could otherwise take that nick.
+    this.greedyProcess.timers.every(BURST_MS, () => this.calm.waitsMs.length > 0 && greedy.act());
+    this.calm = new CalmMember(this.seatOf(this.calmProcess, CALM), (what) => {
+      throw new Violation('shares', what);
+    });
+  }
+
+  /** While the greedy member goes on, the calm one makes a room, posts, invites and uploads. @returns whether it has been served */
+  takeShare(): () => boolean {
+    this.calmProcess.guard(() => this.calm.takeShare())();
+    return () => this.calm.isServed;
+  }
+
+  stop(): void {
+    this.greedyProcess.kill();
+    this.calmProcess.kill();
+  }
+
+  private seatOf(machine: VirtualProcess, number: number): Seat {
+    const { cluster } = this;
+    const transport = cluster.transportOf(machine);
+    return { nick: machine.host.name, signer: person(number), config: cluster.config, transport, machine };
+  }
+}

@@ -1,0 +1,241 @@
+/**
+ * Whether what clients did and saw is a total-order broadcast: one order of all messages, each message in it at most once, the
+ * acknowledged ones in it for certain, everybody's view a part of it without a gap. Knows nothing of how the messages came
+ * about: only what clients were told.
+ *
+ * (Defago, Schiper, Urban: Total Order Broadcast and Multicast Algorithms, 2004; with the order of real time on top: what
+ * was acknowledged before another message was posted comes before it.)
+ */
+import type { ClientEvent } from '../../../src/client/session/events';
+
+/** A message that a client posted. */
+export interface Posted {
+  readonly client: string;
+  /** The person whose device it is, who is known by one nick here. */
+  readonly person: string;
+  /** The client's session, and the place among what it posted. */
+  readonly session: string;
+  readonly number: number;
+  readonly room: string;
+  /** Unique among all posts. */
+  readonly text: string;
+  readonly atMs: number;
+  acked?: { readonly atMs: number; readonly position: number };
+  /** The client was told that the post was refused. */
+  refused?: true;
+}
+
+/** A message that a client was shown. */
+export interface Shown {
+  readonly position: number;
+  readonly room: string;
+  readonly index: number;
+  readonly text: string;
+  /** From before the client joined the room. */
+  readonly earlier: boolean;
+}
+
+/** Messages of a room that a client asked for. */
+export interface Page {
+  readonly room: string;
+  readonly messages: readonly Shown[];
+  /** There are still earlier ones. */
+  readonly more: boolean;
+}
+
+/** All that a client was shown, in order. */
+export interface Transcript {
+  readonly client: string;
+  readonly person: string;
+  readonly shown: readonly Shown[];
+  readonly pages: readonly Page[];
+  /** How many messages each room had when it joined; −1: that is not known. */
+  readonly joined: ReadonlyMap<string, number>;
+  /** Whether the client ran until the end. */
+  readonly isHere: boolean;
+  /** The rooms that it never left once it had joined, and that it saw the end of. */
+  readonly complete: readonly string[];
+}
+
+export interface History {
+  readonly posts: readonly Posted[];
+  readonly transcripts: readonly Transcript[];
+}
+
+/** Returns one line for each violation in the history. */
+export function checkHistory({ posts, transcripts }: History): readonly string[] {
+  const wrong: string[] = [];
+  const byText = new Map(posts.map((post) => [post.text, post]));
+  const order = new Map<number, Shown>();
+  for (const transcript of transcripts) {
+    checkOrder(transcript, wrong);
+    for (const message of transcript.shown) checkMessage(transcript, message, byText, order, wrong);
+    for (const page of transcript.pages) {
+      checkPage(transcript.client, page, wrong);
+      for (const message of page.messages) checkMessage(transcript, message, byText, order, wrong);
+    }
+  }
+  checkOnce(order, wrong);
+  checkAcks(posts, order, transcripts, wrong);
+  checkSessions(posts, order, wrong);
+  checkTime(posts, wrong);
+  checkComplete(transcripts, order, wrong);
+  checkDirects(posts, transcripts, wrong);
+  return wrong;
+}
+
+/** Positions only grow, and of each room no index is left out, from the first one after it joined on. */
+function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): void {
+  let last = 0;
+  const indexes = new Map<string, number>();
+  for (const { position, room, index, earlier } of shown) {
+    if (!earlier && position <= last) wrong.push(`${client} went back from position ${last} to ${position}`);
+    if (!earlier) last = position;
+    // Messages from before the join may start at any index.
+    const first = earlier || isDirect(room) || joined.get(room) === -1 ? index - 1 : joined.get(room);
+    const before = indexes.get(room) ?? first;
+    if (before === undefined) wrong.push(`${client} saw index ${index} of ${room}, where it had not come`);
+    else if (index !== before + 1) wrong.push(`${client} saw index ${index} of ${room} after ${before}`);
+    indexes.set(room, index);
+  }
+}
+
+/** Checks that a page's indexes are consecutive, and start at 1 if it claims to have no earlier messages. */
+function checkPage(client: string, { room, messages, more }: Page, wrong: string[]): void {
+  for (const [at, { index }] of messages.entries()) {
+    const before = at > 0 ? messages[at - 1]?.index : more ? undefined : 0;
+    if (before !== undefined && index !== before + 1) {
+      wrong.push(`a page of ${client} has index ${index} of ${room} after ${before}`);
+    }
+  }
+}
+
+/** Checks that a delivered message was posted to that room, and has the same position for all clients. */
+function checkMessage(
+  { client, person }: Transcript,
+  message: Shown,
+  byText: ReadonlyMap<string, Posted>,
+  order: Map<number, Shown>,
+  wrong: string[],
+): void {
+  const post = byText.get(message.text);
+  if (!post) wrong.push(`${client} saw ${message.text}, which nobody posted`);
+  else if (post.refused) wrong.push(`${client} saw ${message.text}, which was refused`);
+  else if (message.room !== roomFor(person, post)) {
+    wrong.push(`${client} saw ${message.text} in ${message.room}, it was posted in ${post.room} by ${post.client}`);
+  }
+  const known = order.get(message.position);
+  if (!known) order.set(message.position, message);
+  else if (known.text !== message.text || (known.index !== message.index && known.room === message.room)) {
+    wrong.push(`position ${message.position} is ${known.text} for one and ${message.text} for ${client}`);
+  }
+}
+
+/** The room in which a person must see a post; undefined for a direct message between two others. */
+export function roomFor(person: string, post: Posted): string | undefined {
+  if (!isDirect(post.room) || post.person === person) return post.room;
+  return post.room === `@${person}` ? `@${post.person}` : undefined;
+}
+
+function isDirect(room: string): boolean {
+  return room.startsWith('@');
+}
+
+/** Checks that each direct message reached all surviving devices of both people. */
+function checkDirects(posts: readonly Posted[], transcripts: readonly Transcript[], wrong: string[]): void {
+  const directs = posts.filter(({ room, acked }) => acked && isDirect(room));
+  for (const { client, person, shown, pages, isHere } of transcripts) {
+    if (!isHere) continue;
+    const texts = new Set([...shown, ...pages.flatMap(({ messages }) => messages)].map(({ text }) => text));
+    for (const post of directs) {
+      if (roomFor(person, post) === undefined || texts.has(post.text)) continue;
+      wrong.push(`${client} never saw ${post.text}, which ${post.client} said to ${post.room}`);
+    }
+  }
+}
+
+function checkOnce(order: ReadonlyMap<number, Shown>, wrong: string[]): void {
+  const positions = new Map<string, number>();
+  for (const [position, { text }] of order) {
+    const before = positions.get(text);
+    if (before !== undefined) wrong.push(`${text} is at position ${before} and at ${position}`);
+    positions.set(text, position);
+  }
+}
+
+/** Checks that each acknowledged post was delivered at its acknowledged position. */
+function checkAcks(
+  posts: readonly Posted[],
+  order: ReadonlyMap<number, Shown>,
+  transcripts: readonly Transcript[],
+  wrong: string[],
+): void {
+  /** From which position on somebody saw everything of a room. */
+  const seenFrom = new Map<string, number>();
+  for (const { shown, complete } of transcripts) {
+    for (const room of complete) {
+      const first = shown.find((message) => message.room === room)?.position;
+      if (first !== undefined) seenFrom.set(room, Math.min(first, seenFrom.get(room) ?? first));
+    }
+  }
+  for (const { text, acked, room } of posts) {
+    if (!acked) continue;
+    const message = order.get(acked.position);
+    if (message && message.text !== text)
+      wrong.push(`${text} was acknowledged at ${acked.position}, where ${message.text} is`);
+    const isSeen = acked.position >= (seenFrom.get(room) ?? Number.POSITIVE_INFINITY);
+    if (!message && isSeen) wrong.push(`${text} was acknowledged at ${acked.position}, and nobody saw it`);
+  }
+}
+
+/** Posts of one session keep their order. */
+function checkSessions(posts: readonly Posted[], order: ReadonlyMap<number, Shown>, wrong: string[]): void {
+  const positions = new Map([...order].map(([position, { text }]) => [text, position]));
+  const last = new Map<string, { readonly number: number; readonly position: number }>();
+  for (const post of [...posts].sort((a, b) => a.number - b.number)) {
+    const position = positions.get(post.text);
+    if (position === undefined) continue;
+    const before = last.get(post.session);
+    if (before && before.position > position) {
+      wrong.push(`post ${post.number} of ${post.client} came before its post ${before.number}`);
+    }
+    last.set(post.session, { number: post.number, position });
+  }
+}
+
+/** What was posted after another message had been acknowledged comes after it. */
+function checkTime(posts: readonly Posted[], wrong: string[]): void {
+  const acked = posts.flatMap(({ text, atMs, acked: ack }) => (ack ? [{ text, atMs, ack }] : []));
+  const byAck = [...acked].sort((a, b) => a.ack.atMs - b.ack.atMs);
+  let next = 0;
+  let highest = { position: 0, text: '' };
+  for (const { text, atMs, ack } of [...acked].sort((a, b) => a.atMs - b.atMs)) {
+    for (let before = byAck[next]; before && before.ack.atMs < atMs; before = byAck[next]) {
+      if (before.ack.position > highest.position) highest = { position: before.ack.position, text: before.text };
+      next += 1;
+    }
+    if (ack.position < highest.position) {
+      wrong.push(`${text} was posted after ${highest.text} had been acknowledged, and came before it`);
+    }
+  }
+}
+
+/** Checks that a client which ran until the end has all messages of the room from the first one that it saw. */
+function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<number, Shown>, wrong: string[]): void {
+  const ends = new Map<string, number>();
+  for (const { room, index } of order.values()) ends.set(room, Math.max(ends.get(room) ?? 0, index));
+  for (const { client, shown, complete } of transcripts) {
+    for (const room of complete) {
+      const last = shown.findLast((message) => message.room === room)?.index;
+      const end = ends.get(room) ?? 0;
+      if (last !== undefined && last !== end) wrong.push(`${client} saw ${room} up to ${last}, it goes up to ${end}`);
+    }
+  }
+}
+
+/** The counts of the secrets in an event (first-admin.ts). */
+export function secretsIn(event: ClientEvent): readonly number[] {
+  const messages =
+    event.type === 'history' || event.type === 'found' ? event.messages : event.type === 'message' ? [event] : [];
+  return messages.flatMap(({ text }) => /^secret (\d+)/.exec(text)?.slice(1).map(Number) ?? []);
+}

@@ -1,0 +1,279 @@
+/**
+ * What a seed stands for: how large the cluster is, what its clients do, and which faults come when. Each seed turns some
+ * kinds of faults on and others off ("swarm testing": Groce, Zhang, Eide, Chen, Regehr, ISSTA 2012), for a fault that
+ * happens all the time hides what only shows without it.
+ */
+import { type Random, randomInt, seededRandom } from '../../../src/lib/prng';
+
+export const FAULT_KINDS = [
+  'loss',
+  'delay',
+  'repeat',
+  'reorder',
+  'publish-runs',
+  'request-runs',
+  'partition',
+  'reset',
+  'crash',
+  'crash-in-sync',
+  'crash-all',
+  'wipe',
+  'damage',
+  'damaged-file',
+  'disk-error',
+  'slow-disk',
+  'pause',
+  'clock',
+  'clock-days',
+  'balancer',
+  'client-crash',
+  'client-slow',
+  'old-copy',
+  'message-kind',
+  'spoilt-snapshot',
+  'ghost',
+  'holes',
+  'forgotten-words',
+  'replaced-leader',
+  'one-ahead',
+  'duel',
+  'two-values',
+] as const;
+
+/** Targeted faults need a healthy cluster, so each enabled one is scheduled and retried until it can strike. */
+export const TARGETED: readonly FaultKind[] = [
+  'clock-days',
+  'ghost',
+  'holes',
+  'forgotten-words',
+  'replaced-leader',
+  'one-ahead',
+  'duel',
+  'two-values',
+  'damaged-file',
+];
+
+/** Faults that persist after all others are repaired. The cluster must go on without the affected server. */
+export const LASTING = ['deaf', 'slow-for-minutes', 'one-way', 'mtu'] as const;
+/** Conditions of a whole run, such as stale replies or diskless servers, and of its final phase. */
+export const CONDITIONS = [
+  'stale-answers',
+  'memory',
+  'all-old-copies',
+  ...LASTING,
+  'members',
+  'greedy',
+  'restores',
+  'versions',
+  'gateways',
+  'old-answers',
+] as const;
+
+export type FaultKind = (typeof FAULT_KINDS)[number];
+export type Lasting = (typeof LASTING)[number];
+export type Condition = (typeof CONDITIONS)[number];
+
+/** One fault. What it does exactly follows from its numbers, so that it is the same whatever else happens. */
+export interface Fault {
+  readonly kind: FaultKind;
+  readonly atMs: number;
+  /** How long the fault lasts, or its victim stays down. */
+  readonly forMs: number;
+  /** Random numbers in [0, 1) that choose: leader or not, victim, second victim, variant and severity. */
+  readonly aim: number;
+  readonly who: number;
+  readonly secondVictim: number;
+  readonly how: number;
+  readonly severity: number;
+}
+
+export interface Plan {
+  readonly seed: number;
+  readonly servers: number;
+  readonly balancers: number;
+  /** If there are any, most clients connect through them. */
+  readonly gateways: number;
+  readonly clients: number;
+  readonly storage: 'disk' | 'memory';
+  /** How long faults come and clients post, milliseconds. */
+  readonly durationMs: number;
+  /** Clients keep posting until the run has this many events. */
+  readonly minEvents: number;
+  /** Between two posts of a client, on average. */
+  readonly postEveryMs: number;
+  /** The fraction of posts that go to the room with short retention. */
+  readonly shortLived: number;
+  /** Bytes of values, and rounds, after which a snapshot is taken. */
+  readonly snapshotBytes: number;
+  readonly snapshotRounds: number;
+  /** The size of a part of a snapshot. With the largest, there are no parts. */
+  readonly snapshotPartBytes: number;
+  /** The number of rounds in a page of a Paxos reply. */
+  readonly pageRounds: number;
+  /** The maximum of rounds in flight, and the number from which commands are batched. */
+  readonly windowRounds: number;
+  readonly pipelineRounds: number;
+  /** How many bytes of a follower's commands a leader queues before it refuses more. */
+  readonly capacityBytes: number;
+  readonly faults: readonly Fault[];
+  /** Whether a late reply is taken for that of the next request, as with ZMQ_REQ_RELAXED without correlation. */
+  readonly staleAnswers: boolean;
+  /** Whether the first request of a restarted server gets the reply that its first process got. */
+  readonly oldAnswers: boolean;
+  readonly lasting: readonly Lasting[];
+  /** At the end all servers are rolled back to copies that were made together. */
+  readonly allOldCopies: boolean;
+  /** Servers are added, removed and replaced during the faults. */
+  readonly changesMembers: boolean;
+  /** Servers are upgraded to the next version during the faults, and some upgrades are taken back. */
+  readonly mixesVersions: boolean;
+  /** One more member sends the largest and the most of every command. */
+  readonly hasGreedy: boolean;
+  /** At the end the cluster is restored from a backup, twice. This replaces lasting faults and the rollback of all servers. */
+  readonly restores: boolean;
+}
+
+export interface PlanOptions {
+  readonly servers?: number;
+  /** Restricts the run to these faults and conditions. */
+  readonly kinds?: readonly (FaultKind | Condition)[];
+}
+
+/** Sizes as they are drawn: most clusters have three servers. */
+const SIZES = [1, 3, 3, 3, 3, 3, 5, 5, 5, 7];
+const MAX_FAULTS = 40;
+/** The probability that a seed enables a kind of fault. */
+const SHARE_ON = 0.45;
+/**
+ * Stale votes and promises need five healthy servers, so they come early, and in most runs of that size. Other faults usually
+ * interrupt them, so some of these runs have no others.
+ */
+const STALE_VOTE = { servers: 5, share: 0.8, soonestMs: 1500, aloneShare: 0.15 };
+const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
+  'stale-answers': 0.5,
+  memory: 0.15,
+  'all-old-copies': 0.15,
+  deaf: 0.2,
+  'slow-for-minutes': 0.15,
+  'one-way': 0.2,
+  mtu: 0.15,
+  members: 0.25,
+  greedy: 0.25,
+  restores: 0.2,
+  versions: 0.2,
+  gateways: 0.5,
+  'old-answers': 0.15,
+};
+
+/** These conditions are drawn from streams of their own, so that they change nothing else of a seed's plan. */
+const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62, gateways: 70, 'old-answers': 86 };
+
+/** How many rounds a leader has under way. */
+const ROUNDS = [
+  { windowRounds: 2, pipelineRounds: 1 },
+  { windowRounds: 8, pipelineRounds: 2 },
+  { windowRounds: 8, pipelineRounds: 8 },
+  { windowRounds: 32, pipelineRounds: 16 },
+];
+
+const LASTS_MS = { min: 8000, max: 20_000 };
+const MIN_EVENTS = 5000;
+/** The shortest run. Busy clusters run for less time, so that all runs have about as many events. */
+const SHORTEST_MS = 3000;
+
+export function planOf(seed: number, options: PlanOptions = {}): Plan {
+  const random = streamOf(seed, 1);
+  const servers = pick(random, SIZES);
+  const on = new Set<FaultKind | Condition>(FAULT_KINDS.filter(() => random.next() < SHARE_ON));
+  for (const condition of CONDITIONS) {
+    const purpose = OWN_STREAMS[condition];
+    const source = purpose === undefined ? random : streamOf(seed, purpose);
+    if (source.next() < CONDITION_SHARES[condition]) on.add(condition);
+  }
+  if (servers >= STALE_VOTE.servers && random.next() < STALE_VOTE.share) {
+    if (streamOf(seed, 97).next() < STALE_VOTE.aloneShare) on.clear();
+    on.add('ghost');
+  }
+  const wanted = options.kinds ? new Set(options.kinds) : on;
+  const longestMs = randomInt(random, LASTS_MS.min, LASTS_MS.max);
+  const size = {
+    servers: options.servers ?? servers,
+    clients: randomInt(random, 2, 6),
+    postEveryMs: pick(random, [60, 150, 400, 1000]),
+  };
+  const restores = wanted.has('restores') && !wanted.has('memory') && !wanted.has('members');
+  // Restores take about half of such a run.
+  const share = restores ? 0.5 : 1;
+  const durationMs = share * Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
+  const plan: Omit<Plan, 'faults'> = {
+    ...size,
+    seed,
+    balancers: pick(streamOf(seed, 24), [1, 2]),
+    gateways: wanted.has('gateways') ? pick(streamOf(seed, 71), [1, 2]) : 0,
+    storage: wanted.has('memory') ? 'memory' : 'disk',
+    durationMs,
+    minEvents: share * MIN_EVENTS,
+    snapshotBytes: pick(random, [1500, 6000, 30_000, 1_000_000]),
+    // Frequent snapshots make a server that is ahead truncate rounds that the others lack.
+    snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
+    snapshotPartBytes: pick(streamOf(seed, 54), [600, 2000, 1_000_000]),
+    ...pick(random, ROUNDS),
+    pageRounds: pick(random, [1, 3, 16]),
+    capacityBytes: pick(random, [300, 16_384]),
+    shortLived: pick(random, [0.05, 0.05, 0.7]),
+    staleAnswers: wanted.has('stale-answers'),
+    oldAnswers: wanted.has('old-answers'),
+    allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory') && !restores,
+    restores,
+    changesMembers: wanted.has('members'),
+    mixesVersions: wanted.has('versions') && !restores,
+    hasGreedy: wanted.has('greedy'),
+    lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
+  };
+  const kinds = FAULT_KINDS.filter((kind) => wanted.has(kind));
+  const count = kinds.length === 0 ? 0 : randomInt(random, 3, MAX_FAULTS);
+  const faults = [
+    ...Array.from({ length: count }, () => faultOf(random, kinds, durationMs)),
+    ...kinds.filter((kind) => TARGETED.includes(kind)).map((kind) => faultOf(random, [kind], durationMs)),
+    ...(kinds.includes('ghost') ? [faultOf(random, ['ghost'], STALE_VOTE.soonestMs)] : []),
+  ];
+  return { ...plan, snapshotBytes: snapshotBytesOf(plan), faults: faults.sort((a, b) => a.atMs - b.atMs) };
+}
+
+/**
+ * A server holds back posts while its unwritten checkpoints, at `snapshotBytes` each, reach `waitingBytes`. A permanently slow disk
+ * cannot write a checkpoint every other round, so such a plan allows ten unwritten ones (the product's default is eight).
+ */
+function snapshotBytesOf({ snapshotBytes, snapshotRounds, lasting }: Omit<Plan, 'faults'>): number {
+  return lasting.includes('slow-for-minutes') && snapshotRounds <= 3 ? Math.min(snapshotBytes, 30_000) : snapshotBytes;
+}
+
+/** A separate random stream for each purpose, so that drawing from one does not affect the others. */
+export function streamOf(seed: number, purpose: number): Random {
+  const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(purpose, 0x85ebca77));
+  for (let count = 0; count < 4; count += 1) random.next();
+  return random;
+}
+
+/** A rough, measured estimate of how long such a cluster takes to produce a run's events. */
+function lastingMs({ servers, clients, postEveryMs }: Pick<Plan, 'servers' | 'clients' | 'postEveryMs'>): number {
+  const eventsAMs = servers ** 2 * (0.03 + (1.8 * clients) / postEveryMs);
+  return Math.max(SHORTEST_MS, MIN_EVENTS / eventsAMs);
+}
+
+function faultOf(random: Random, kinds: readonly FaultKind[], durationMs: number): Fault {
+  return {
+    kind: pick(random, kinds),
+    atMs: randomInt(random, 0, Math.ceil(durationMs)),
+    forMs: pick(random, [50, 300, 900, 2500, 6000]) * (0.5 + random.next()),
+    aim: random.next(),
+    who: random.next(),
+    secondVictim: random.next(),
+    how: random.next(),
+    severity: random.next(),
+  };
+}
+
+function pick<Item>(random: Random, items: readonly Item[]): Item {
+  return items[randomInt(random, 0, items.length)] as Item;
+}

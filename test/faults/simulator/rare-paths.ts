@@ -1,0 +1,402 @@
+/**
+ * Counts how often rare code paths are taken, because the simulator cannot find bugs in a path that it never takes. The
+ * counts come from watching messages and state, so the code under test has no instrumentation.
+ */
+import { type Batch, countOfAll } from '../../../src/chat/api/commands';
+import type { ChatState } from '../../../src/chat/state/state';
+import { type Ballot, compareBallots, NO_BALLOT } from '../../../src/paxos/ballot';
+import type { Ignored } from '../../../src/paxos/context';
+import type { AcceptedValue, CrashVector, PaxosMessage, RecoverReply } from '../../../src/paxos/messages';
+import type { Quorum } from '../../../src/paxos/quorum';
+import type { Replica } from '../../../src/paxos/replica';
+import type { PeerEnvelope } from '../../../src/protocol/wire/peer';
+import type { ServerCore } from '../../../src/server/core';
+import type { KeptFile } from '../../../src/store/journal/storage';
+import type { CoreInternals } from './checks';
+import { Violation } from './trace';
+
+export const RARE_PATHS = [
+  'a hole in the log filled with a Nop',
+  "an earlier leader's value proposed again",
+  'two values proposed for one round',
+  'an accepted value replaced by the chosen one',
+  'an Accept below the promise refused',
+  'a promise refused for a higher one',
+  'a promise refused to who asks from below the log',
+  'a promise refused by a server that may not vote',
+  'a late promise dropped',
+  'a promise of an earlier life dropped',
+  'a promise that had counted taken back',
+  'a vote of an earlier life dropped',
+  'a vote that had counted taken back',
+  'a second page of promises',
+  'a second page of values',
+  'a second page for a server without memory',
+  'a leader deposed by a value of a higher ballot',
+  'a leader or candidate that installs a snapshot',
+  'a leader without room for what is forwarded',
+  'an older copy of a disk noticed',
+  'a lost memory recovered',
+  'a lost memory recovered while the leader changed',
+  'a lost memory recovered with votes for open rounds',
+  'a file asked of another server, as the first had it not',
+  'a newer snapshot found while one was fetched',
+  'a snapshot not needed any more as rounds came first',
+  'a damaged file fetched again',
+  'a part of a snapshot reused',
+  'a segment written again without what was deleted',
+  'a segment dropped as all of it was deleted',
+  'a message deleted',
+  'an author told that all servers have erased',
+  'a file read back',
+  'several chunks of a file in one round',
+  'a page with omitted events',
+  'commands out of order refused as a gap',
+  'a session moved with its gateway',
+  'the members changed',
+  'a backup restored',
+  'accepted values void after a change',
+  'a change entered by another process',
+  'a change entered with another disk',
+  'commands deferred to a later round',
+  'a device put out',
+  'a version switched on',
+  'a server too old for its log',
+  'a group repeated',
+  'a group repeated with more in it',
+] as const;
+
+export type RarePath = (typeof RARE_PATHS)[number];
+type Message = PeerEnvelope['message'];
+
+/** The rare path for each type of ignored message and each reason. */
+const IGNORED: Partial<Record<Message['type'], Partial<Record<Ignored, RarePath>>>> = {
+  Accept: { 'stale ballot': 'an Accept below the promise refused' },
+  Accepted: { 'stale incarnation': 'a vote of an earlier life dropped' },
+  Promise: { 'late answer': 'a late promise dropped', 'stale incarnation': 'a promise of an earlier life dropped' },
+  Forward: { 'backlog full': 'a leader without room for what is forwarded' },
+};
+
+export class RarePaths {
+  readonly counts = new Map<RarePath, number>(RARE_PATHS.map((path) => [path, 0]));
+  /** What was proposed for rounds that are not chosen yet, by ballot. */
+  private readonly proposed = new Map<number, Map<string, Uint8Array>>();
+  /** The peer that was last asked for each file. */
+  private readonly requested = new Map<string, number>();
+  /** The recovering servers, each with the number of leaders before its recovery began. */
+  private readonly recovering = new Map<ServerCore, { readonly leaders: number; readonly isOutdated: boolean }>();
+  private readonly observers = new Map<ServerCore, MessageObserver>();
+  private readonly restoring = new Set<ServerCore>();
+
+  take(path: RarePath): void {
+    this.counts.set(path, (this.counts.get(path) ?? 0) + 1);
+  }
+
+  /** Instruments a newly started server, to observe the messages that it receives. */
+  watch(core: ServerCore): void {
+    const { replica, restoring } = core as unknown as CoreInternals;
+    const observer = new MessageObserver(this, replica, restoring);
+    this.observers.set(core, observer);
+    const { onPeer } = core;
+    core.onPeer = (from, logId, message, ...more) => {
+      observer.onArrived(from, message);
+      return onPeer.call(core, from, logId, message, ...more);
+    };
+    // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
+    // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
+    const { step } = replica;
+    replica.step = (from, message, nowMs, requestId) => {
+      if (from === replica.context.me) return step.call(replica, from, message, nowMs, requestId);
+      observer.begin(from, message);
+      const effects = step.call(replica, from, message, nowMs, requestId);
+      observer.end(from, message);
+      return effects;
+    };
+    const { install } = replica;
+    replica.install = (round, nowMs, change) => {
+      if (round > replica.context.memory.committed) {
+        this.restoring.delete(core);
+        if (replica.election.role !== 'follower') this.take('a leader or candidate that installs a snapshot');
+      }
+      return install.call(replica, round, nowMs, change);
+    };
+    const { context } = replica;
+    const { enter } = context;
+    context.enter = (generation, servers, standing) => {
+      this.recovering.delete(core);
+      if (context.memory.log.end > context.memory.committed) this.take('accepted values void after a change');
+      if (standing === 'starting') this.take('a change entered by another process');
+      if (standing === 'recovering' && servers.includes(context.me)) this.take('a change entered with another disk');
+      enter.call(context, generation, servers, standing);
+    };
+  }
+
+  /** A leader proposes a value, for the first time or again. */
+  onAccept(ballot: string, round: number, value: Uint8Array): void {
+    const known = this.proposed.get(round) ?? new Map<string, Uint8Array>();
+    this.proposed.set(round, known);
+    if (known.has(ballot)) return;
+    const others = [...known.values()];
+    known.set(ballot, value);
+    if (others.some((other) => Buffer.compare(other, value) !== 0)) this.take('two values proposed for one round');
+    else if (others.length > 0 && value.length > 0) this.take("an earlier leader's value proposed again");
+  }
+
+  /** A round is chosen, and about to be applied to this state. @param batch undefined: a Nop */
+  onChosen(round: number, batch: Batch | undefined, state: ChatState): void {
+    this.proposed.delete(round);
+    if (!batch) return this.take('a hole in the log filled with a Nop');
+    const files = batch.entries.flatMap((entry) => (entry.type === 'chunk' ? entry.file : []));
+    if (new Set(files).size < files.length) this.take('several chunks of a file in one round');
+    const reached = new Map<string, number>();
+    for (const entry of batch.entries) {
+      const session = entry.type === 'group' ? state.sessions.get(entry.session) : undefined;
+      if (entry.type !== 'group' || !session) continue;
+      const last = reached.get(session.id) ?? session.lastSeq;
+      const through = entry.firstSeq + countOfAll(entry.commands) - 1;
+      if (entry.firstSeq > last + 1) this.take('commands out of order refused as a gap');
+      else {
+        if (entry.firstSeq <= last) this.take(through > last ? 'a group repeated with more in it' : 'a group repeated');
+        reached.set(session.id, Math.max(last, through));
+      }
+    }
+  }
+
+  /** Runs after each event of a server. @param leaders the number of leaders so far */
+  after(core: ServerCore, leaders: number): void {
+    const { replica, restoring } = core as unknown as CoreInternals;
+    if (restoring.active) this.restoring.add(core);
+    else if (this.restoring.delete(core)) this.take('a snapshot not needed any more as rounds came first');
+    const { memory } = replica.context;
+    const before = this.recovering.get(core);
+    if (memory.standing === 'recovering' || memory.standing === 'outdated') {
+      if (before !== undefined) return;
+      const isOutdated = memory.standing === 'outdated';
+      this.recovering.set(core, { leaders, isOutdated });
+      if (isOutdated) this.take('an older copy of a disk noticed');
+    } else if (before !== undefined) {
+      this.recovering.delete(core);
+      if (memory.standing === 'voter') this.observers.get(core)?.checkRecovered(before.isOutdated);
+      this.take('a lost memory recovered');
+      if (before.leaders < leaders) this.take('a lost memory recovered while the leader changed');
+      if (memory.log.end > memory.committed) this.take('a lost memory recovered with votes for open rounds');
+    }
+  }
+
+  /** Records a request for a file chunk. @param of the server that receives the request */
+  onFetch(reader: number, file: string, of: number): void {
+    const key = `${reader} ${file}`;
+    const before = this.requested.get(key);
+    this.requested.set(key, of);
+    if (before !== undefined && before !== of) this.take('a file asked of another server, as the first had it not');
+  }
+}
+
+interface RecoveryReplies {
+  readonly incarnation: number;
+  /** The standing of each peer whose reply is complete. `first` has the first round of truncated logs. */
+  readonly all: Map<number, string>;
+  readonly first: Map<number, number>;
+  /** The incarnation in which each peer replied. */
+  readonly incarnations: Map<number, number>;
+  promised: Ballot;
+  /** The highest ballot of each round. */
+  readonly accepted: Map<number, Ballot>;
+}
+
+function noReplies(incarnation: number): RecoveryReplies {
+  return {
+    incarnation,
+    all: new Map(),
+    first: new Map(),
+    incarnations: new Map(),
+    promised: NO_BALLOT,
+    accepted: new Map(),
+  };
+}
+
+/** Observes how one server process handles the messages that it receives. */
+class MessageObserver {
+  private current: PaxosMessage | undefined;
+  private isIgnored = false;
+  private wasLeader = false;
+  /** Where pages that are still to come begin. */
+  private readonly pages = new Set<string>();
+  private vector: CrashVector;
+  /** Whether the current message is from an incarnation that is known to have ended. */
+  private isOver = false;
+  /** The recovery replies that this server has received in its current incarnation. */
+  private replies: RecoveryReplies = noReplies(0);
+
+  constructor(
+    private readonly paths: RarePaths,
+    private readonly replica: Replica,
+    private readonly restoring: object,
+  ) {
+    const { context, learner } = replica;
+    this.vector = context.memory.vector;
+    const { ignore } = context;
+    context.ignore = (why) => {
+      this.isIgnored = true;
+      const path = this.current && IGNORED[this.current.type]?.[why];
+      if (path) paths.take(path);
+      ignore.call(context, why);
+    };
+    const { onIncarnations } = learner;
+    learner.onIncarnations = (vector) => {
+      this.onIncarnations(vector);
+      onIncarnations.call(learner, vector);
+    };
+  }
+
+  /** A message has reached the server. Those about files never go on to Paxos. */
+  onArrived(from: number, message: Message): void {
+    if (message.type === 'LatestSnapshot') this.beforeSnapshot(message.file?.name);
+    else if (message.type === 'FetchChunk') this.paths.onFetch(from, message.name, this.me);
+  }
+
+  begin(from: number, message: PaxosMessage): void {
+    this.current = message;
+    this.isIgnored = false;
+    this.wasLeader = this.replica.election.role === 'leader';
+    const { membership, memory } = this.replica.context;
+    this.vector = memory.vector;
+    const position = membership.servers.indexOf(from);
+    this.isOver = 'vector' in message && (message.vector[position] ?? 0) < (memory.vector[position] ?? 0);
+    if (message.type === 'Accept') this.beforeValues([message]);
+    else if (message.type === 'Values') this.beforeValues(message.values);
+    else if (message.type === 'Prepare') this.beforePrepare(message);
+  }
+
+  end(from: number, message: PaxosMessage): void {
+    this.current = undefined;
+    this.checkIncarnations();
+    if (this.isIgnored) return;
+    if (this.isOver && (message.type === 'Accepted' || (message.type === 'Promise' && message.granted))) {
+      throw new Violation('crash vectors', `server ${this.me} counts what server ${from} said in a life that is over`);
+    }
+    if (message.type === 'Promise') {
+      if (message.next > message.from) this.checkPages(from);
+      if (message.granted)
+        this.onPage(`promise ${from} ${message.ballot.counter}`, message, 'a second page of promises');
+    } else if (message.type === 'RecoverReply') {
+      this.onRecoverReply(from, message);
+      this.onPage(`reply ${from} ${message.incarnation}`, message, 'a second page for a server without memory');
+    } else if (message.type === 'Values') {
+      const end = message.from + message.values.length;
+      const next = end < message.committed && message.values.length > 0 ? end : -1;
+      this.onPage(`values ${from}`, { from: message.from, next }, 'a second page of values');
+      const isDeposed = this.wasLeader && this.replica.election.role !== 'leader';
+      if (isDeposed) this.paths.take('a leader deposed by a value of a higher ballot');
+    }
+  }
+
+  private beforePrepare({ ballot, from }: Extract<Message, { readonly type: 'Prepare' }>): void {
+    const { memory } = this.replica.context;
+    if (memory.standing !== 'voter') this.paths.take('a promise refused by a server that may not vote');
+    else if (compareBallots(ballot, memory.promised) < 0) this.paths.take('a promise refused for a higher one');
+    else if (from < memory.log.first) this.paths.take('a promise refused to who asks from below the log');
+  }
+
+  private onRecoverReply(from: number, reply: RecoverReply): void {
+    if (reply.incarnation === 0 || (reply.standing !== 'voter' && reply.standing !== 'outdated')) return;
+    if (this.replies.incarnation !== reply.incarnation) this.replies = noReplies(reply.incarnation);
+    const { first, all, incarnations } = this.replies;
+    const life = reply.vector[this.replica.context.membership.position(from)] ?? 0;
+    if (life > (incarnations.get(from) ?? 0)) {
+      incarnations.set(from, life);
+      all.delete(from);
+      first.delete(from);
+    }
+    if (reply.first > reply.from) first.set(from, Math.max(reply.first, first.get(from) ?? 0));
+    if (reply.next < 0) all.set(from, reply.standing);
+    if (compareBallots(reply.promised, this.replies.promised) > 0) this.replies.promised = reply.promised;
+    for (const value of reply.accepted) {
+      const known = this.replies.accepted.get(value.round);
+      if (!known || compareBallots(value.ballot, known) > 0) this.replies.accepted.set(value.round, value.ballot);
+    }
+  }
+
+  /** Checks that a server which votes again got complete replies from enough peers, and adopted them. */
+  checkRecovered(wasOutdated: boolean): void {
+    const { memory, membership } = this.replica.context;
+    const { first, all, incarnations, promised, accepted } = this.replies;
+    // What a peer told before it lost its own memory no longer counts.
+    const isCurrent = (peer: number) => (incarnations.get(peer) ?? 0) >= this.replica.context.incarnationOf(peer);
+    const whole = [...all].filter(([peer]) => isCurrent(peer) && (first.get(peer) ?? 0) <= memory.committed);
+    const voters = whole.filter(([, standing]) => standing === 'voter').length;
+    if (voters < membership.majority && !(wasOutdated && whole.length === membership.peers.length)) {
+      throw new Violation('crash vectors', `server ${this.me} votes again, told by ${voters} voters what it forgot`);
+    }
+    const isMissing = ([round, ballot]: readonly [number, Ballot]) => {
+      const held = memory.log.get(round);
+      return round >= memory.committed && (!held || compareBallots(held.ballot, ballot) < 0);
+    };
+    if (compareBallots(memory.promised, promised) >= 0 && ![...accepted].some(isMissing)) return;
+    throw new Violation('crash vectors', `server ${this.me} votes again without all that it was told`);
+  }
+
+  private get me(): number {
+    return this.replica.context.me;
+  }
+
+  /** Checks that no vote or promise of an ended incarnation is still counted. */
+  private checkIncarnations(): void {
+    const { vector } = this.replica.context.memory;
+    if (vector === this.vector) return;
+    const { learner, election } = this.replica;
+    const { tallies } = learner as unknown as { readonly tallies: ReadonlyMap<number, { readonly voters: object }> };
+    const phaseOne = election.phaseOne as unknown as { readonly promises: object } | undefined;
+    const counted = [...[...tallies.values()].map(({ voters }) => voters), ...(phaseOne ? [phaseOne.promises] : [])];
+    if (!counted.some((quorum) => isOver(quorum, vector))) return;
+    throw new Violation('crash vectors', `server ${this.me} still counts what was said in a life that is over`);
+  }
+
+  /** Checks that a promise is not counted before its last page has arrived. */
+  private checkPages(from: number): void {
+    const { phaseOne, role } = this.replica.election;
+    const promises = (phaseOne as unknown as { readonly promises: Quorum } | undefined)?.promises;
+    const isCounted = promises?.has(from) === true || (role === 'leader' && !this.wasLeader);
+    if (isCounted)
+      throw new Violation('nothing is left out', `server ${this.me} counts a part of the promise of ${from}`);
+  }
+
+  /** Counts accepted values that are about to be replaced by different ones. */
+  private beforeValues(values: readonly Pick<AcceptedValue, 'round' | 'value'>[]): void {
+    const { log } = this.replica.context.memory;
+    for (const { round, value } of values) {
+      const held = round < log.committed ? undefined : log.get(round);
+      if (held && held.value !== value && Buffer.compare(held.value, value) !== 0) {
+        this.paths.take('an accepted value replaced by the chosen one');
+      }
+    }
+  }
+
+  private beforeSnapshot(name: string | undefined): void {
+    const { job } = this.restoring as { readonly job?: { readonly snapshot?: { readonly file: KeptFile } } };
+    if (!job?.snapshot || name === undefined || name === job.snapshot.file.name) return;
+    this.paths.take('a newer snapshot found while one was fetched');
+  }
+
+  private onPage(of: string, { from, next }: { readonly from: number; readonly next: number }, path: RarePath): void {
+    if (this.pages.delete(`${of} ${from}`)) this.paths.take(path);
+    if (next >= 0) this.pages.add(`${of} ${next}`);
+  }
+
+  /** Counts the votes and promises that a new crash vector invalidates. */
+  private onIncarnations(vector: CrashVector): void {
+    const { learner, election } = this.replica;
+    const { tallies } = learner as unknown as { readonly tallies: ReadonlyMap<number, { readonly voters: object }> };
+    for (const { voters } of tallies.values()) {
+      if (isOver(voters, vector)) this.paths.take('a vote that had counted taken back');
+    }
+    const phaseOne = election.phaseOne as unknown as { readonly promises: object } | undefined;
+    if (phaseOne && isOver(phaseOne.promises, vector)) this.paths.take('a promise that had counted taken back');
+  }
+}
+
+/** Whether a quorum counts somebody in an incarnation that is over. */
+function isOver(quorum: object, vector: CrashVector): boolean {
+  const { incarnations } = quorum as { readonly incarnations: readonly number[] };
+  return incarnations.some((incarnation, at) => incarnation > 0 && incarnation < (vector[at] ?? 0));
+}

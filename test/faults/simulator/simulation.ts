@@ -1,0 +1,397 @@
+/** One run: clients post while a seed's faults hit the cluster; then the faults stop and the result is checked. */
+
+import { type Random, randomInt } from '../../../src/lib/prng';
+import { Author } from './author';
+import { VirtualCluster } from './cluster';
+import { FaultInjector } from './fault-injector';
+import { FirstAdmin } from './first-admin';
+import { disturbGateway } from './gateways';
+import { Greedy } from './greedy';
+import { checkHistory, roomFor } from './history';
+import type { Member } from './member';
+import { Operator } from './operator';
+import { type FaultKind, type Lasting, type Plan, streamOf } from './plan';
+import type { RarePath } from './rare-paths';
+import { Restores } from './restores';
+import { Trace, Violation } from './trace';
+import { Upgrades } from './upgrades';
+
+/** The cluster must converge within this virtual time after the faults stop. */
+const CONVERGE_MS = 30_000;
+/** The deadline for converging while a lasting fault remains. */
+const LASTING_WITHIN_MS = 60_000;
+/** The deadline for converging while one host drops large packets. */
+const MTU_WITHIN_MS = 15_000;
+/** About this long after posts go on despite that host, its stalled connections are open again. */
+const RECONNECTED_MS = 3000;
+/** A run counts as endless after this many events for every three servers. Most events are calls of their disks. */
+const MAX_EVENTS = 500_000;
+/** A run with few events is extended to at most this multiple of its fault phase. */
+const LONGEST = 60;
+/** How often copying all servers is retried while one of them has lost data. */
+const COPY_AGAIN_MS = 200;
+/** The mean time between two faults of gateways. */
+const GATEWAY_FAULT_MS = 1000;
+/** The end condition is evaluated once per this many events. */
+const POLL_EVERY = 64;
+/** Its `then` queues a microtask, at less cost than `queueMicrotask`. */
+const SETTLED = Promise.resolve();
+
+export interface RunResult {
+  readonly seed: number;
+  readonly hash: string;
+  /** The number of traced events (sends, writes, kills, posts), which the hash covers. */
+  readonly events: number;
+  readonly virtualMs: number;
+  /** How long the cluster took to converge after the faults. */
+  readonly convergedAfterMs: number;
+  readonly rounds: number;
+  readonly acked: number;
+  readonly shown: number;
+  readonly checks: number;
+  readonly counts: Readonly<Record<string, number>>;
+  readonly rarePaths: readonly (readonly [RarePath, number])[];
+  readonly faults: readonly (readonly [FaultKind, number])[];
+  readonly violation: { readonly check: string; readonly message: string } | undefined;
+  readonly lines: readonly string[];
+}
+
+export async function simulate(plan: Plan, keepsTrace = false): Promise<RunResult> {
+  const run = new Run(plan, keepsTrace);
+  const onRejection = (error: unknown) => run.cluster.fail('somebody', error);
+  process.on('unhandledRejection', onRejection);
+  try {
+    return await run.all();
+  } finally {
+    process.off('unhandledRejection', onRejection);
+  }
+}
+
+class Run {
+  readonly trace: Trace;
+  readonly cluster: VirtualCluster;
+  private readonly injector: FaultInjector;
+  private readonly random;
+  private steps = 0;
+  private isTalking = true;
+  private rollBack: (() => void) | undefined;
+
+  constructor(
+    private readonly plan: Plan,
+    keepsTrace: boolean,
+  ) {
+    this.trace = new Trace(keepsTrace);
+    this.cluster = new VirtualCluster(plan, this.trace);
+    this.injector = new FaultInjector(this.cluster);
+    this.random = streamOf(plan.seed, 5);
+  }
+
+  async all(): Promise<RunResult> {
+    const { cluster, plan } = this;
+    cluster.start();
+    for (const fault of plan.faults) this.injector.plan(fault);
+    this.talk();
+    if (plan.gateways > 0) this.disturbGateways(streamOf(plan.seed, 72));
+    const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
+    const firstAdmin = new FirstAdmin(cluster, plan.seed);
+    const author = new Author(cluster, plan.seed);
+    const operator = new Operator(cluster, plan, this.injector);
+    if (plan.changesMembers) operator.start();
+    const upgrades = new Upgrades(cluster, plan);
+    if (plan.mixesVersions) upgrades.start();
+    if (plan.allOldCopies) cluster.scheduler.at(plan.durationMs / 2, () => this.copyAll());
+    const isEnough = () => cluster.nowMs >= plan.durationMs && this.trace.events >= plan.minEvents;
+    await this.until(isEnough, LONGEST * plan.durationMs);
+    this.isTalking = false;
+    operator.isActive = false;
+    upgrades.isActive = false;
+    if (!cluster.violation && !isEnough()) {
+      cluster.violate(new Violation('goes on', `${this.trace.events} events only, in ${cluster.nowMs} ms`));
+    }
+    let convergedAfterMs = 0;
+    if (!cluster.violation) {
+      const repairedAtMs = cluster.nowMs;
+      this.injector.repair();
+      if (greedy) await this.checkFairness(greedy);
+      await this.letVisitorIn(firstAdmin);
+      await this.erase(author);
+      await this.checkProgress(() => this.isEqual());
+      convergedAfterMs = cluster.nowMs - repairedAtMs;
+      for (const lasting of plan.lasting) await this.checkProgressDespite(lasting);
+      if (plan.balancers > 1) await this.checkBalancerLoss();
+      // Waits for the deliveries that are still in flight.
+      const isOver = () =>
+        this.undelivered().length === 0 && this.isEqual() && cluster.checks.filesAreWritten(cluster.running);
+      await this.until(isOver, cluster.nowMs + CONVERGE_MS);
+      if (!cluster.violation && !isOver())
+        cluster.violate(new Violation('goes on', this.whatIsMissing(cluster.nowMs - CONVERGE_MS)));
+      await this.readAll();
+      // Meanwhile some servers may have begun with their next files.
+      await this.until(isOver, cluster.nowMs + CONVERGE_MS);
+      this.verify();
+      if (plan.allOldCopies && !cluster.violation) await this.checkRollback();
+      if (plan.restores && !cluster.violation) await this.checkRestores();
+    }
+    // Lets Node report the unhandled rejections of the last events while this run still listens for them.
+    await new Promise(setImmediate);
+    for (const index of cluster.indexes.values()) index.close();
+    return this.result(convergedAfterMs);
+  }
+
+  /** Copies all data folders as soon as no server is missing data. */
+  private copyAll(): void {
+    this.rollBack = this.cluster.copyAll();
+    if (!this.rollBack) this.cluster.scheduler.after(COPY_AGAIN_MS, () => this.copyAll());
+  }
+
+  /** Makes random clients act at random times, until the fault phase ends. */
+  private talk(): void {
+    const { cluster, plan, random } = this;
+    const next = () => {
+      if (!this.isTalking) return;
+      const member = cluster.members[randomInt(random, 0, Math.max(1, cluster.members.length))];
+      member?.process.guard(() => member.act())();
+      cluster.scheduler.after((2 * random.next() * plan.postEveryMs) / plan.clients, next);
+    };
+    cluster.scheduler.after(500, next);
+  }
+
+  private disturbGateways(random: Random): void {
+    this.injector.later(2 * GATEWAY_FAULT_MS * random.next(), () => {
+      this.cluster.note('fault', disturbGateway(this.cluster, random));
+      this.disturbGateways(random);
+    });
+  }
+
+  /** Checks that the other servers keep committing while one has a lasting fault. */
+  private async checkProgressDespite(lasting: Lasting): Promise<void> {
+    const { cluster, injector } = this;
+    const hit = injector.injectLasting(lasting, this.random);
+    const othersAreEqual = () => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit));
+    if (lasting === 'mtu') await this.checkLargePosts(othersAreEqual);
+    else await this.checkProgress(othersAreEqual, LASTING_WITHIN_MS);
+    injector.repair();
+    await this.checkProgress(() => this.isEqual());
+  }
+
+  /** Large posts are confirmed in time, also after the stalled connections were closed and opened again. */
+  private async checkLargePosts(isEqual: () => boolean): Promise<void> {
+    const { cluster } = this;
+    for (const pauseMs of [0, RECONNECTED_MS]) {
+      await this.until(() => false, cluster.nowMs + pauseMs);
+      for (const member of cluster.members) member.process.guard(() => member.sayLarge())();
+      await this.checkProgress(isEqual, MTU_WITHIN_MS);
+    }
+  }
+
+  private async checkFairness(greedy: Greedy): Promise<void> {
+    const { cluster } = this;
+    const isServed = greedy.takeShare();
+    await this.until(isServed, cluster.nowMs + CONVERGE_MS);
+    if (!isServed()) cluster.violate(new Violation('shares', 'beside a greedy member, a calm one is not served'));
+    greedy.stop();
+  }
+
+  private async letVisitorIn(firstAdmin: FirstAdmin): Promise<void> {
+    const { cluster } = this;
+    const isDone = firstAdmin.finish();
+    await this.until(isDone, cluster.nowMs + CONVERGE_MS);
+    if (!isDone())
+      cluster.violate(new Violation('goes on', "the visitor's new device is not in, or an old one is not out"));
+    firstAdmin.stop();
+  }
+
+  private async erase(author: Author): Promise<void> {
+    const { cluster } = this;
+    const isErased = author.finish();
+    const isDone = () => isErased() && this.isEqual();
+    await this.until(isDone, cluster.nowMs + CONVERGE_MS);
+    try {
+      if (!cluster.violation && !isDone())
+        throw new Violation('erased', 'what was deleted is not erased on all servers');
+      if (!cluster.violation) author.verify();
+    } catch (error) {
+      cluster.fail('the author', error);
+    }
+    author.stop();
+  }
+
+  private async checkBalancerLoss(): Promise<void> {
+    this.injector.loseBalancer(this.random);
+    await this.checkProgress(() => this.isEqual(), LASTING_WITHIN_MS);
+    this.injector.repair();
+  }
+
+  /** Rolls all servers back. Clients that saw lost messages must be told, and new posts must be committed. */
+  private async checkRollback(): Promise<void> {
+    const { cluster } = this;
+    if (!this.rollBack) return;
+    this.rollBack();
+    // Clients post again only after they have learned of the rollback.
+    const isKnown = () => this.isEqual() && cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks));
+    await this.until(isKnown, cluster.nowMs + CONVERGE_MS);
+    if (!cluster.violation && !isKnown()) {
+      const unaware = cluster.members.filter((one) => !one.knowsOfOtherLog(cluster.checks)).map(({ name }) => name);
+      const who = unaware.join(' ') || 'nobody';
+      return cluster.violate(new Violation('old copies', `${who} was not told that the log is another one`));
+    }
+    const said = new Map<Member, string>();
+    for (const member of cluster.members) {
+      member.process.guard(() => {
+        said.set(member, member.say());
+      })();
+    }
+    const undelivered = () => [...said].filter(([member, text]) => !member.isDone || !member.hasSeen(text));
+    const isHeard = () => this.isEqual() && undelivered().length === 0;
+    await this.until(isHeard, cluster.nowMs + CONVERGE_MS);
+    if (cluster.violation || isHeard()) return;
+    const texts = undelivered().map(([, text]) => text);
+    cluster.violate(
+      new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were rolled back`),
+    );
+  }
+
+  private async checkRestores(): Promise<void> {
+    const { cluster } = this;
+    const restores = new Restores(cluster, this.random, async (what, condition) => {
+      await this.until(condition, cluster.nowMs + CONVERGE_MS);
+      if (cluster.violation || !condition()) throw new Violation('restores', `never: ${what}`);
+    });
+    await restores.run().catch((error) => cluster.fail('a restore', error));
+  }
+
+  /** Every client posts. The posts must be acknowledged, and the cluster must converge, within `withinMs`. */
+  private async checkProgress(isEqual: () => boolean, withinMs = CONVERGE_MS): Promise<void> {
+    const { cluster } = this;
+    if (cluster.violation) return;
+    for (const member of cluster.members) member.process.guard(() => member.say())();
+    const hasConverged = () => cluster.members.every(({ isDone, hasJoinedAll }) => isDone && hasJoinedAll) && isEqual();
+    const startedAtMs = cluster.nowMs;
+    await this.until(hasConverged, startedAtMs + withinMs);
+    if (!cluster.violation && !hasConverged())
+      cluster.violate(new Violation('goes on', this.whatIsMissing(startedAtMs)));
+  }
+
+  /**
+   * Runs events until the condition holds or `atMs` is reached. Each event's promises settle before the next event,
+   * because Node runs a `nextTick` that a microtask queued only after all microtasks.
+   */
+  private until(condition: () => boolean, atMs: number): Promise<void> {
+    const { cluster } = this;
+    return new Promise((resolve, reject) => {
+      const tick = () => process.nextTick(step);
+      const step = () => {
+        try {
+          const isEndless = this.steps > MAX_EVENTS * Math.ceil(cluster.slots.length / 3);
+          if (isEndless) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
+          if (cluster.violation || cluster.scheduler.nextMs > atMs) return resolve();
+          // Evaluating the condition costs more than most events do.
+          const isPolling = this.steps % POLL_EVERY === 0;
+          if (isPolling && condition()) return resolve();
+          cluster.scheduler.step();
+          this.steps += 1;
+          // Node reports unhandled rejections only once its tick and microtask queues are empty.
+          if (isPolling) setImmediate(step);
+          else void SETTLED.then(tick);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      step();
+    });
+  }
+
+  private isEqual(): boolean {
+    const { running, servers, checks, change } = this.cluster;
+    return !change && running.length === servers.length && checks.equal(running) && checks.isSwitchedOn(running);
+  }
+
+  /** A sample of the messages that a recipient has not received yet. */
+  private undelivered(): readonly string[] {
+    const { members, gone, checks } = this.cluster;
+    const posts = [...members, ...gone].flatMap((member) => member.posts);
+    const directs = posts.filter(({ acked, room }) => acked && room.startsWith('@'));
+    return members.flatMap((member) => {
+      if (!member.isCaughtUp((room) => checks.messagesOf(room))) return [`${member.name} messages of its rooms`];
+      const { name, person } = member;
+      const own = directs.filter((post) => roomFor(person, post) !== undefined);
+      return own.filter(({ text }) => !member.hasSeen(text)).map(({ text, room }) => `${name} ${text} to ${room}`);
+    });
+  }
+
+  /** Checks that every retained message can be read from every server. */
+  private async readAll(): Promise<void> {
+    const { cluster } = this;
+    if (cluster.violation) return;
+    const reading = new Set(cluster.servers);
+    for (const slot of cluster.servers) {
+      const onRead = (wrong?: Violation) => {
+        if (wrong) cluster.violate(wrong);
+        reading.delete(slot);
+      };
+      slot.process?.guard(() => slot.watched && cluster.checks.readAll(slot.watched, onRead))();
+    }
+    await this.until(() => reading.size === 0, cluster.nowMs + CONVERGE_MS);
+    if (cluster.violation || reading.size === 0) return;
+    const ids = [...reading].map(({ id }) => id).join(', ');
+    cluster.violate(new Violation('nothing is left out', `what was said cannot be read from ${ids}`));
+  }
+
+  private history() {
+    const { members, gone } = this.cluster;
+    return {
+      posts: [...members, ...gone].flatMap(({ posts }) => posts),
+      transcripts: [...members.map((one) => one.transcript(true)), ...gone.map((one) => one.transcript(false))],
+    };
+  }
+
+  private verify(): void {
+    const { cluster } = this;
+    if (cluster.violation) return;
+    const [wrong] = checkHistory(this.history());
+    if (wrong !== undefined) cluster.violate(new Violation('total order', wrong));
+    try {
+      cluster.checks.committedOnce(this.history().posts);
+      cluster.checks.checkAuditLog([...cluster.members, ...cluster.gone].map(({ adminActions }) => adminActions));
+      cluster.checks.atEnd(cluster.running);
+    } catch (error) {
+      cluster.fail('the end', error);
+    }
+  }
+
+  private whatIsMissing(sinceMs: number): string {
+    const { cluster } = this;
+    const waiting = cluster.members
+      .filter(({ isDone, hasJoinedAll }) => !isDone || !hasJoinedAll)
+      .map(({ name }) => name);
+    const undelivered = this.undelivered().slice(0, 3).join(', ') || 'nothing';
+    const servers = cluster.servers.map(({ id, watched, process }) => {
+      if (!watched || !process?.isAlive) return `${id} down`;
+      const { state, committed, applied } = watched.core.status();
+      return `${id} ${state} ${committed}/${applied} speaks ${watched.core.members.maxVersion}`;
+    });
+    return `after ${Math.round((cluster.nowMs - sinceMs) / 1000)} s without other faults ${waiting.join(' ') || 'nobody'} still waits, ${undelivered} is unheard; servers ${servers.join(', ')}; ${cluster.checks.chosen.length} rounds, version ${cluster.checks.version}`;
+  }
+
+  private result(convergedAfterMs: number): RunResult {
+    const { cluster, trace, plan } = this;
+    const { violation, checks, counts } = cluster;
+    const everybody = [...cluster.members, ...cluster.gone];
+    return {
+      seed: plan.seed,
+      hash: trace.hash,
+      events: trace.events,
+      virtualMs: Math.round(cluster.nowMs),
+      convergedAfterMs: Math.round(convergedAfterMs),
+      rounds: checks.chosen.length,
+      acked: everybody.reduce((sum, { posts }) => sum + posts.filter(({ acked }) => acked).length, 0),
+      shown: everybody.reduce((sum, { shown }) => sum + shown.length, 0),
+      checks: checks.count,
+      counts,
+      rarePaths: [...checks.paths.counts],
+      faults: [...this.injector.injected],
+      violation: violation && { check: violation.check, message: violation.message },
+      lines: trace.lines,
+    };
+  }
+}

@@ -1,0 +1,41 @@
+/** Tests the simulator itself: a seed determines its run, regardless of other runs in the same process. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { mutants } from './mutants';
+import { planOf } from './plan';
+import { simulate } from './simulation';
+
+test('the same seed gives a byte-identical run, and another seed a different one', async () => {
+  const plan = planOf(3);
+  const first = await simulate(plan, true);
+  const other = await simulate(planOf(5));
+  const second = await simulate(plan, true);
+  expect(second.hash).toBe(first.hash);
+  expect(second.lines).toEqual(first.lines);
+  expect(first.lines.length).toBeGreaterThan(1000);
+  expect(other.hash).not.toBe(first.hash);
+});
+
+test.each([
+  ['one command of a consumer carries many answers', 7_320_363],
+  ['a server is killed while it repairs a segment that the others have written again', 7_320_541],
+  ['a server votes while no peer is subscribed to it, and is rolled back to a copy later', 11_638_872],
+  ['the only other copy of a segment is left from an interrupted catch-up', 839_856_727],
+])('the simulator reports no violation when %s', async (_, seed) => {
+  expect((await simulate({ ...planOf(seed), gateways: 0 })).violation).toBeUndefined();
+});
+
+test.each([4, 11])("posts go on while one host's links drop large packets, with seed %i", async (seed) => {
+  const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
+  expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
+});
+
+test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
+  'the code that the mutation test "%s" replaces still occurs exactly once in its source file',
+  (_, changes) => {
+    for (const { path: file, from } of changes) {
+      const source = readFileSync(path.join(__dirname, '../../..', file), 'utf8');
+      expect(source.split(from)).toHaveLength(2);
+    }
+  },
+);

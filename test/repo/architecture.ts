@@ -1,0 +1,491 @@
+/**
+ * Who may import what in src/. The linter cannot check this, because it does not tell an import of types from one that runs. It has the
+ * other rules (biome.jsonc).
+ */
+import path from 'node:path';
+import ts from 'typescript';
+
+/** A file of src/: its path below it, with slashes, and its text. */
+export interface SourceFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** What a part may import of another: all of it, its types, or some files of it. A name that ends with a slash is a folder. */
+type Grant = 'all' | 'types' | readonly string[];
+
+/** The files of chat that define commands, texts and events, without the code that applies them. */
+const WHAT_IS_SAID: readonly string[] = [
+  'values/',
+  'api/',
+  'state/erasure',
+  'rules/usernames',
+  'features/settings/',
+  'features/profiles/profiles',
+];
+
+/** The parts of the client that also run in a browser. */
+const SHARED_CLIENT: readonly string[] = ['session/', 'commands/', 'text/'];
+/** Other parts may import the types of any file of a part of which they may import some files. */
+const TYPES_COUNT: readonly string[] = ['balancer', 'web'];
+
+/** The folders of src/, from the bottom. No import runs upward. */
+export const LAYERS: readonly string[] = [
+  'lib',
+  'paxos',
+  'chat',
+  'protocol',
+  'store',
+  'config',
+  'balancer',
+  'server',
+  'client',
+  'ui',
+  'terminal',
+  'web',
+  'gateway',
+  'tools',
+  'cli',
+  'main.ts',
+];
+
+/** A client may not know how the state machine works, but what a name and a text may be. */
+const FOR_CLIENTS: Readonly<Record<string, Grant>> = {
+  'lib/generated': 'all',
+  lib: 'all',
+  'protocol/wire': 'all',
+  paxos: ['ballot'],
+  'protocol/transport': 'types',
+  config: ['preferences', 'client-limits'],
+  chat: WHAT_IS_SAID,
+};
+
+const GATEWAY_BASE: Readonly<Record<string, Grant>> = { 'gateway/net': 'all', 'gateway/sessions': 'all' };
+
+/** What the parts of a gateway that speak HTTP may import. */
+const FOR_HTTP: Readonly<Record<string, Grant>> = {
+  ...GATEWAY_BASE,
+  lib: 'all',
+  config: 'types',
+  client: ['session/', 'commands/', 'text/history-location'],
+  chat: ['values/', 'api/', 'state/people', 'features/files/pictures'],
+  'config/keys': ['token'],
+  'protocol/wire': ['client', 'frames', 'greeting', 'proof', 'ticket'],
+  'protocol/transport': 'types',
+  'gateway/http': 'all',
+};
+
+/** What each part may import of those below it. Anything else is not allowed; a part may always import itself. */
+const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
+  lib: {},
+  paxos: { lib: 'all' },
+  'lib/generated': {},
+  chat: { lib: 'all', 'lib/generated': ['name-data'] },
+  'protocol/wire': {
+    lib: 'all',
+    paxos: ['ballot', 'messages'],
+    chat: [...WHAT_IS_SAID, 'features/notifications/push', 'features/accounts/people'],
+  },
+  'store/search': { lib: 'all', chat: WHAT_IS_SAID, 'store/history': ['block'] },
+  'protocol/transport': { lib: 'all' },
+  'store/journal': { lib: 'all', paxos: ['ballot', 'messages'] },
+  // The limits of every part are made in one place, from one file.
+  config: {
+    lib: 'all',
+    'protocol/wire': ['limits'],
+    paxos: ['options'],
+    chat: ['values/limits', 'values/access-rules'],
+    'protocol/transport': 'types',
+  },
+  'config/keys': { lib: 'all', config: 'all', 'protocol/wire': 'types', 'protocol/transport': ['security'] },
+  'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
+  balancer: {
+    lib: 'all',
+    'protocol/wire': ['frames', 'frame-rate', 'bundles'],
+    'protocol/transport': 'types',
+    config: ['balancer-limits', 'schema'],
+  },
+  'store/data-folder': {
+    lib: 'all',
+    paxos: ['ballot'],
+    chat: 'all',
+    'protocol/wire': 'all',
+    'store/history': 'all',
+    'store/journal': ['storage', 'file-tasks'],
+  },
+  server: {
+    lib: 'all',
+    'store/data-folder': 'all',
+    paxos: 'all',
+    chat: 'all',
+    'protocol/wire': 'all',
+    'store/history': 'all',
+    'store/search': ['tasks'],
+    'protocol/transport': 'types',
+    'store/journal': ['storage', 'file-tasks'],
+    config: 'types',
+  },
+  client: FOR_CLIENTS,
+  ui: { ...FOR_CLIENTS, client: SHARED_CLIENT },
+  terminal: { ...FOR_CLIENTS, client: 'all', ui: 'all' },
+  // Each of a gateway's people is a client. What gateways share knows no protocol, and IRC and the web do not know each other.
+  'gateway/net': { lib: 'all', config: 'types' },
+  'gateway/sessions': {
+    lib: 'all',
+    config: 'types',
+    client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
+    chat: ['values/names'],
+    'config/keys': ['token'],
+    'protocol/wire': 'types',
+    'gateway/net': 'all',
+  },
+  'gateway/multiplexer': {
+    lib: 'all',
+    config: 'types',
+    client: ['session/session', 'session/retry', 'session/balancers'],
+    'protocol/wire': ['frames', 'frame-rate', 'client', 'proof', 'relay'],
+    'protocol/transport': 'types',
+  },
+  'gateway/sign-in': {
+    lib: 'all',
+    config: ['problems', 'provider-presets', 'schema'],
+    'protocol/wire': ['sign-in'],
+    chat: ['values/limits', 'values/text'],
+    client: 'types',
+    ...GATEWAY_BASE,
+    'gateway/http': 'all',
+  },
+  'gateway/slack': {
+    lib: 'all',
+    'lib/generated': ['slack-emoji-names'],
+    chat: [...WHAT_IS_SAID, 'state/people'],
+    config: ['client-limits'],
+    client: ['session/', 'text/', 'text/history-location'],
+    'client/library': ['arguments'],
+    ...GATEWAY_BASE,
+    'gateway/http': 'all',
+    'gateway/webhooks': 'all',
+    'gateway/api': ['events'],
+  },
+  'gateway/push': {
+    lib: 'all',
+    client: ['session/', 'text/notifications'],
+    chat: ['values/events'],
+    'protocol/wire': ['pushes'],
+  },
+  'gateway/irc': {
+    lib: 'all',
+    ...GATEWAY_BASE,
+    'gateway/push': ['web-message'],
+    client: ['session/chat-session', 'commands/devices', 'commands/input', 'text/'],
+    'protocol/wire': 'types',
+    chat: [...WHAT_IS_SAID, 'features/'],
+  },
+  'gateway/http': FOR_HTTP,
+  'gateway/web': FOR_HTTP,
+  'gateway/api': { ...FOR_HTTP, 'gateway/webhooks': 'all' },
+  gateway: { ...FOR_HTTP, 'gateway/web': 'all', 'gateway/api': 'all', 'gateway/slack': ['errors', 'service'] },
+  web: {
+    lib: 'all',
+    'protocol/wire': ['sign-in', 'greeting', 'proof', 'ticket'],
+    client: SHARED_CLIENT,
+    ui: 'all',
+    chat: ['values/', 'api/commands', 'api/queries', 'features/settings/quiet-hours', 'features/profiles/profiles'],
+    config: ['preferences', 'client-limits'],
+    'lib/generated': ['emoji-names', 'emoji-groups'],
+    'protocol/transport': 'types',
+  },
+  // Looks at the other parts from outside.
+  'tools/monitor': {
+    lib: 'all',
+    'protocol/wire': ['client', 'frames'],
+    'config/keys': ['holders', 'public-keys'],
+    client: ['text/cluster'],
+    chat: ['values/log-id', 'features/programs/alerts'],
+    config: ['schema'],
+    'protocol/transport': ['lookup', 'names', 'security', 'transport'],
+    server: 'types',
+    balancer: 'types',
+  },
+  'tools/backup': {
+    lib: 'all',
+    paxos: ['ballot'],
+    chat: 'all',
+    'protocol/wire': 'all',
+    'store/history': 'all',
+    'store/journal': 'all',
+    'protocol/transport': 'types',
+    config: ['json', 'problems'],
+    'store/data-folder': 'all',
+    server: ['reports/backup-requests', 'peers/peer-requests', 'state/round-error'],
+  },
+  'tools/export': {
+    lib: 'all',
+    chat: 'all',
+    'store/history': 'all',
+    config: ['json', 'problems'],
+    'store/journal': ['file-tasks'],
+    client: ['text/irc'],
+    'tools/backup': 'all',
+  },
+  'gateway/webhooks': {
+    lib: ['format'],
+    'gateway/http': ['error', 'parse-json', 'charset'],
+    chat: ['values/text', 'values/mentions'],
+    client: ['text/emoji', 'text/folding', 'text/markdown', 'text/sanitize', 'text/slack/'],
+  },
+  'tools/import': {
+    lib: 'all',
+    chat: 'all',
+    'store/history': 'all',
+    'tools/backup': 'all',
+    'tools/export': 'all',
+    'store/journal': ['file-tasks'],
+    config: ['problems'],
+    'store/data-folder': 'types',
+    client: [
+      'text/emoji',
+      'text/irc',
+      'text/slack/slack-message',
+      'session/photo-location',
+      'session/invitations',
+      'text/history-location',
+    ],
+    'protocol/wire': ['frames', 'proof'],
+  },
+  cli: {
+    'tools/backup': 'all',
+    'tools/export': 'all',
+    'tools/import': 'all',
+    lib: 'all',
+    'tools/monitor': 'all',
+    terminal: 'all',
+    ui: 'all',
+    gateway: 'all',
+    'gateway/web': 'all',
+    'gateway/api': 'all',
+    ...GATEWAY_BASE,
+    'gateway/irc': 'all',
+    'gateway/http': 'all',
+    'gateway/push': 'all',
+    'gateway/multiplexer': 'all',
+    'gateway/sign-in': 'all',
+    'gateway/slack': ['ids'],
+    'store/data-folder': 'all',
+    config: 'all',
+    'config/keys': 'all',
+    'protocol/wire': 'all',
+    paxos: ['ballot'],
+    'store/history': 'all',
+    'protocol/transport': 'all',
+    'store/journal': 'all',
+    server: 'all',
+    'store/search': ['thread'],
+    balancer: 'all',
+    client: 'all',
+    'client/library': ['transport', 'connect', 'chat'],
+    chat: WHAT_IS_SAID,
+  },
+  // What other programs import.
+  'client/library': {
+    lib: 'all',
+    config: ['limits', 'client-limits', 'problems'],
+    'config/keys': ['identity', 'key-file', 'known-addresses', 'token'],
+    'protocol/transport': ['zeromq'],
+    client: ['session/'],
+    chat: WHAT_IS_SAID,
+  },
+  'main.ts': { cli: 'all', lib: 'all' },
+};
+
+/** Each third-party package has one home. */
+const HOMES: Readonly<Record<string, readonly string[]>> = {
+  zeromq: ['protocol/transport/'],
+  uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
+  'node-sqlite3-wasm': ['store/search/database.ts'],
+  msgpackr: ['protocol/wire/'],
+  'fs-native-extensions': ['store/journal/'],
+  yauzl: ['tools/import/read/archive.ts'],
+  zod: ['config/', 'tools/'],
+  'neo-blessed': ['terminal/'],
+  'string-width': ['terminal/'],
+  'markdown-it': ['client/text/markdown.ts'],
+  preact: ['web/'],
+  'highlight.js/': ['web/view/highlighter.tsx'],
+  'preact/hooks': ['web/'],
+  '@noble/hashes/sha2.js': ['web/'],
+  'prom-client': ['tools/monitor/endpoint.ts'],
+  'web-push': ['gateway/push/deliver.ts'],
+  ws: ['gateway/net/websockets.ts', 'client/library/transport.ts'],
+  hono: ['gateway/routes.ts', 'gateway/http/', 'gateway/web/', 'gateway/api/', 'gateway/sign-in/', 'gateway/slack/'],
+  'openid-client': ['gateway/sign-in/provider.ts'],
+  '@hono/node-server': ['gateway/http/'],
+  '@hono/node-server/utils/response': ['gateway/http/'],
+  '@fastify/busboy': ['gateway/http/'],
+  commander: ['cli/', 'main.ts'],
+};
+
+/** One line for each rule that the file violates. */
+export function violationsOf(file: SourceFile): readonly string[] {
+  const found = importsOfFile(file).flatMap((one) => [...layering(file, one), ...packages(file, one)]);
+  return found.map((what) => `${file.path}: ${what}`);
+}
+
+function isIn(file: Pick<SourceFile, 'path'>, places: readonly string[]): boolean {
+  return places.some((place) => file.path === place || (place.endsWith('/') && file.path.startsWith(place)));
+}
+
+// ---- Imports ------------------------------------------------------------------------------------------------------
+
+const ENDINGS = ['.ts', '.tsx', '/index.ts', '/index.tsx'];
+
+interface Import {
+  readonly from: string;
+  readonly typesOnly: boolean;
+}
+
+/** Several rules need the imports of a file, and parsing it is slow. */
+const knownImports = new WeakMap<SourceFile, readonly Import[]>();
+
+function importsOfFile(file: SourceFile): readonly Import[] {
+  const imports = knownImports.get(file) ?? importsOf(parse(file));
+  knownImports.set(file, imports);
+  return imports;
+}
+
+function parse({ path: name, text }: SourceFile): ts.SourceFile {
+  return ts.createSourceFile(
+    name,
+    text,
+    { languageVersion: ts.ScriptTarget.ES2022, jsDocParsingMode: ts.JSDocParsingMode.ParseNone },
+    true,
+  );
+}
+
+function importsOf(node: ts.Node, found: Import[] = []): readonly Import[] {
+  if (ts.isImportDeclaration(node)) {
+    found.push({ from: literal(node.moduleSpecifier), typesOnly: importsTypes(node.importClause) });
+  } else if (ts.isExportDeclaration(node) && node.moduleSpecifier) {
+    found.push({ from: literal(node.moduleSpecifier), typesOnly: node.isTypeOnly });
+  } else if (ts.isExternalModuleReference(node)) {
+    found.push({ from: literal(node.expression), typesOnly: false });
+  } else if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument)) {
+    found.push({ from: literal(node.argument.literal), typesOnly: true });
+  } else if (ts.isCallExpression(node) && ['import', 'require'].includes(node.expression.getText())) {
+    const [from] = node.arguments;
+    if (from) found.push({ from: literal(from), typesOnly: false });
+  }
+  ts.forEachChild(node, (child) => void importsOf(child, found));
+  return found;
+}
+
+function literal(node: ts.Node): string {
+  return ts.isStringLiteralLike(node) ? node.text : node.getText();
+}
+
+function importsTypes(clause: ts.ImportClause | undefined): boolean {
+  if (!clause || clause.isTypeOnly) return clause !== undefined;
+  const names = clause.namedBindings;
+  return !clause.name && !!names && ts.isNamedImports(names) && names.elements.every((name) => name.isTypeOnly);
+}
+
+/** The path below src/ of what a relative import names, without its ending. */
+function target(file: SourceFile, from: string): string {
+  return path.posix.join(path.posix.dirname(file.path), from);
+}
+
+/** The part that a path is in, and the path below it. A folder inside of a part is a part of its own if it has rules. */
+function partOf(name: string): readonly [string, string] {
+  const names = name.split('/');
+  const depth = names.slice(0, 2).join('/') in MAY_IMPORT ? 2 : 1;
+  return [names.slice(0, depth).join('/'), names.slice(depth).join('/')];
+}
+
+function layering(file: SourceFile, { from, typesOnly }: Import): readonly string[] {
+  if (!from.startsWith('.')) return [];
+  const [part] = partOf(file.path);
+  const [other, rest] = partOf(target(file, from));
+  const layerOf = (name: string) => LAYERS.indexOf(name.replace(/\/.*/, ''));
+  if (layerOf(other) > layerOf(part)) return [`${part} may not import ${other}, which is above it (${from})`];
+  if (other === part) return [];
+  const grant = MAY_IMPORT[part]?.[other];
+  if (grant === undefined) return [`${part} may not import ${other} (${from})`];
+  if (grant === 'all' || (typesOnly && (grant === 'types' || !TYPES_COUNT.includes(part)))) return [];
+  if (grant === 'types') return [`${part} may import only types of ${other} (${from})`];
+  return isIn({ path: rest }, grant) ? [] : [`${part} may import only ${grant.join(', ')} of ${other} (${from})`];
+}
+
+function packages(file: SourceFile, { from }: Import): readonly string[] {
+  if (from.startsWith('.') || from.startsWith('node:') || from.startsWith('#')) return [];
+  const homes = HOMES[from] ?? HOMES[from.replace(/\/.*/, '/')];
+  if (!homes) return [`${from} is no package of this project's`];
+  return isIn(file, homes) ? [] : [`${from} lives in ${homes.join(' and ')}`];
+}
+
+/** The packages that are loaded with a file, by itself or by what it imports. */
+export function packagesBehind(start: string, files: readonly SourceFile[]): ReadonlySet<string> {
+  const byPath = new Map(files.map((file) => [file.path, file]));
+  const found = new Set<string>();
+  const visited = new Set<string>();
+  const visit = (name: string) => {
+    const file = byPath.get(name);
+    if (!file || visited.has(name)) return;
+    visited.add(name);
+    for (const { from, typesOnly } of importsOfFile(file)) {
+      if (typesOnly) continue;
+      if (!from.startsWith('.')) found.add(from);
+      else for (const ending of ENDINGS) visit(target(file, from) + ending);
+    }
+  };
+  visit(start);
+  return found;
+}
+
+/** The import cycles among these files, each as `a.ts → b.ts → a.ts`. Imports of types count. */
+export function cyclesAmong(files: readonly SourceFile[]): readonly string[] {
+  return cyclesOf(importGraphOf(files));
+}
+
+/** The import cycles among folders that lie side by side. The files beside them count as one more folder, such as `chat/*`. */
+export function folderCyclesAmong(files: readonly SourceFile[]): readonly string[] {
+  const graph = new Map<string, readonly string[]>();
+  for (const [importer, imports] of importGraphOf(files)) {
+    for (const imported of imports) {
+      const [from, to] = [siblingOf(importer, imported), siblingOf(imported, importer)];
+      if (from !== to) graph.set(from, [...new Set(graph.get(from)).add(to)]);
+    }
+  }
+  return cyclesOf(graph);
+}
+
+/** The first folder on the path of `file` that does not contain `other`. */
+function siblingOf(file: string, other: string): string {
+  const [names, others] = [file.split('/').with(-1, '*'), other.split('/')];
+  return names.slice(0, names.findIndex((name, at) => name !== others[at]) + 1).join('/');
+}
+
+type Graph = ReadonlyMap<string, readonly string[]>;
+
+/** For each file, those among the others that it imports. */
+function importGraphOf(files: readonly SourceFile[]): Graph {
+  const paths = new Set(files.map((file) => file.path));
+  const importedBy = (file: SourceFile) =>
+    importsOfFile(file)
+      .filter(({ from }) => from.startsWith('.'))
+      .flatMap(({ from }) => ENDINGS.map((ending) => target(file, from) + ending))
+      .filter((name) => paths.has(name));
+  return new Map(files.map((file) => [file.path, importedBy(file)]));
+}
+
+function cyclesOf(graph: Graph): readonly string[] {
+  const cycles: string[] = [];
+  const done = new Set<string>();
+  const visit = (name: string, trail: readonly string[]) => {
+    if (done.has(name)) return;
+    if (trail.includes(name)) return void cycles.push([...trail.slice(trail.indexOf(name)), name].join(' → '));
+    for (const next of graph.get(name) ?? []) visit(next, [...trail, name]);
+    done.add(name);
+  };
+  for (const name of [...graph.keys()].sort()) visit(name, []);
+  return cycles;
+}

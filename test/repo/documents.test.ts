@@ -1,0 +1,181 @@
+/** The documents agree with the code: generated tables are current, hand-written ones are complete, and all links resolve. */
+
+import { existsSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { z } from 'zod';
+import { parseJsonInput } from '../../src/client/commands/input';
+import { clusterSchema } from '../../src/config/schema';
+import { OPERATIONS } from '../../src/gateway/api/operations';
+import { EXIT } from '../../src/lib/exit';
+import { ClientRequest, ServerMessage } from '../../src/protocol/wire/client';
+import { FromClient, OLDEST_VERSION, PROTOCOL_VERSION, ToClient } from '../../src/protocol/wire/frames';
+import { FORMAT } from '../../src/store/journal/folder';
+import { ChatRecord, readRecords } from '../../src/tools/export/records';
+import { tableOf, tableOfKinds } from '../support/described';
+import { LAYERS } from './architecture';
+import * as references from './references';
+
+const { filesIn, read, root } = references;
+const DOCUMENTS = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
+
+/** The page, the name in the comment before the table, and a function from the page's present table to the right one. */
+const GENERATED: readonly (readonly [string, string, (present: string) => string])[] = [
+  ['reference/commands', 'slash commands', references.slashCommands],
+  ['reference/commands', 'keys', references.keys],
+  ['reference/command-line', 'command line', references.commandLineCommands],
+  ['reference/command-line', 'shared options', references.sharedOptions],
+  ['reference/settings', 'numeric settings', references.numericSettings],
+  ['reference/limits', 'limits', references.limits],
+  ['reference/http-api', 'operations', references.operations],
+  ['adr/README', 'decisions', references.decisions],
+  ['reference/protocol', 'routing frames from a client', () => tableOf(FromClient)],
+  ['reference/protocol', 'routing frames to a client', () => tableOf(ToClient)],
+  ['reference/protocol', 'requests', () => tableOf(ClientRequest)],
+  ['reference/protocol', 'messages to a client', () => tableOf(ServerMessage)],
+  ['reference/protocol', 'kinds of events', () => tableOfKinds()],
+];
+
+test.each(GENERATED)('docs/%s.md has the current table of %s; SYNOD_REWRITE=1 writes it', (name, table, generate) => {
+  const file = `docs/${name}.md`;
+  const marker = `<!-- generated: ${table} -->`;
+  const [before, after] = read(file).split(marker);
+  if (after === undefined) throw new Error(`${file} lacks ${marker}`);
+  const present = /^\n(\n[|-].*)+/.exec(after)?.[0] ?? '';
+  const right = generate(present.trim()).trim();
+  if (process.env.SYNOD_REWRITE)
+    writeFileSync(path.join(root, file), `${before}${marker}\n\n${right}${after.slice(present.length)}`);
+  else expect(present.trim()).toBe(right);
+});
+
+/** Steps of a post, which only the window is told. */
+const NOT_PRINTED = ['sidebar-rows', 'typing', 'upload', 'sent', 'restored', 'cancelled'];
+
+test('docs/reference/json.md says where the types of input differ from the HTTP API', () => {
+  const { action } = parseJsonInput('{"type":"?"}', 'lobby');
+  const allowed = 'message' in action ? action.message.split('allowed: ')[1]?.split(', ') : undefined;
+  expect(allowed?.length).toBeGreaterThan(10);
+  const part = read('docs/reference/json.md').split('\n## ')[1];
+  const operations = OPERATIONS.map(({ name }) => name);
+  const exceptions = /except for\s(.*)/.exec(part ?? '')?.[1]?.match(/(?<=`)[\w-]+(?=`)/g);
+  expect(exceptions).toEqual(operations.filter((name) => !allowed?.includes(name)));
+  for (const type of allowed ?? []) if (!operations.includes(type)) expect(part).toContain(`\`${type}\``);
+});
+
+test('docs/reference/json.md has each type of event', () => {
+  const types = [...read('src/client/session/events.ts').matchAll(/^ {2}readonly type: '([a-z-]+)'/gm)].map(
+    ([, type]) => type as string,
+  );
+  expect(types.length).toBeGreaterThan(15);
+  const part = read('docs/reference/json.md').split('## Events')[1];
+  for (const type of types) if (!NOT_PRINTED.includes(type)) expect(part).toContain(`\`${type}\``);
+});
+
+test('docs/reference/export.md has each field of each record, and an example that can be read', () => {
+  const lines = read('docs/reference/export.md').split('\n');
+  for (const { type, ...fields } of ChatRecord.options.map(({ shape }) => shape)) {
+    const row = lines.find((line) => line.startsWith(`| \`${type.value}\``));
+    for (const field of Object.keys(fields)) expect(row).toContain(`\`${field}\``);
+  }
+  const example = lines.filter((line) => line.startsWith('{'));
+  expect([...readRecords('the example', example)]).toHaveLength(3);
+});
+
+describe('docs/reference/settings.md', () => {
+  interface Described {
+    readonly properties?: Readonly<Record<string, Described>>;
+    readonly items?: Described;
+  }
+
+  /** Such as `servers[].id`. `balancer` has the keys of `balancers`, which the table does not repeat. */
+  function keysOf({ properties, items }: Described, key = ''): readonly string[] {
+    if (items?.properties) return keysOf(items, `${key}[]`);
+    if (!properties || key === 'balancer') return [key];
+    return Object.entries(properties).flatMap(([name, inner]) => keysOf(inner, key ? `${key}.${name}` : name));
+  }
+
+  test('has each key of a configuration, and no other', () => {
+    const tables = read('docs/reference/settings.md').split('## Environment variables')[0] ?? '';
+    const listed = (tables.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w.[\]]+/g) ?? []);
+    expect(listed.sort()).toEqual(keysOf(z.toJSONSchema(clusterSchema, { io: 'input' }) as Described).toSorted());
+  });
+});
+
+test('docs/reference/command-line.md has each exit status', () => {
+  const part = read('docs/reference/command-line.md').split('## Exit statuses')[1];
+  for (const status of Object.values(EXIT)) expect(part).toContain(`| ${status} |`);
+});
+
+test('the documents have the versions of the protocol and of the data', () => {
+  const upgrade = read('docs/how-to/upgrade.md');
+  expect(upgrade).toContain(`protocol (now ${PROTOCOL_VERSION})`);
+  expect(upgrade).toContain(`data format (now ${FORMAT})`);
+  expect(read('docs/reference/protocol.md')).toContain(`\`version\` ${OLDEST_VERSION}`);
+  expect(read('CHANGELOG.md')).toContain(`Protocol version ${PROTOCOL_VERSION}, data format ${FORMAT}.`);
+});
+
+test('every file that the documents name exists', () => {
+  const folders = ['.', 'src', 'test'];
+  // The changelog and the decision records also name files of the past.
+  for (const document of DOCUMENTS.filter((file) => !/^CHANGELOG|\/adr\//.test(file))) {
+    const named = [...read(document).matchAll(/`([\w./-]+\/[\w.-]+\.[jt]s)`/g)].map(([, file]) => file as string);
+    const missing = named.filter((file) => !folders.some((folder) => existsSync(path.join(root, folder, file))));
+    expect({ document, missing }).toEqual({ document, missing: [] });
+  }
+});
+
+describe("the testing guide's table of promises", () => {
+  const readme = read('README.md');
+  const rows = read('docs/how-to/test.md').match(/^\| ".*/gm) ?? [];
+  const quotes = rows.flatMap((row) => row.match(/"[^"]+"/g) ?? []).map((quote) => quote.slice(1, -1));
+
+  test('quotes only what the README says, and names a test or benchmark in each row', () => {
+    expect(quotes.filter((quote) => !readme.replace(/\s+/g, ' ').includes(quote))).toEqual([]);
+    expect(rows.filter((row) => !/`(test|bench)\/\S+\.ts`/.test(row))).toEqual([]);
+  });
+
+  test("quotes each item of the README's lists", () => {
+    const items = readme.match(/^- .*(\n {2}.*)*/gm);
+    expect(items?.filter((item) => !quotes.some((quote) => item.includes(quote)))).toEqual([]);
+  });
+});
+
+test('the architecture lists the folders in the order of their layers', () => {
+  const listed = read('docs/explanation/architecture.md').match(/(?<=^\| `src\/)\w+/gm);
+  expect([...(listed ?? []), 'main.ts']).toEqual(LAYERS);
+});
+
+test('every relative link leads to a file, and to a heading if it has an anchor', () => {
+  const withoutBlocks = (file: string) => read(file).replace(/^ *```[\s\S]*?^ *```/gm, '');
+  const anchorsOf = (file: string) =>
+    (withoutBlocks(file).match(/(?<=^#+ ).*/gm) ?? []).map((heading) =>
+      heading
+        .toLowerCase()
+        .replace(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    );
+  const broken = DOCUMENTS.flatMap((document) =>
+    (withoutBlocks(document).match(/(?<=\]\(|src=")[^)"\s]+/g) ?? [])
+      .filter((link) => {
+        if (/^\w+:/.test(link)) return false;
+        const [target, anchor] = link.split('#');
+        const file = target ? path.join(path.dirname(document), target) : document;
+        return !existsSync(path.join(root, file)) || (anchor !== undefined && !anchorsOf(file).includes(anchor));
+      })
+      .map((link) => `${document}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test('the code names only documents that exist', () => {
+  const files = ['src', 'scripts', 'bench', 'ops'].flatMap((folder) =>
+    ['.ts', '.js', '.conf'].flatMap((suffix) => filesIn(folder, suffix)),
+  );
+  const named = files.flatMap((file) => read(file).match(/docs\/[\w/-]+\.md/g) ?? []);
+  expect(named.filter((file) => !existsSync(path.join(root, file)))).toEqual([]);
+});
+
+test('the code cites only decision records that exist', () => {
+  const numbers = filesIn('docs/adr', '.md').map((file) => Number.parseInt(path.basename(file), 10));
+  const cited = filesIn('src', '.ts').flatMap((file) => read(file).match(/(?<=ADR )\d+/g) ?? []);
+  expect(cited.filter((number) => !numbers.includes(Number(number)))).toEqual([]);
+});

@@ -1,0 +1,192 @@
+/** The tables in docs/ that are generated from the code. documents.test.ts compares them with the pages, or rewrites the pages. */
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Command, Option } from 'commander';
+import { JOIN_LINKS } from '../../src/chat/values/limits';
+import { commandLine } from '../../src/cli/program';
+import { COMMANDS, helpOf } from '../../src/client/commands/table';
+import { DEFAULT_LIMITS, defaultLimits, LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../../src/config/limits';
+import { EVENTS_FIELDS, OPERATIONS, UPLOAD_FIELDS } from '../../src/gateway/api/operations';
+import { isRequired } from '../../src/gateway/http/json-schema';
+import type { Fields } from '../../src/lib/schema';
+import { KEYS } from '../../src/terminal/view/help';
+
+export const root = path.join(__dirname, '../..');
+export const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
+
+/** The paths, from the root, of the files below `folder` that end with `suffix`. */
+export function filesIn(folder: string, suffix: string): readonly string[] {
+  const names = readdirSync(path.join(root, folder), { recursive: true, encoding: 'utf8' });
+  return names.flatMap((name) => (name.endsWith(suffix) ? [`${folder}/${name}`] : [])).sort();
+}
+
+type Row = readonly string[];
+
+function table(head: Row, rows: readonly Row[]): string {
+  const line = (row: Row) => `|${row.map((cell) => (cell ? ` ${cell.replaceAll('|', '\\|')} |` : ' |')).join('')}`;
+  return [head, head.map(() => '---'), ...rows].map(line).join('\n');
+}
+
+const code = (text: string) => `\`${text}\``;
+/** Escapes what Markdown would interpret in a help text. */
+const prose = (text: string) => text.replace(/[<*`]/g, '\\$&');
+const number = (value: number) => value.toLocaleString('en');
+
+export function slashCommands(): string {
+  const rows = COMMANDS.map((one) => [
+    code(`/${one.name} ${one.usage}`.trim()),
+    `${one.admins ? 'for admins: ' : ''}${prose(helpOf(one))}`,
+  ]);
+  return table(['command', 'what it does'], rows);
+}
+
+export function keys(): string {
+  return table(
+    ['keys', 'what they do'],
+    Object.values(KEYS)
+      .flat()
+      .map((row) => row.map(prose)),
+  );
+}
+
+/** The visible commands below `parent` that can be run, with their full names. */
+function commandsOf(parent: Command, prefix = 'synod'): readonly (readonly [string, Command])[] {
+  return parent.commands
+    .filter((command) => command.description() !== '')
+    .flatMap((command) => {
+      const name = `${prefix} ${command.name()}`;
+      return command.commands.length > 0 ? commandsOf(command, name) : [[name, command] as const];
+    });
+}
+
+const CLI_COMMANDS = commandsOf(commandLine(() => {}));
+const optionsOf = (command: Command) => command.options.filter(({ hidden }) => !hidden);
+const helpOfOption = (option: Option) => prose(commandHelp.optionDescription(option));
+const commandHelp = commandLine(() => {}).createHelp();
+
+/** For each flag, the description that most commands give it, if at least two do. */
+const SHARED_OPTIONS = (() => {
+  const all = CLI_COMMANDS.flatMap(([, command]) =>
+    optionsOf(command).map((one) => [one.flags, helpOfOption(one)] as const),
+  );
+  const uses = (flags: string, help: string) => all.filter((other) => other[0] === flags && other[1] === help).length;
+  return new Map(all.filter((one) => uses(...one) >= 2).sort((a, b) => uses(...a) - uses(...b)));
+})();
+
+/** The page explains these once, as "client". */
+const CLIENT_OPTIONS = ['--config', '--connect', '--key', '--identity'].map(code);
+
+export function commandLineCommands(): string {
+  const rows = CLI_COMMANDS.map(([name, command]) => {
+    const isShared = (option: Option) => SHARED_OPTIONS.get(option.flags) === helpOfOption(option);
+    const options = optionsOf(command);
+    const details = [
+      prose(command.description()),
+      ...command.registeredArguments.flatMap((one) => {
+        const help = commandHelp.argumentDescription(one);
+        return help ? [`${code(one.name())}: ${prose(help)}`] : [];
+      }),
+      ...options.filter((one) => !isShared(one)).map((one) => `${code(one.flags)}: ${helpOfOption(one)}`),
+    ];
+    const shared = options.filter(isShared).map(({ long, flags }) => code(long ?? flags));
+    const isClient = CLIENT_OPTIONS.every((one) => shared.includes(one));
+    return [
+      code(`${name} ${command.usage()}`.replace(' [options]', '').trim()),
+      details.join('<br>'),
+      (isClient ? ['client', ...shared.filter((one) => !CLIENT_OPTIONS.includes(one))] : shared).join(' '),
+    ];
+  });
+  return table(['command', 'what it does, and its own options', 'shared options'], rows);
+}
+
+export function sharedOptions(): string {
+  const rows = [...SHARED_OPTIONS].map(([flags, help]) => [code(flags), help]);
+  return table(['option', 'meaning'], rows.reverse());
+}
+
+export function operations(): string {
+  const fieldsOf = (fields: Fields, more: object = {}) => [
+    ...Object.entries(fields).map(([name, one]) => (isRequired(one) ? code(name) : `[${code(name)}]`)),
+    ...Object.keys(more).map(code),
+  ];
+  const rows = OPERATIONS.map(({ method, name, fields, more, summary }) => [
+    code(`${method} ${name}`),
+    fieldsOf(fields, more).join(' '),
+    prose(summary),
+  ]);
+  return table(
+    ['operation', 'fields', 'summary'],
+    [
+      ...rows,
+      [code('GET events'), fieldsOf(EVENTS_FIELDS).join(' '), 'open an [event stream](#event-streams)'],
+      [code('POST upload'), fieldsOf(UPLOAD_FIELDS).join(' '), 'post a file; the fields are in the query string'],
+    ],
+  );
+}
+
+/** The meaning of each setting is its doc comment. */
+export function numericSettings(): string {
+  const source = read('src/config/limits.ts');
+  const rows = Object.entries({ timeouts: TIMEOUT_SETTINGS, limits: LIMIT_SETTINGS }).flatMap(([section, settings]) =>
+    Object.entries<readonly number[]>(settings).map(([name, values]) => {
+      const [min, max, fallback = ''] = values.map(number);
+      const meaning = new RegExp(`/\\*\\* (.*) \\*/\\n  ${name}: \\[`).exec(source)?.[1];
+      if (!meaning) throw new Error(`the setting ${name} needs a doc comment of one line`);
+      return [code(`${section}.${name}`), fallback, `${min} to ${max}`, meaning];
+    }),
+  );
+  return table(['key', 'default', 'allowed', 'meaning'], rows);
+}
+
+/** Fills the column of values from the column of sources. The other columns are written by hand, in the page. */
+export function limits(present: string): string {
+  const cellsOf = (line: string) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim());
+  const [head = [], , ...rows] = present.split('\n').map(cellsOf);
+  const sources = filesIn('src', '.ts').map((file) => [file, read(file)] as const);
+  const configured: Readonly<Record<string, object>> = { ...defaultLimits(), limits: DEFAULT_LIMITS, JOIN_LINKS };
+
+  /** Evaluates `NAME`, or `file/NAME` if several files have that constant. It must be a product of numbers and constants. */
+  function constant(source: string): number {
+    const [name, file] = source.split('/').reverse();
+    const declaration = new RegExp(`^(?:export )?const ${name} = ([\\w *]+);`, 'm');
+    const found = sources.filter(([other, text]) => (!file || other.endsWith(`/${file}.ts`)) && declaration.test(text));
+    if (found.length !== 1) throw new Error(`${found.length} constants in src match ${source}`);
+    const [[home, text]] = found as [[string, string]];
+    const factors = declaration.exec(text)?.[1]?.split(' * ') ?? [];
+    const sourceOf = (one: string) => (text.includes(`const ${one} =`) ? `${path.basename(home, '.ts')}/${one}` : one);
+    const value = (one: string) => (/^\d/.test(one) ? Number(one.replaceAll('_', '')) : constant(sourceOf(one)));
+    return factors.reduce((product, factor) => product * value(factor), 1);
+  }
+
+  function formatted(source: string): string {
+    const [section = '', name] = source.split('.');
+    const value: unknown = name ? Reflect.get(configured[section] ?? {}, name) : constant(source);
+    if (typeof value !== 'number') throw new Error(`there is no limit ${source}`);
+    const units = /Ms$|_MS$/.test(source) ? TIME_UNITS : /bytes|quota|work/i.test(source) ? SIZE_UNITS : [];
+    const unit = units.find(([, size]) => value % size === 0);
+    return unit ? `${number(value / unit[1])} ${unit[0]}` : number(value);
+  }
+
+  const valuesOf = (cell: string) => (cell.match(/[\w./-]+/g) ?? []).map(formatted).join('; ');
+  return table(
+    head,
+    rows.map(([limit = '', , source = '', beyond = '']) => [limit, valuesOf(source), source, beyond]),
+  );
+}
+
+const SIZE_UNITS = Object.entries({ GiB: 2 ** 30, MiB: 2 ** 20, KiB: 1024, bytes: 1 });
+const TIME_UNITS = Object.entries({ days: 86_400_000, min: 60_000, s: 1000, ms: 1 });
+
+export function decisions(): string {
+  const rows = filesIn('docs/adr', '.md').flatMap((file) => {
+    if (file.endsWith('README.md')) return [];
+    const title = /^# (\d+\. .*)/.exec(read(file))?.[1];
+    if (!title) throw new Error(`${file} needs a numbered title`);
+    return [`- [${title}](${path.basename(file)})`];
+  });
+  return rows.join('\n');
+}

@@ -1,0 +1,30 @@
+/** Searches the bytes of files. */
+import { type Dirent, existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { errorCode } from '../../../src/lib/files';
+
+/** The files in a folder, and below it, that have a text. A running server may remove some meanwhile. */
+export function filesWith(folder: string, text: string): readonly string[] {
+  return entriesBelow(folder)
+    .filter((entry) => entry.isFile())
+    .map((entry) => path.join(entry.parentPath, entry.name))
+    .filter((file) => {
+      try {
+        return readFileSync(file).includes(text);
+      } catch (error) {
+        if (errorCode(error) !== 'ENOENT') throw error;
+        return false;
+      }
+    })
+    .sort();
+}
+
+/** Starts again if a folder disappears meanwhile, as that of the search index does when it is rebuilt. */
+function entriesBelow(folder: string): readonly Dirent[] {
+  try {
+    return readdirSync(folder, { recursive: true, withFileTypes: true });
+  } catch (error) {
+    if (errorCode(error) !== 'ENOENT' || !existsSync(folder)) throw error;
+    return entriesBelow(folder);
+  }
+}

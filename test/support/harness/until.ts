@@ -1,0 +1,22 @@
+/** Waits for a condition, never for a fixed time. */
+import { freePorts } from './ports';
+
+/** No passing test waits this long, even on a busy machine. It is below Jest's timeout, so that the error can name the condition. */
+export const PATIENCE_MS = 90_000;
+
+/** Resolves once the condition holds. @throws Error if it never does */
+export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadlineMs = performance.now() + PATIENCE_MS;
+  while (!(await holds())) {
+    if (performance.now() > deadlineMs) throw new Error(`never: ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 2));
+  }
+}
+
+/** An address on this host that nobody uses, and that no other test can get. */
+export async function freeAddress(): Promise<string> {
+  return `tcp://127.0.0.1:${await freePorts(1)}`;
+}
+
+export const bytes = (text: string): Uint8Array => Buffer.from(text);
+export const text = (frame: Uint8Array | undefined): string => Buffer.from(frame ?? []).toString();

@@ -1,0 +1,29 @@
+/** Jest gives this to tests that import `fast-check`: the real package, called with the seed and the number of cases of `seeds.ts`. */
+import type fc from 'fast-check';
+import { SEED, TIMES } from '../../seeds';
+
+const real = jest.requireActual<typeof fc>('fast-check');
+real.configureGlobal({ seed: SEED });
+
+const assert = ((property: fc.IRawProperty<unknown>, parameters: fc.Parameters<unknown> = {}) =>
+  real.assert(property, { ...parameters, numRuns: TIMES * (parameters.numRuns ?? 100) })) as typeof fc.assert;
+
+const SURROGATES = { first: 0xd800, count: 0x800 };
+
+/** The same as the unit `binary`, for which fast-check builds a table of a million entries in each test file. */
+const codePoint = real.nat(0x10ffff - SURROGATES.count).map(
+  (place) => String.fromCodePoint(place < SURROGATES.first ? place : place + SURROGATES.count),
+  (text) => {
+    if (typeof text !== 'string' || !/^\P{Cs}$/u.test(text)) throw new Error('not one code point');
+    const point = text.codePointAt(0) as number;
+    return point < SURROGATES.first ? point : point - SURROGATES.count;
+  },
+);
+
+const string: typeof fc.string = (constraints) =>
+  real.string(constraints?.unit === 'binary' ? { ...constraints, unit: codePoint } : constraints);
+
+const wrapped = { ...real, assert, string };
+
+// fast-check has a `default` of its own, which `import fc from` would get instead of the wrapped functions.
+module.exports = { ...wrapped, default: wrapped };

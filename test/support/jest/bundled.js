@@ -1,0 +1,11 @@
+/** For scripts that are loaded before a command (`node --require`), to change a class of the built program. */
+const { readdirSync, readFileSync } = require('node:fs');
+const path = require('node:path');
+
+/** The file of the bundle that has this class, loaded. The names of these files change. */
+exports.fileWith = (className) => {
+  const folder = path.join(__dirname, '../../../dist/program');
+  const files = readdirSync(folder).map((name) => path.join(folder, name));
+  const declared = new RegExp(`\\b${className} = class\\b`);
+  return require(files.find((file) => file.endsWith('.js') && declared.test(readFileSync(file, 'utf8'))));
+};

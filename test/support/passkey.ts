@@ -1,0 +1,30 @@
+/** An authenticator in software, with one passkey. */
+import { createHash } from 'node:crypto';
+import type { CommandOf } from '../../src/chat/api/commands';
+import type { PasskeyProof } from '../../src/protocol/wire/client';
+import { passkeyChallenge } from '../../src/protocol/wire/proof';
+import { person } from './people';
+
+export const ORIGIN = 'https://chat.example.org';
+const ED25519_SPKI = Buffer.from('302a300506032b6570032100', 'hex');
+
+const sha256 = (data: string | Buffer) => createHash('sha256').update(data).digest();
+const idOf = (number: number) => number.toString(16).padStart(32, '0');
+
+export function addPasskey(number: number): CommandOf<'add-passkey'> {
+  const publicKey = Buffer.concat([ED25519_SPKI, person(number).key]).toString('base64url');
+  return { type: 'add-passkey', name: 'passkey', id: idOf(number), origin: ORIGIN, publicKey };
+}
+
+export function passkeyProof(
+  number: number,
+  device: Uint8Array,
+  time: number,
+  { client = {}, host = 'chat.example.org', flags = 0b101, sign = person(number).sign } = {},
+): PasskeyProof {
+  const challenge = Buffer.from(passkeyChallenge(device, time)).toString('base64url');
+  const clientData = Buffer.from(JSON.stringify({ type: 'webauthn.get', challenge, origin: ORIGIN, ...client }));
+  const authenticatorData = Buffer.concat([sha256(host), Buffer.of(flags, 0, 0, 0, 0)]);
+  const signature = sign(Buffer.concat([authenticatorData, sha256(clientData)]));
+  return { id: idOf(number), time, clientData, authenticatorData, signature };
+}

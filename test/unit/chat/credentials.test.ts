@@ -1,0 +1,310 @@
+import type { Command, CommandOf } from '../../../src/chat/api/commands';
+import { FEATURES } from '../../../src/chat/api/features';
+import { updateProfile } from '../../../src/chat/features/profiles/profiles';
+import { newPerson } from '../../../src/chat/state/people';
+import { conversationKey } from '../../../src/chat/state/rooms';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { DAY_MS } from '../../../src/chat/values/limits';
+import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from '../../../src/chat/values/scopes';
+import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
+import { addPasskey } from '../../support/passkey';
+import { keyFor } from '../../support/people';
+import { runQuery } from './queries';
+import { ALICE, BOB, code, id, say, verdicts, World } from './world';
+
+const [PHONE, TOKEN, EVE, KEN, OTHER] = [id(1), id(2), id(3), id(4), id(5)];
+const invite = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
+const remove = (device: string, more: Partial<CommandOf<'remove-device'>> = {}): Command => ({
+  type: 'remove-device',
+  device,
+  ...more,
+});
+const joinLink: Command = { type: 'add-join-link', days: 7, uses: 9, rooms: [], code: code('team') };
+const waiting = ({ state }: World) => runQuery(state, keyFor(ALICE), 'waiting-accounts') ?? [];
+const confirm = (ids: readonly number[], on = true): Command => ({ type: 'confirm-accounts', ids, on });
+
+/** Alice is the admin. Bob's laptop has added his phone, which has made a token and, a day later, invited Eve. */
+function prepared(version?: number): World {
+  const world = World.withTwo({ sessions: 30, sessionsPerPerson: 4, people: 30 }, version).governedBy(ALICE, {
+    mode: 'closed',
+  });
+  world.does(BOB, { type: 'invite', code: code('phone') });
+  world.open(PHONE, '', { code: code('phone'), device: 'phone' });
+  world.does(PHONE, { type: 'add-token', name: 'script', code: code('token') });
+  world.open(TOKEN, '', { code: code('token') });
+  world.timeMs += DAY_MS;
+  world.does(PHONE, invite('eve'));
+  world.open(EVE, '', { code: code('eve') });
+  return world;
+}
+const tryAll = (world: World) => [BOB, PHONE, TOKEN, EVE].map((one) => world.knock(one, ''));
+
+describe('a token without the full scope', () => {
+  test('chats, but neither makes nor removes credentials', () => {
+    const sent = [say('lobby', 'hi'), invite('mal'), addPasskey(1), remove('laptop', { stolen: false })];
+    expect(verdicts(prepared().does(TOKEN, ...sent))).toEqual(['ok', 'not-allowed', 'not-allowed', 'not-allowed']);
+  });
+
+  test('may send no command that carries a secret', () => {
+    const commands = FEATURES.flatMap<{ type: string; fields?: object }>(({ commands }) => commands);
+    const withSecret = commands.filter((one) => 'code' in (one.fields ?? {}) && !('applyForGateway' in one));
+    expect(withSecret.filter(({ type }) => !ACCOUNT_COMMANDS.has(type) && !CREDENTIAL_COMMANDS.has(type))).toEqual([]);
+  });
+});
+
+const noticesIn = ({ history }: World) => history.filter(({ kind }) => kind === 'notice');
+const firstSentences = (world: World) => noticesIn(world).map(({ text }) => text.split('.')[0]);
+
+test('a person is told only of a new way into their account, and only if another device can see it', () => {
+  const world = prepared();
+  expect(noticesIn(world).map(({ room }) => room)).toEqual([conversationKey(keyFor(BOB), keyFor(BOB))]);
+  expect(firstSentences(world)).toEqual(['New token `script`, added with your device `phone`']);
+});
+
+test("all that was made with a person's credentials is listed for them, newest first and ended ones last", () => {
+  const world = prepared();
+  world.does(PHONE, { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('pager') });
+  world.does(BOB, remove('script', { stolen: false }));
+  expect(runQuery(world.state, keyFor(BOB), 'additions')).toMatchObject([
+    { name: 'token of the webhook pager', madeWith: 'device "phone"', ended: false },
+    { name: 'account of eve', madeWith: 'device "phone"' },
+    { name: 'device "phone"', madeWith: 'device "laptop"' },
+    { name: 'token "script"', ended: true },
+  ]);
+});
+
+describe('while a server of 0.4.0 may apply the log,', () => {
+  test('a person is told of each new credential and link, but not of their first device', () => {
+    expect(firstSentences(prepared(OLDEST_VERSION))).toEqual([
+      'New device code, added with your device `laptop`',
+      'New device `phone`, added with your device code',
+      'New token `script`, added with your device `phone`',
+      'New invitation for eve, added with your device `phone`',
+    ]);
+  });
+
+  test("an admin's token that only chats keeps an admin's rights, until the switch", () => {
+    const world = prepared(OLDEST_VERSION);
+    const mute: Command = { type: 'mute', who: 'eve', on: true, text: '' };
+    world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+    expect(verdicts(world.does(TOKEN, mute))).toEqual(['ok']);
+    world.apply({ type: 'version', version: VERSION_0_5 });
+    expect(world.does(TOKEN, mute).outcomes[0]?.refusal?.message).toMatch(/can only chat/);
+  });
+});
+
+describe('reporting a device whose maker was signed out', () => {
+  /** The phone adds a device with a similar name, and signs out. */
+  function imitated(): World {
+    const world = prepared();
+    world.does(PHONE, { type: 'invite', code: code('imitation') });
+    world.open(OTHER, '', { code: code('imitation'), device: 'phone' });
+    world.does(PHONE, remove('phone', { stolen: false }));
+    return world;
+  }
+
+  test('also ends what that maker has made', () => {
+    const world = imitated();
+    world.does(BOB, remove('phone 2', { stolen: true }));
+    expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'account-unconfirmed']);
+  });
+
+  test.each([
+    ['more than 30 days ago', 31 * DAY_MS, {}, 'in'],
+    ['more than 30 days ago, but after the theft began', 31 * DAY_MS, { since: DAY_MS }, 'account-unconfirmed'],
+    ['before the theft began', DAY_MS, { since: DAY_MS + 1 }, 'in'],
+  ])('%s ends what that maker has made only if the theft may have begun before', (_, afterMs, more, outcome) => {
+    const world = imitated();
+    world.timeMs += afterMs;
+    expect(verdicts(world.does(BOB, remove('phone 2', { stolen: true, ...more })))).toEqual(['ok']);
+    expect(world.knock(EVE, '')).toBe(outcome);
+  });
+
+  test('spares the makers of the device that reports it', () => {
+    const world = imitated();
+    world.does(OTHER, { type: 'add-token', name: 'leaked', code: code('leaked') }, remove('leaked', { stolen: true }));
+    expect(world.knock(TOKEN, '')).toBe('in');
+  });
+});
+
+describe('removing a device that has made others', () => {
+  test('is refused without a reason', () => {
+    expect(verdicts(prepared().does(BOB, remove('phone')))).toEqual(['reason-needed']);
+  });
+
+  test.each([
+    ['as unused ends only that device', { stolen: false }, 'in', 'in'],
+    ['as stolen ends them too', { stolen: true }, 'device-removed', 'account-unconfirmed'],
+    ['as stolen spares what is older than the theft', { stolen: true, since: 1 }, 'in', 'account-unconfirmed'],
+    ['together with all other devices spares tokens', { stolen: false, device: '*' }, 'in', 'in'],
+  ])('%s', (_, how, ...others) => {
+    const world = prepared();
+    world.does(BOB, remove('phone', how));
+    expect(tryAll(world)).toEqual(['in', 'device-removed', ...others]);
+  });
+
+  test('as stolen spares what is kept from the list, also after the thief has signed out', () => {
+    const world = prepared();
+    world.does(PHONE, remove('phone', { stolen: false }));
+    expect(runQuery(world.state, keyFor(BOB), 'devices', { removed: true })).toMatchObject([{ name: 'phone' }]);
+    const rows = runQuery(world.state, keyFor(BOB), 'made-with', { device: 'phone' }) ?? [];
+    expect(rows.map(({ name }) => name)).toEqual(['token "script"', 'account of eve']);
+    world.does(BOB, remove('phone', { stolen: true, keep: [rows[1]?.id ?? 0] }));
+    expect(tryAll(world)).toEqual(['in', 'device-removed', 'device-removed', 'in']);
+  });
+
+  test('as stolen spares the device that asks, and what that has made', () => {
+    const world = prepared();
+    world.does(PHONE, remove('laptop', { stolen: true }));
+    expect(tryAll(world)).toEqual(['device-removed', 'in', 'in', 'in']);
+  });
+
+  test('cannot suspend an invitee who has become an admin', () => {
+    const world = prepared();
+    world.does(ALICE, { type: 'role', who: 'eve', role: 'admin' });
+    world.does(BOB, remove('phone', { stolen: true }));
+    expect(world.knock(EVE, '')).toBe('in');
+  });
+
+  test.each([
+    [true, 'in'],
+    [false, 'device-removed'],
+  ])("cannot overrule an admin's decision about an invitee (confirmed: %s)", (on, outcome) => {
+    const world = prepared();
+    world.does(BOB, remove('phone', { stolen: true }));
+    expect(waiting(world)).toMatchObject([{ name: 'eve', status: 'suspended' }]);
+    world.does(
+      ALICE,
+      confirm(
+        waiting(world).map((row) => row.id),
+        on,
+      ),
+    );
+    world.does(BOB, remove('phone', { stolen: true }));
+    expect([world.knock(EVE, ''), waiting(world)]).toEqual([outcome, []]);
+  });
+});
+
+test('links expire during an outage, and work again if it was only a wrong clock', () => {
+  const world = prepared();
+  world.does(ALICE, invite('ken'), joinLink, { type: 'invite', code: code('own') });
+  const tryLinks = () => ['ken', 'team', 'own'].map((one, at) => world.knock(id(20 + at), 'new', { code: code(one) }));
+  world.jumpMs = 8 * DAY_MS;
+  world.sweep(1);
+  expect([...tryLinks(), ...tryAll(world)]).toEqual([...new Array(3).fill('bad-code'), ...new Array(4).fill('in')]);
+  world.jumpMs = 0;
+  expect(tryLinks()).toEqual(['in', 'in', 'in']);
+});
+
+test("a passkey's ID is no code, and a code is no passkey", () => {
+  const world = prepared();
+  world.does(BOB, addPasskey(1), { type: 'invite', code: code('own') });
+  const ways = [{ code: addPasskey(1).id }, { code: code('own'), isPasskey: true }];
+  expect(ways.map((way) => world.knock(OTHER, '', way))).toEqual(['bad-code', 'bad-code']);
+});
+
+describe('with an imported account that waits', () => {
+  const asKen = { code: code('team') };
+  function imported(): World {
+    const world = prepared();
+    updateProfile(world.state, world.state.addPerson(newPerson(keyFor(id(99)), 'ken')).key, {
+      name: 'kaz',
+      realName: 'Kén Adams',
+    });
+    world.does(ALICE, joinLink);
+    return world;
+  }
+
+  test.each([
+    ['Ken', ''],
+    ['kaz', ''],
+    ['ken-adams', ''],
+    ['kenny', 'ken adams'],
+  ])('joining as %s (%s) asks for it, and an admin confirms', (nick, fullName) => {
+    const world = imported();
+    const join = (device: string) => world.knock(device, nick, { ...asKen, fullName });
+    expect([KEN, KEN, OTHER].map(join)).toEqual(new Array(3).fill('account-requested'));
+    const ids = waiting(world).map((row) => row.id);
+    expect(verdicts(world.does(ALICE, confirm(ids), confirm(ids.slice(0, 1)), confirm(ids.slice(1))))).toEqual([
+      'not-allowed',
+      'ok',
+      'no-such-person',
+    ]);
+    expect([join(KEN), world.state.personOf(keyFor(KEN)), world.knock(OTHER, '')]).toEqual([
+      'in',
+      keyFor(id(99)),
+      'not-invited',
+    ]);
+  });
+
+  test('a first name is enough only if no full name was imported', () => {
+    const world = imported();
+    expect(world.knock(OTHER, 'ken-lee', asKen)).toBe('in');
+    updateProfile(world.state, keyFor(id(99)), { name: 'kenny' });
+    expect(world.knock(KEN, 'ken-adams', asKen)).toBe('account-requested');
+  });
+
+  test('a request ends with its join link', () => {
+    const world = imported();
+    world.open(KEN, 'ken', asKen);
+    world.does(ALICE, { type: 'revoke-join-link', number: 1 });
+    expect(waiting(world)).toEqual([]);
+  });
+
+  test('only an admin learns beforehand which role and private rooms its link would give', () => {
+    const world = imported();
+    const room = 'hr';
+    world.does(
+      ALICE,
+      { type: 'join', room },
+      { type: 'set-room-option', room, option: 'invite-only', on: true },
+      { type: 'add-to-room', room, nick: 'ken' },
+      { type: 'make-guest', who: 'ken', until: 0 },
+    );
+    expect(runQuery(world.state, keyFor(ALICE), 'invitation-effect', { nick: 'ken' })).toEqual([
+      { role: 'guest', privateRooms: [room] },
+    ]);
+    expect(runQuery(world.state, keyFor(BOB), 'invitation-effect', { nick: 'ken', rooms: [room] })).toEqual([
+      { role: 'member', privateRooms: [] },
+    ]);
+  });
+});
+
+test('a thief cannot put a decoy under the name of the stolen device', () => {
+  const world = prepared();
+  world.does(PHONE, { type: 'invite', code: code('next') }, remove('phone', { stolen: false }));
+  world.open(OTHER, '', { code: code('next'), device: 'phone' });
+  world.does(BOB, remove('phone', { stolen: true }));
+  expect([OTHER, TOKEN].map((one) => world.knock(one, ''))).toEqual(['device-removed', 'device-removed']);
+});
+
+test.each([
+  ['laptop keep 1', 'laptop-keep 1'],
+  ['laptop\u200b', 'laptop 2'],
+  ['2', '2 2'],
+])('a token cannot be named %j, which would select another credential', (name, given) => {
+  const world = prepared();
+  world.does(PHONE, { type: 'add-token', name, code: code('next') });
+  expect(world.state.credentialWithHash(code('next'))?.name).toBe(given);
+});
+
+test('the recovery of a removed member suspends their invitees', () => {
+  const world = prepared();
+  world.does(
+    ALICE,
+    { type: 'remove-person', who: 'bob', text: '' },
+    { type: 'recover', nick: 'bob', code: code('new') },
+  );
+  expect(world.knock(EVE, '')).toBe('account-unconfirmed');
+});
+
+test('a former admin can suspend only the five people who came last', () => {
+  const world = prepared();
+  const nicks = ['n2', 'n3', 'n4', 'n5', 'n6', 'n7'];
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+  world.does(PHONE, ...nicks.toReversed().map(invite));
+  for (const [at, nick] of nicks.entries()) world.open(id(20 + at), '', { code: code(nick) });
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'member' });
+  world.does(BOB, remove('phone', { stolen: true }), remove('phone', { stolen: true }));
+  expect(waiting(world).map(({ name }) => name)).toEqual(nicks.slice(1));
+});

@@ -1,0 +1,18 @@
+import type { ChatMachine } from '../../../src/chat/machine';
+import { type ChatImage, SnapshotWalk, TABLES } from '../../../src/chat/snapshot';
+import { addHashes, Digest, hasherOf } from '../../../src/chat/values/digest';
+
+/** A digest of everything that a snapshot of the state would hold. */
+export function fullDigest(machine: ChatMachine): string {
+  const walk = new SnapshotWalk(machine.image());
+  const digest = new Digest();
+  for (let chunk = walk.next(1); chunk; chunk = walk.next(1)) digest.row(chunk);
+  return digest.hex();
+}
+
+const HASHERS = TABLES.map(({ name, row }) => ({ name, hash: hasherOf(row, name) }));
+
+/** Computes from all rows what the state maintains with each write. They differ if a row was changed without its table. */
+export function sumOfRowHashes({ lists }: ChatImage): number {
+  return HASHERS.flatMap(({ name, hash }) => lists[name]?.map(hash) ?? []).reduce(addHashes, 0);
+}

@@ -1,0 +1,276 @@
+import fc from 'fast-check';
+import { type Command, GroupCommand } from '../../../src/chat/api/commands';
+import { answerQuery, QUERIES, type QueryKind } from '../../../src/chat/api/queries';
+import { invitationsLeft } from '../../../src/chat/rules/allowances';
+import { GUEST_COMMANDS, GUEST_QUERIES } from '../../../src/chat/rules/guest-rights';
+import { mayRead, maySee } from '../../../src/chat/rules/visibility';
+import { type ChatLimits, FIRST_LIMITS } from '../../../src/chat/values/limits';
+import { asPerson } from '../../../src/chat/values/scopes';
+import { resolveText } from '../../../src/server/clients/resolve';
+import { keyFor, sender } from '../../support/people';
+import { valuesOf } from '../lib/values';
+import { queriesWith, runQuery } from './queries';
+import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
+
+const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
+const add = (nick: string, room = 'project'): Command => ({ type: 'add-to-room', room, nick });
+const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
+const makeGuest = (who: string, until = 0): Command => ({ type: 'make-guest', who, until });
+const inviteGuest = (nick: string, until = 0): Command => ({
+  type: 'invite-guest',
+  nick,
+  room: 'project',
+  until,
+  code: code(nick + until),
+});
+const roomsOf = ({ state }: World, nick: string) => [...(state.personNamed(nick)?.rooms.keys() ?? [])];
+
+/** Alice is an admin. Bob moderates #project, where Gus is a guest. Carol moderates #board. */
+function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits: Partial<ChatLimits> = {}) {
+  const world = World.withTwo({ ...FIRST_LIMITS, invitationsPerMember: 5, ...limits }).governedBy(ALICE);
+  world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true });
+  world.open(CAROL, carol);
+  world.does(CAROL, { type: 'join', room: board }, say(board, `@gus ${board}`), add('bob', board));
+  world.does(BOB, { type: 'join', room: 'project' }, say('project', 'hello'), inviteGuest('gus', until));
+  world.open(GUS, '', { code: code(`gus${until}`) });
+  return { world, state: world.state, gus: world.state.personOf(keyFor(GUS)) };
+}
+
+describe('an unused invitation link that a member created', () => {
+  const invite: Command = { type: 'invite-person', nick: 'dan', code: code('dan0') };
+  const close = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
+
+  test.each<[string, Command[]]>([
+    ['a guest', [inviteGuest('dan')]],
+    ['an invitee added to the room', [invite, add('dan')]],
+    ['an invitee invited to the room', [invite, { type: 'invite-to-room', room: 'project', nick: 'dan' }]],
+  ])('gives %s access to a private room only while the member may read it', (_, commands) => {
+    const reads = [false, true].map((isKicked) => {
+      const { world, state } = withGuest();
+      world.does(BOB, close('project'), add('alice'), ...commands);
+      if (isKicked) world.does(ALICE, { type: 'kick', room: 'project', who: 'bob', text: '' });
+      world.open(DAN, '', { code: code('dan0') });
+      world.does(DAN, { type: 'join', room: 'project' });
+      return mayRead(state, asPerson(state.personOf(keyFor(DAN))), 'project');
+    });
+    expect(reads).toEqual([true, false]);
+  });
+
+  test('cannot be given a private room that the member is not in', () => {
+    const { world } = withGuest();
+    world.does(BOB, invite);
+    const applied = world.does(ALICE, { type: 'join', room: 'pay' }, close('pay'), add('dan', 'pay'));
+    expect(verdicts(applied)).toEqual(['ok', 'ok', 'no-such-person']);
+  });
+
+  test('cannot be renewed with a later end date than an admin has set', () => {
+    const { world } = withGuest();
+    world.does(BOB, inviteGuest('dan'));
+    world.does(ALICE, makeGuest('dan', 2e12));
+    expect(verdicts(world.does(BOB, inviteGuest('dan', 3e12)))).toEqual(['missing-role']);
+  });
+
+  test("does not use up the member's allowance after a restore has revoked it", () => {
+    const { world, state } = withGuest();
+    world.does(BOB, invite);
+    state.endCode(state.editPerson(state.personNamed('dan')?.key ?? ''));
+    expect(invitationsLeft(state, state.editPerson(keyFor(BOB)))).toBe(4);
+  });
+});
+
+describe('a guest', () => {
+  test('starts in one room, and sees only that room and its people, until they leave it', () => {
+    const { world, state, gus } = withGuest();
+    const seen = () =>
+      (['rooms', 'directory'] as const).flatMap((what) => runQuery(state, gus, what)?.map(({ name }) => name));
+    expect(seen()).toEqual(['project', 'bob', 'gus']);
+    expect(audited(world)).toContain('bob invited gus as a guest of #project');
+    const back = world.does(GUS, { type: 'leave', room: 'project', text: '' }, { type: 'join', room: 'project' });
+    expect([verdicts(back), seen()]).toEqual([['ok', 'invite-only'], ['gus']]);
+  });
+
+  test('has an allowlist that names only existing commands and queries', () => {
+    expect(GroupCommand.members.map(({ type }) => type)).toEqual(expect.arrayContaining([...GUEST_COMMANDS]));
+    expect([...GUEST_QUERIES].filter((what) => !QUERIES.has(what as QueryKind))).toEqual([]);
+  });
+
+  test('gets identical responses, at the same charge, from two chats that differ only in rooms and people hidden from them', () => {
+    const names = [
+      '',
+      'carol',
+      '@carol',
+      'bob,carol',
+      '@bob,carol',
+      'caro',
+      'board',
+      '#board',
+      'board 99',
+      'project carol',
+      'project',
+      'bob',
+    ];
+    const commands = GroupCommand.members
+      .filter(({ type }) => !['messages', 'close', 'depart'].includes(type))
+      .flatMap((schema) => fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 }))
+      .flatMap((sample) =>
+        // Leaving #project would make all later commands fail for that reason.
+        names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {
+          const valid = {
+            nick: name,
+            who: name,
+            name,
+            room: name,
+            text: 'text',
+            index: 1,
+            tags: undefined,
+            target: undefined,
+          };
+          const command = { ...sample, ...valid, create: undefined };
+          return [
+            command,
+            { ...command, create: true, ...(('who' in sample || 'nick' in sample) && { room: 'project' }) },
+          ];
+        }),
+      ) as unknown as Command[];
+    const observe = ({ world, state, gus }: ReturnType<typeof withGuest>) => [
+      ...[...commands, ...names.map((name) => say(name, 'text'))].map((command) => {
+        const done = world.does(GUS, command);
+        return [command.type, done.outcomes[0]?.refusal, told(done)];
+      }),
+      ...[...QUERIES.keys()].flatMap((what) =>
+        [...names, ...'1234']
+          .flatMap((name) => queriesWith(what, name))
+          .map((query) => answerQuery(query, { state, ...sender(gus, keyFor(GUS)) })),
+      ),
+      resolveText(state, asPerson(gus), 'project', '@carol @bob'),
+      roomsOf(world, 'gus'),
+    ];
+    const observed = observe(withGuest());
+    expect(observed).toEqual(observe(withGuest({ carol: 'xenia', board: 'finance' })));
+    expect(observed.at(-1)).toEqual(['project']);
+  });
+
+  test('can send direct messages only to people who share a room or who wrote first', () => {
+    const { world, state, gus } = withGuest();
+    expect(verdicts(world.does(GUS, direct('bob'), direct('alice')))).toEqual(['ok', 'no-such-nick']);
+    world.does(ALICE, direct('gus'));
+    expect(verdicts(world.does(GUS, direct('alice'), direct('alice,bob')))).toEqual(['ok', 'no-such-nick']);
+    expect([ALICE, CAROL].map((one) => maySee(state, gus, keyFor(one)))).toEqual([true, false]);
+  });
+
+  test('is invited to a public room by any member, added to others only by a moderator, and never moderates', () => {
+    const { world } = withGuest();
+    const promote: Command = { type: 'set-moderator', room: 'project', who: 'gus', on: true };
+    expect(verdicts(world.does(BOB, add('gus', 'board'), promote))).toEqual(['missing-role', 'not-allowed']);
+    expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual(['ok', 'ok']);
+    expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual([
+      'join board gus: asGuest: carol: 5',
+      expect.stringContaining('carol added you to #board'),
+    ]);
+    world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+    expect(verdicts(world.does(GUS, { type: 'topic', room: 'project', text: 'mine' }))).toEqual(['missing-role']);
+  });
+
+  test('is removed after the end date, and is still a guest when recovered', () => {
+    const { world, state, gus } = withGuest({ until: 500 });
+    expect([500, 501].map((time) => restored(state).sweepDue(time))).toEqual([false, true]);
+    expect(world.sweep(500).closed).toEqual([]);
+    expect(world.sweep(1).closed).toMatchObject([{ session: GUS, refusal: { code: 'removed' } }]);
+    expect([world.knock(GUS, 'gus'), mayRead(state, asPerson(gus), 'project'), state.sweepDue(501)]).toEqual([
+      'removed',
+      false,
+      false,
+    ]);
+    world.does(ALICE, { type: 'recover', nick: 'gus', code: code('again') });
+    world.sweep(1);
+    expect(runQuery(state, keyFor(ALICE), 'guests')).toEqual([{ name: 'gus', until: 0, rooms: ['project'] }]);
+  });
+
+  test('who becomes a member loses the end date', () => {
+    const { world, state, gus } = withGuest({ until: 500 });
+    world.does(ALICE, { type: 'role', who: 'gus', role: 'member' });
+    world.sweep(501);
+    expect(mayRead(state, asPerson(gus), 'board')).toBe(true);
+  });
+
+  test('who has not joined keeps role and end date on a new link, and leaves the room if uninvited', () => {
+    const { world, state } = withGuest();
+    world.timeMs = 10;
+    const again: Command = { type: 'invite-person', nick: 'ivy', code: code('again') };
+    const done = world.does(
+      BOB,
+      inviteGuest('ivy', 5),
+      inviteGuest('ivy', 500),
+      inviteGuest('ivy'),
+      again,
+      inviteGuest('carol'),
+    );
+    expect(verdicts(done)).toEqual(['not-allowed', 'ok', 'ok', 'ok', 'nick-in-use']);
+    expect(runQuery(state, keyFor(ALICE), 'guests', { nick: 'ivy' })).toEqual([
+      { name: 'ivy', until: 500, rooms: ['project'] },
+    ]);
+    world.does(BOB, { type: 'uninvite', nick: 'ivy' });
+    expect(restored(state).roomNamed('project')?.members).toHaveLength(2);
+  });
+
+  test('who was a member may own no bots, and loses invitation links, moderation and other rooms', () => {
+    const { world, state } = withGuest();
+    world.does(
+      CAROL,
+      { type: 'invite-person', nick: 'twin', code: code('twin') },
+      { type: 'add-bot', nick: 'spy', room: 'lobby', renew: false, code: code('spy') },
+    );
+    const done = world.does(
+      ALICE,
+      makeGuest('alice'),
+      makeGuest('carol'),
+      { type: 'remove-bot', nick: 'spy' },
+      makeGuest('carol'),
+    );
+    expect(verdicts(done)).toEqual(['is-admin', 'not-allowed', 'ok', 'ok']);
+    expect(world.knock(DAN, '', { code: code('twin') })).toBe('bad-code');
+    expect([state.roomNamed('board')?.moderators, mayRead(state, asPerson(keyFor(CAROL)), 'project')]).toEqual([
+      [],
+      false,
+    ]);
+  });
+});
+
+describe('adding a person to a room', () => {
+  const kinds = (world: World, by: string, command: Command) => world.does(by, command).events.map(({ kind }) => kind);
+
+  test('joins them without their consent, and tells the room if they are offline', () => {
+    const { world } = withGuest();
+    world.unassign(CAROL);
+    const done = world.does(
+      BOB,
+      { type: 'set-room-option', room: 'project', option: 'invite-only', on: true },
+      add('carol'),
+    );
+    expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob: 2', 'carol']);
+  });
+
+  test('only invites them if they have just left, ignore the sender, or the sender is no member', () => {
+    const { world } = withGuest();
+    world.does(BOB, { type: 'leave', room: 'board', text: '' });
+    expect(kinds(world, CAROL, add('bob', 'board'))).toEqual(['invitation']);
+    world.does(CAROL, { type: 'ignore', nick: 'bob', on: true });
+    expect(kinds(world, BOB, add('carol'))).toEqual(['invitation']);
+    world.open(DAN, 'dan', { visit: 'passer-by' });
+    world.join(DAN, 'spam');
+    expect(kinds(world, DAN, add('carol', 'spam'))).toEqual(['invitation']);
+  });
+
+  test.each([
+    ['carol', 16, 8],
+    ['gus', 16, 8],
+    ['carol', 256, 2 + 32],
+    ['ivy', 256, 16],
+  ])('stops working once the user %s, whose quota is %i rooms, is in %i rooms', (nick, roomsPerPerson, max) => {
+    const { world } = withGuest({}, { roomsPerPerson });
+    world.does(BOB, inviteGuest('ivy'));
+    for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))
+      world.does(BOB, { type: 'join', room }, add(nick, room), { type: 'leave', room, text: '' });
+    expect(roomsOf(world, nick)).toHaveLength(max);
+  });
+});

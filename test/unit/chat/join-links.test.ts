@@ -1,0 +1,161 @@
+import type { Command, CommandOf } from '../../../src/chat/api/commands';
+import { answerQuery, queryOf } from '../../../src/chat/api/queries';
+import { invitationsLeft } from '../../../src/chat/rules/allowances';
+import type { Person } from '../../../src/chat/state/people';
+import { DAY_MS, JOIN_LINKS } from '../../../src/chat/values/limits';
+import { PEOPLE } from '../../../src/client/commands/people';
+import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
+import { keyFor, sender } from '../../support/people';
+import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
+
+type Terms = Partial<CommandOf<'add-join-link'>>;
+const add = (terms: Terms = {}): Command => ({
+  type: 'add-join-link',
+  days: 7,
+  uses: 2,
+  rooms: [],
+  code: code('team'),
+  ...terms,
+});
+const LINK = { code: code('team') };
+const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 'closed' });
+const listed = ({ state }: World) =>
+  answerQuery(queryOf('join-links'), { state: restored(state), ...sender(keyFor(ALICE)) }).answer;
+
+test('a join link admits only its maximum of people, even concurrently; retries and refusals do not count', () => {
+  const world = closed();
+  world.does(ALICE, add());
+  const tries = ['bob', 'a b', '', 'eve', 'eve'].map((nick) => world.knock(id(1), nick, LINK));
+  expect([...tries, world.knock(BOB, 'bob', LINK)]).toEqual(['nick-in-use', 'bad-nick', 'bad-nick', 'in', 'in', 'in']);
+  const { opened } = world.apply(world.opening(id(2), 'tom', LINK), world.opening(id(3), 'sam', LINK));
+  expect(opened.map(({ refusal }) => refusal?.message)).toEqual([undefined, expect.stringContaining('used up')]);
+  expect(listed(world)).toMatchObject({
+    rows: [{ number: 1, status: 'used up', by: 'alice', joined: ['eve', 'tom'] }],
+  });
+  expect(audited(world).at(-1)).toBe('tom has joined, invited by alice with join link 1');
+});
+
+test.each<[string, (world: World) => unknown]>([
+  ['it expires', (world) => world.sweep(7 * DAY_MS + 1)],
+  ['another admin revokes it', (world) => world.does(BOB, { type: 'revoke-join-link', number: 1 })],
+  ['its creator is demoted', (world) => world.does(BOB, { type: 'role', who: 'alice', role: 'member' })],
+  ['its creator is removed', (world) => world.does(BOB, { type: 'remove-person', who: 'alice', text: '' })],
+  ['its creator is recovered', (world) => world.does(BOB, { type: 'recover', nick: 'alice', code: code('new') })],
+])('a join link creates no account after %s', (_, end) => {
+  const world = closed();
+  world.does(ALICE, add(), { type: 'role', who: 'bob', role: 'admin' });
+  end(world);
+  expect([world.knock(id(1), 'eve', LINK), world.state.people.size]).toEqual(['bad-code', 2]);
+});
+
+test.each([
+  ['signs out, links stay valid', 'laptop', false],
+  ['reports another credential as stolen, links stay valid', 'stolen', true],
+])('when the creator of invitation links %s', (_, device, stolen) => {
+  const world = closed();
+  world.does(ALICE, add(), { type: 'invite-person', nick: 'tom', code: code('tom') });
+  world.does(
+    ALICE,
+    { type: 'add-token', name: 'stolen', code: code('token'), full: true },
+    { type: 'invite', code: code('own') },
+  );
+  expect(verdicts(world.does(ALICE, { type: 'remove-device', device, stolen }))).toEqual(['ok']);
+  const tries = ['team', 'tom', 'own'].map((name, at) => world.knock(id(1 + at), name, { code: code(name) }));
+  expect(tries).toEqual(['in', 'in', 'in']);
+});
+
+test("a member cannot register a join link's code as their own credential to capture a newcomer", () => {
+  const world = closed();
+  world.does(ALICE, add());
+  const traps: Command[] = [
+    { type: 'invite', ...LINK },
+    { type: 'invite-person', nick: 'trap', ...LINK },
+    { type: 'add-token', name: '', ...LINK },
+    { type: 'add-recovery-code', ...LINK },
+  ];
+  expect(verdicts(world.does(BOB, ...traps))).toEqual(traps.map(() => 'bad-code'));
+});
+
+test('a join link cannot take over an invited account, restore a removed one, or give a device a second one', () => {
+  const world = closed();
+  world.does(ALICE, add(), { type: 'invite-person', nick: 'eve', code: code('eve') });
+  expect(world.knock(id(1), 'eve', LINK)).toBe('nick-in-use');
+  expect(world.knock(id(2), 'tom', { ...LINK, key: keyFor(BOB), named: true })).toBe('other-person');
+  world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+  expect(world.knock(BOB, 'bob', LINK)).toBe('bad-code');
+});
+
+test("newcomers start in the link's rooms, except those that were since deleted or made private", () => {
+  const world = closed({ roomsPerPerson: 8, rooms: 20, foundedPerPerson: 20 });
+  const hide = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
+  const rooms = ['public', 'private', 'later', 'gone'];
+  for (const room of rooms) world.join(ALICE, room);
+  expect(verdicts(world.does(ALICE, hide('private'), add({ rooms: ['!audit'] }), add({ rooms })))).toEqual([
+    'ok',
+    'no-such-room',
+    'ok',
+  ]);
+  world.does(ALICE, hide('later'), { type: 'delete-room', room: 'gone', confirmed: true });
+  world.open(id(1), 'eve', LINK);
+  expect([...(world.state.personNamed('eve')?.rooms.keys() ?? [])]).toEqual(['public', 'private']);
+});
+
+test('people who joined by a link have the default invitation allowance, even after its creator steps down', () => {
+  const world = closed({ invitationsPerMember: 1 });
+  world.does(ALICE, add());
+  expect([world.knock(id(1), 'eve', LINK), world.knock(id(2), 'tom', LINK)]).toEqual(['in', 'in']);
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' }, { type: 'role', who: 'alice', role: 'member' });
+  expect(invitationsLeft(world.state, world.state.personNamed('eve') as Person)).toBe(1);
+});
+
+test('at the limit on links, a new link replaces only an ended one, and gets a new number', () => {
+  const world = closed();
+  const number = JOIN_LINKS.maxLinks;
+  for (let at = 0; at < number; at += 1) world.does(ALICE, add({ code: code(`link ${at}`) }));
+  expect(verdicts(world.does(ALICE, add(), { type: 'revoke-join-link', number }, add()))).toEqual([
+    'list-full',
+    'ok',
+    'ok',
+  ]);
+  expect(audited(world).at(-1)).toBe(`alice created join link ${number + 1}: 2 uses, 7 days`);
+});
+
+test('/people link parses its days, number of uses and rooms, and rejects values out of range', () => {
+  const actionOf = (typed: string) => PEOPLE.action(typed, '', '');
+  expect(actionOf('link')).toMatchObject({ invitation: { days: 7, uses: 100, rooms: [] } });
+  expect(actionOf('link 30 500 #ops, #2026')).toMatchObject({
+    invitation: { days: 30, uses: 500, rooms: ['#ops', '#2026'] },
+  });
+  for (const terms of ['0', '366', '7 10001', '1 2 3']) expect(actionOf(`link ${terms}`).type).toBe('problem');
+});
+
+describe('when Eve has come by one of two join links,', () => {
+  const OTHER = { code: code('other') };
+  const [OPEN, ENDED] = ['in', 'bad-code'];
+  const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
+
+  function afterCommand(command: Command, version?: number): readonly string[] {
+    const world = World.withTwo({}, version).governedBy(ALICE, { mode: 'closed' });
+    world.does(ALICE, add(), add(OTHER), { type: 'invite-person', nick: 'tom', code: code('tom') });
+    world.does(ALICE, { type: 'add-bot', nick: 'robot', room: '', renew: false, code: code('robot') });
+    world.open(id(1), 'eve', LINK);
+    expect(verdicts(world.does(ALICE, command))).toEqual(['ok']);
+    return [world.knock(id(2), 'alias', LINK), world.knock(id(3), 'twin', OTHER)];
+  }
+
+  test.each<[string, Command, readonly string[]]>([
+    ['removing her ends both', remove('eve'), [ENDED, ENDED]],
+    ['removing another member ends both', remove('bob'), [ENDED, ENDED]],
+    ['erasing her ends both', { type: 'erase-person', who: 'eve', confirmed: true }, [ENDED, ENDED]],
+    ['making her a guest ends the one that she used', { type: 'make-guest', who: 'eve', until: 0 }, [ENDED, OPEN]],
+    ['an admin can remove her and keep both', { type: 'remove-keeping-links', who: 'eve', text: '' }, [OPEN, OPEN]],
+    ['removing a bot ends neither', remove('robot'), [OPEN, OPEN]],
+    ['removing somebody who never joined ends neither', remove('tom'), [OPEN, OPEN]],
+  ])('%s', (_, command, outcomes) => {
+    expect(afterCommand(command)).toEqual(outcomes);
+  });
+
+  test('removing her ends neither while a server of 0.4.0 may apply the log', () => {
+    expect(afterCommand(remove('eve'), OLDEST_VERSION)).toEqual([OPEN, OPEN]);
+  });
+});

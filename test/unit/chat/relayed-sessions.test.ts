@@ -1,0 +1,11 @@
+import type { Open } from '../../../src/chat/api/commands';
+import { ALICE, BOB, World } from './world';
+
+const VISITS: readonly Open['visit'][] = [undefined, 'reading', 'command', 'passer-by'];
+
+test.each(VISITS)('through a gateway, an open cluster admits only known devices (session kind: %s)', (visit) => {
+  const world = new World();
+  world.open(ALICE, 'alice');
+  const relayed = { isRelayed: true, visit };
+  expect([world.knock(BOB, 'bob', relayed), world.knock(ALICE, 'alice', relayed)]).toEqual(['not-invited', 'in']);
+});

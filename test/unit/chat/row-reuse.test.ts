@@ -1,0 +1,120 @@
+/** Every change of the state must show as a new row object, or a snapshot would reuse the part that has the old row (ADR 54). */
+
+import fc from 'fast-check';
+import type { Command } from '../../../src/chat/api/commands';
+import { ChatMachine } from '../../../src/chat/machine';
+import { TABLES } from '../../../src/chat/snapshot';
+import { addPasskey } from '../../support/passkey';
+import { fullDigest, sumOfRowHashes } from './full-digest';
+import { programCommands } from './person-commands';
+import { RowWatcher } from './row-watcher';
+import { batchesOf, type Round } from './snapshot-log';
+import { subscriberCommands } from './subscribing';
+import { checking, vouching } from './vouching';
+import { id, restored, say } from './world';
+
+const room = 'lobby';
+/** How many states take turns to be compared. Each has this many rounds in which it caches no rows. */
+const REFERENCES = 8;
+
+/** Most commands of the general random logs are refused before they reach a table. Most of these succeed. */
+const commands = fc
+  .tuple(fc.integer({ min: 1, max: 4 }), fc.boolean(), fc.constantFrom('ann', 'bob'))
+  .chain(([index, on, nick]) => {
+    const reply: Command = { type: 'say', room, text: `@${nick} @channel`, kind: 'message', target: 1, inRoom: on };
+    const edit: Command = { type: 'edit', room, index, text: on ? '@ann @bob' : 'text' };
+    return fc.constantFrom<readonly Command[]>(
+      [reply],
+      [
+        { ...reply, text: 'text' },
+        { type: 'follow', room, index: 1, on },
+      ],
+      [edit],
+      [{ type: 'delete', room, index: index + 1 }],
+      [{ type: 'read-thread', room, root: 1, index }],
+      [{ type: 'read', room, index: 4 }],
+      [{ type: 'mark-unread', room, index }],
+      [{ type: on ? 'pin' : 'unpin', room, index: 1 }],
+      [{ type: 'set-profile', name: on ? nick : '', who: '' }],
+      [
+        { type: 'favourite', room, on },
+        { type: 'set-chat-name', name: nick },
+        { type: 'set-permissions', deleteHistory: on ? 'moderators' : 'admins' },
+      ],
+      [{ type: 'set-bot-budget', nick: 'robot', own: on }],
+      [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],
+      [
+        { type: 'say', room: `@${nick}`, text: 'hello', kind: 'message' },
+        { type: 'close-conversation', room: `@${nick}`, index: 1 },
+      ],
+      [
+        { type: 'leave', room, text: '' },
+        { type: 'join', room },
+      ],
+    );
+  });
+const others = fc.oneof(
+  subscriberCommands,
+  programCommands(fc.constant('bob'), fc.constant(room), fc.constant('text')),
+);
+
+function roundOf(session: number, sent: readonly Command[]): Round {
+  return { ms: 1, entries: [{ type: 'does', session: id(session), back: 0, unknown: 2, commands: sent }] };
+}
+
+function logOf(seed: number): readonly Round[] {
+  const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
+  return [
+    ...[0, 1].map((after) => ({
+      ms: 1,
+      entries: [{ type: 'announce', key: 'disks', after, announced: [], text: 'an alert' } as const],
+    })),
+    roundOf(1, [say(room, '@bob'), say(room, 'text')]),
+    ...[[vouching('eve', id(9))], checking('eve', 'denied'), checking('eve', 'denied')].map((sent) =>
+      roundOf(0xd00, sent),
+    ),
+    ...['one', 'two'].map((name) => roundOf(1, [{ type: 'set-email', who: 'bob', email: `${name}@example.org` }])),
+    roundOf(1, [{ type: 'join', room: 'attic' }]),
+    roundOf(1, [{ type: 'add-join-link', days: 1, uses: 1, rooms: ['attic'], code: 'f'.repeat(32) }]),
+    roundOf(1, [{ type: 'delete-room', room: 'attic', confirmed: true }]),
+    ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
+    roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
+    roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
+    ...['A', 'B'].map((letter) => roundOf(1, [{ type: 'expect-terminal', code: letter.repeat(12) }])),
+    roundOf(1, [addPasskey(1), addPasskey(2)]),
+    roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
+    ...[1, 2].map((round) => ({ ms: 1, entries: [{ type: 'backed-up', round } as const] })),
+    ...['robot', 'bob'].map((who) => roundOf(1, [{ type: 'erase-person', who, confirmed: true }])),
+    roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
+    { ms: 86_400_000, entries: [{ type: 'sweep' }] },
+    { ms: 1, entries: [{ type: 'erase' }] },
+  ];
+}
+
+test('after random commands, no table mutates a row in place, and the state matches one restored from a snapshot', () => {
+  const unchanged = new Set(TABLES.map(({ name }) => name));
+  for (let seed = 1; seed <= 8; seed += 1) {
+    const [state, watcher] = [new ChatMachine(), new RowWatcher()];
+    const references = Array.from({ length: REFERENCES }, () => new ChatMachine());
+    for (const [round, batch] of batchesOf(logOf(seed)).entries()) {
+      for (const one of [state, ...references]) one.apply(round, batch);
+      watcher.check(state);
+      expect([seed, round, state.rowHashes]).toEqual([seed, round, sumOfRowHashes(state.image())]);
+      const reference = restored(references[round % REFERENCES] as ChatMachine);
+      references[round % REFERENCES] = reference;
+      expect([seed, round, fullDigest(state)]).toEqual([seed, round, fullDigest(reference)]);
+    }
+    for (const name of watcher.changedLists) unchanged.delete(name);
+  }
+  // A new table needs commands above that change its rows. The rows of these are only added, replaced whole or deleted.
+  expect([...unchanged]).toEqual([
+    'endedSessions',
+    'deletedFiles',
+    'outsideMentions',
+    'markedReplies',
+    'accountRequests',
+    'reminders',
+    'alarms',
+    'deviceLinks',
+  ]);
+});

@@ -1,0 +1,41 @@
+/** Subscriptions whose keys have the right form, for tests that encrypt nothing. */
+import fc from 'fast-check';
+import type { Command, CommandOf } from '../../../src/chat/api/commands';
+
+export const VAPID = 'V'.repeat(87);
+
+export const endpointOf = (name: string) => `https://push.example/${name}`;
+
+export function subscribing(name: string, more: Partial<CommandOf<'subscribe'>> = {}): CommandOf<'subscribe'> {
+  const keys = { p256dh: 'B'.repeat(87), auth: 'a'.repeat(22), vapid: VAPID };
+  return { type: 'subscribe', endpoint: endpointOf(name), ...keys, form: 'irc', ...more };
+}
+
+const name = fc.constantFrom('phone', 'laptop');
+
+export const subscriberCommands: fc.Arbitrary<Command> = fc.oneof(
+  fc.tuple(name, fc.constantFrom('web', 'irc')).map(([name, form]) => subscribing(name, { form })),
+  name.map((name) => ({ type: 'unsubscribe' as const, endpoint: endpointOf(name) })),
+);
+
+/** Positions are relative to the log's, and subscription numbers to the first one, until `fitted` resolves them. */
+export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
+  fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
+  fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),
+  fc.record({
+    type: fc.constant('add-notification' as const),
+    room: fc.constantFrom('lobby', 'garden'),
+    index: fc.nat(3),
+    position: fc.nat(2),
+    time: fc.nat(3),
+    isDeleted: fc.constantFrom(false, false, true),
+    to: fc.constant([]),
+  }),
+  fc.record({
+    type: fc.constant('pushed' as const),
+    subscription: fc.nat(1),
+    result: fc.constantFrom('done', 'done', 'failed', 'failed', 'gone'),
+    shown: fc.nat(2),
+    ended: fc.array(fc.nat(20), { maxLength: 4 }),
+  }),
+);

@@ -1,0 +1,229 @@
+/** A thief has one credential of Bob's, and an admin's token that only chats, and does anything with them. The test itself keeps track of what the thief knows. */
+
+import fc from 'fast-check';
+import type { Command, Open } from '../../../src/chat/api/commands';
+import { markerOn } from '../../../src/chat/features/notifications/read-markers';
+import type { Person } from '../../../src/chat/state/people';
+import { conversationKey } from '../../../src/chat/state/rooms';
+import { DAY_MS, THEFT_MS } from '../../../src/chat/values/limits';
+import { levelOf } from '../../../src/chat/values/notification-levels';
+import { personOnDevice } from '../../../src/server/clients/downloads';
+import { addPasskey } from '../../support/passkey';
+import { keyFor } from '../../support/people';
+import { acceptsLoginAt } from '../server/clients/relayed-login';
+import { fullDigest } from './full-digest';
+import { runQuery } from './queries';
+import { checking, RULES, vouching } from './vouching';
+import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
+
+const GATEWAY = id(0xd00);
+/** What lets a new key in. */
+type Secret = Pick<Open, 'code' | 'isPasskey'> | { readonly subject: string };
+
+const MAKERS = {
+  device: (code) => ({ type: 'invite', code }),
+  token: (code) => ({ type: 'add-token', name: '', code }),
+  'full token': (code) => ({ type: 'add-token', name: '', code, full: true }),
+  password: (code) => ({ type: 'add-password', name: '', code }),
+  passkey: (id) => ({ ...PASSKEY, id }),
+  'recovery code': (code) => ({ type: 'add-recovery-code', code }),
+  bot: (code, nick) => ({ type: 'add-bot', nick, room: 'lobby', renew: false, code }),
+  webhook: (code, nick) => ({ type: 'add-webhook', nick, room: 'lobby', renew: false, code }),
+  renewal: (code) => ({ type: 'add-bot', nick: 'robot', room: '', renew: true, code }),
+  member: (code, nick) => ({ type: 'invite-person', nick, code }),
+  guest: (code, nick) => ({ type: 'invite-guest', nick, room: 'lobby', until: 0, code }),
+} satisfies Record<string, (code: string, nick: string) => Command>;
+const PASSKEY = addPasskey(1);
+const KINDS = [...(Object.keys(MAKERS) as (keyof typeof MAKERS)[]), 'provider'] as const;
+const OWN = ['device', 'token', 'full token', 'password', 'passkey', 'recovery code', 'provider'] as const;
+
+class Chat extends World {
+  private serial = 0x1000;
+
+  constructor() {
+    super({ sessions: 999, sessionsPerPerson: 999, people: 99, botsPerMember: 9, invitationsPerMember: 5 });
+    this.open(ALICE, 'alice');
+    this.open(BOB, 'bob');
+    for (const room of ['lobby', 'private']) this.join(BOB, room);
+    this.does(BOB, { type: 'set-room-option', room: 'private', option: 'invite-only', on: true });
+    this.governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
+    this.open(GATEWAY, '', { visit: 'reading' });
+    this.apply({ type: 'sign-in-rules', rules: RULES });
+  }
+
+  make(device: string, kind: (typeof KINDS)[number], nick = `n${this.round}`): Secret | undefined {
+    const hash = code(`secret ${this.round}`);
+    if (!this.sends(device, MAKERS[kind === 'provider' ? 'device' : kind](hash, nick))) return undefined;
+    if (kind !== 'provider') return { code: hash, isPasskey: kind === 'passkey' };
+    return this.sends(GATEWAY, vouching(nick, device, { consent: hash, attempt: nick, email: `${nick}@example.org` }))
+      ? { subject: nick }
+      : undefined;
+  }
+
+  /** @returns the new device, if it got in */
+  use(secret: Secret | undefined): readonly string[] {
+    this.serial += 1;
+    const device = id(this.serial);
+    if (secret && 'subject' in secret) this.does(GATEWAY, vouching(secret.subject, device, { mayJoin: false }));
+    return this.knock(device, '', { ...(secret && 'code' in secret && secret) }) === 'in' ? [device] : [];
+  }
+
+  sends(device: string, command: Command): boolean {
+    if (device !== GATEWAY && !this.works(device)) return false;
+    return verdicts(this.does(device, command))[0] === 'ok';
+  }
+
+  works = (device: string) => this.knock(device, '') === 'in';
+
+  /** Tries every way in which a device can keep Bob from seeing his notices. */
+  hideNotices(device: string): void {
+    const [room, index] = ['@bob', this.state.roomsByKey.get(NOTICES)?.messages ?? 0];
+    for (const type of ['read', 'close-conversation'] as const) this.sends(device, { type, room, index });
+    this.sends(device, { type: 'read', room, index, onlyDelivered: true });
+    this.sends(device, { type: 'level', room, level: 'muted' });
+  }
+
+  /** The provider refuses an identity at its next check. */
+  disable(subject: string): void {
+    this.timeMs += RULES.checkIntervalMs;
+    this.does(GATEWAY, ...checking(subject, 'revoked'));
+  }
+
+  get showsAlarm(): boolean {
+    const read = markerOn(this.state, { person: keyFor(BOB), device: keyFor(BOB) }, NOTICES) ?? 0;
+    const isMuted = levelOf(this.state.personNamed('bob') as Person, NOTICES) !== 'all';
+    return read < (this.state.roomsByKey.get(NOTICES)?.messages ?? 0) && !isMuted;
+  }
+
+  get signOn() {
+    return runQuery(this.state, keyFor(BOB), 'sign-on')?.[0];
+  }
+
+  restart(): void {
+    const state = restored(this.state);
+    expect(fullDigest(state)).toBe(fullDigest(this.state));
+    Object.assign(this, { state });
+  }
+}
+
+const OTHER_STEPS = [
+  'use',
+  'sign out',
+  'remove',
+  'report',
+  'resume',
+  'hide',
+  'relay',
+  'abuse',
+  'restart',
+  'outage',
+  'month',
+] as const;
+const NOTICES = conversationKey(keyFor(BOB), keyFor(BOB));
+/** The URLs at which the thief relays a login of Bob's laptop. test/unit/cli/chat/links.property.test.ts has terminals that follow such links. */
+const RELAYS = [
+  'https://stranger/',
+  'https://chat.example.org/',
+  'http://chat.example.org/team/',
+  'https://chat.example.org:444/team/',
+];
+const RELAYABLE = new Set(RELAYS.filter(acceptsLoginAt));
+/** What only an admin may do. Alice is not in Bob's private room. */
+const ABUSES: readonly Command[] = [
+  { type: 'join', room: 'private' },
+  { type: 'kick', room: 'lobby', who: 'bob', text: '' },
+  { type: 'mute', who: 'bob', on: true, text: '' },
+  { type: 'set-profile', who: 'bob', name: 'Somebody Else' },
+  { type: 'recover', nick: 'bob', code: code('abuse') },
+  { type: 'add-token', name: '', code: code('abuse'), full: true },
+];
+const steps = fc.array(
+  fc.record({
+    what: fc.constantFrom(...KINDS, ...OTHER_STEPS),
+    actor: fc.nat(9),
+    target: fc.nat(30),
+    usesAtOnce: fc.boolean(),
+  }),
+  { maxLength: 30, size: 'max' },
+);
+
+test('after one step of the owner or an admin, the thief is out and unrelated credentials work', () => {
+  const property = fc.property(
+    fc.constantFrom(...OWN),
+    steps,
+    fc.boolean(),
+    fc.nat(9),
+    (kind, taken, prefersAdmin, decoy) => {
+      const chat = new Chat();
+      const ofOthers = [ALICE, ...chat.use(chat.make(ALICE, 'member'))];
+      const unrelated = (['device', 'token', 'bot', 'member'] as const).flatMap((one) =>
+        chat.use(chat.make(BOB, one, one === 'bot' ? 'robot' : 'friend')),
+      );
+      const [ofAdmin = ''] = chat.use(chat.make(ALICE, 'token'));
+      chat.sweep(1);
+      const began = chat.state.time;
+      const secrets = [chat.make(BOB, kind)];
+      const newest = () => chat.state.credentialsOf(keyFor(BOB)).at(-1)?.id ?? 0;
+      const made = newest();
+      const devices = [...chat.use(secrets[0])];
+      const stolen = kind === 'device' ? newest() : made;
+      expect([unrelated.length, devices.length]).toEqual([4, 1]);
+      chat.hideNotices(BOB);
+      const before = newest();
+
+      for (const { what, actor, target, usesAtOnce } of taken) {
+        const device = devices.at(-1 - (actor % devices.length)) as string;
+        if (what === 'use') devices.push(...chat.use(secrets[target % secrets.length]));
+        else if (what === 'sign out')
+          chat.sends(device, { type: 'remove-device', device: keyFor(device), stolen: false });
+        else if (what === 'remove' || what === 'report')
+          chat.sends(device, { type: 'remove-device', device: String(target || '*'), stolen: what === 'report' });
+        else if (what === 'resume') chat.sends(device, { type: 'resume-device', device: String(target) });
+        else if (what === 'relay')
+          devices.push(...(RELAYABLE.has(RELAYS[target % RELAYS.length] as string) ? [BOB] : []));
+        else if (what === 'hide') chat.hideNotices(device);
+        else if (what === 'abuse') expect(chat.sends(ofAdmin, ABUSES[target % ABUSES.length] as Command)).toBe(false);
+        else if (what === 'restart') chat.restart();
+        else if (what === 'outage') chat.jumpMs += 400 * DAY_MS;
+        else if (what === 'month') chat.sweep(30 * DAY_MS);
+        else {
+          secrets.push(chat.make(device, what));
+          if (usesAtOnce) devices.push(...chat.use(secrets.at(-1)));
+        }
+      }
+
+      const added = chat.state.everHeldBy(keyFor(BOB)).filter(({ id }) => id > before);
+      if (chat.works(BOB)) expect(chat.showsAlarm).toBe(added.length > 0);
+
+      // If the stolen credential is no longer listed, Bob takes any of the thief's for it.
+      const listed = chat.state.credentialsOf(keyFor(BOB)).filter(({ id }) => id >= stolen);
+      const reported = listed.some(({ id }) => id === stolen) ? stolen : (listed[decoy % listed.length]?.id ?? stolen);
+      const since = chat.state.time - began < THEFT_MS ? undefined : began;
+      const working = [BOB, ...unrelated].filter(chat.works);
+      const byAdmin = prefersAdmin || !working.includes(BOB);
+      const isDone = byAdmin
+        ? chat.sends(ALICE, { type: 'recover', nick: 'bob', code: code('link') })
+        : chat.sends(BOB, { type: 'remove-device', device: String(reported), stolen: true, since });
+      expect([isDone, chat.signOn?.email]).toEqual([true, '']);
+      // After a report, an identity that is older than a theft is left to the admins.
+      if (byAdmin || since === undefined)
+        for (const secret of [...secrets, ...secrets]) if (secret && 'subject' in secret) chat.disable(secret.subject);
+      const connected = [...chat.state.sessions.values()].map(({ device }) => device);
+      expect(devices.map(keyFor).filter((key) => connected.includes(key) || personOnDevice(chat.state, key))).toEqual(
+        [],
+      );
+      const mustWork = [...ofOthers, ...(byAdmin ? [chat.use({ code: code('link') })[0] as string] : working)];
+      for (const _ of ['at once', 'after a restart and a year']) {
+        for (const secret of secrets)
+          for (const device of devices)
+            if (secret && 'subject' in secret)
+              chat.does(GATEWAY, vouching(secret.subject, device, { mayJoin: false, attempt: `${chat.round}` }));
+        expect([...devices.filter(chat.works), ...secrets.flatMap((secret) => chat.use(secret))]).toEqual([]);
+        expect(mustWork.filter(chat.works)).toEqual(mustWork);
+        chat.restart();
+        chat.sweep(365 * DAY_MS);
+      }
+    },
+  );
+  fc.assert(property, { numRuns: 150 });
+});

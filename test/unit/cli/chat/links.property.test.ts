@@ -1,0 +1,202 @@
+/**
+ * A terminal opens links of its chat and of a stranger, who relays its logins, while the chat moves and networks change. The code that
+ * chooses keys and addresses is the real one, with its files. The network and both chats are a model.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import fc from 'fast-check';
+import { confirmLink } from '../../../../src/cli/chat/confirm-link';
+import { signerFor } from '../../../../src/cli/chat/identity';
+import { prepareKeys } from '../../../../src/cli/chat/sign-in';
+import { type Target, targetOf } from '../../../../src/cli/chat/target';
+import { withUserSession } from '../../../../src/cli/chat/user-session';
+import { createClientTransport } from '../../../../src/client/library/transport';
+import { Identity } from '../../../../src/client/session/identity';
+import { joinedKeyFile, readJoinedKey } from '../../../../src/config/keys/invitation-link';
+import { type KeyFile, writeKeyFile } from '../../../../src/config/keys/key-file';
+import { keyText } from '../../../../src/lib/signer';
+import { z85 } from '../../../../src/lib/z85';
+import type { OpenRequest } from '../../../../src/protocol/wire/client';
+import { type Addresses, encodeToClient } from '../../../../src/protocol/wire/frames';
+import { isProof } from '../../../../src/protocol/wire/proof';
+import { NOTHING_SEEN, salt } from '../../../support/people';
+
+jest.mock('../../../../src/cli/chat/user-session', () => ({ withUserSession: jest.fn() }));
+jest.mock('../../../../src/client/library/transport', () => ({ createClientTransport: jest.fn() }));
+jest.mock('../../../../src/lib/machine', () => ({
+  ...jest.requireActual('../../../../src/lib/machine'),
+  settledWithin: async () => {},
+}));
+
+const [OUR_KEY, THEIR_KEY, CLIENT_KEY] = [1, 2, 3].map((n) => z85(Buffer.alloc(32, n))) as [string, string, string];
+const [OUR_BALANCER, THEIR_BALANCER, NOWHERE] = ['tcp://ours:1', 'tcp://theirs:1', 'tcp://nowhere:1'];
+const OUR_URLS = ['https://chat/', 'https://moved/'] as const;
+const THEIR_URLS = ['https://stranger/', 'http://localhost:1/'] as const;
+const NONCE = new Uint8Array(32);
+
+const oneOf = fc.constantFrom;
+const network = { reachesBalancer: fc.boolean(), reachesGateway: oneOf(true, true, false) };
+const Step = fc.oneof(
+  fc.record({ type: oneOf('own link' as const, 'start' as const), ...network }),
+  fc.record({ type: oneOf('move' as const), keepsFormer: fc.boolean(), ...network }),
+  {
+    weight: 2,
+    arbitrary: fc.record({
+      type: oneOf('hostile link' as const),
+      balancerKey: oneOf(OUR_KEY, OUR_KEY, THEIR_KEY),
+      url: oneOf(...THEIR_URLS, ...THEIR_URLS, ...OUR_URLS),
+      at: fc.shuffledSubarray([OUR_BALANCER, THEIR_BALANCER, NOWHERE], { minLength: 1 }),
+      /** The stranger may know a code that has been used. One that looks like an address may lead to another key's path. */
+      code: oneOf('CODE1', 'GUESS', OUR_BALANCER),
+      claim: oneOf('0.4.0', '0.5.0', '0.5.0, then bad-proof'),
+      /** The URL that the stranger's gateway gives as its chat's. */
+      chatUrl: oneOf(...THEIR_URLS, ...OUR_URLS),
+      answer: oneOf('welcome', 'not-invited'),
+      ...network,
+    }),
+  },
+);
+type Step = typeof Step extends fc.Arbitrary<infer Value> ? Value : never;
+
+function linkOf(publicKey: string, [address = '', ...others]: readonly string[], url: string): KeyFile {
+  const balancer = { address, others, publicKey };
+  return { cluster: 'team', holder: 'client', publicKey: CLIENT_KEY, secretKey: CLIENT_KEY, balancer, url };
+}
+
+class World {
+  /** The chat's URLs, the present one first. */
+  urls: readonly string[] = [OUR_URLS[0]];
+  network = { reachesBalancer: true, reachesGateway: true };
+  stranger = { claim: '0.4.0', answer: 'welcome', chatUrl: '' };
+  /** The keys that are devices of the person, and the codes that add one. */
+  readonly devices = new Set<string>();
+  readonly codes = new Set<string>();
+  /** The keys and codes of all logins that the stranger has got, and whose signature the chat accepts. */
+  readonly relayed = new Set<string>();
+  private links = 0;
+
+  /** Who answers at an address. CURVE connects only to a balancer that has the expected key. */
+  ownerOf(address: string, balancerKey: string): 'chat' | 'stranger' | undefined {
+    const { reachesBalancer, reachesGateway } = this.network;
+    const isTheirs = address === THEIR_BALANCER ? balancerKey === THEIR_KEY : THEIR_URLS.some((url) => url === address);
+    if (isTheirs) return 'stranger';
+    // For our key, the stranger's balancer forwards the encrypted connection to ours.
+    if (address === THEIR_BALANCER) return 'chat';
+    const isUp = address === OUR_BALANCER ? reachesBalancer : reachesGateway && this.urls.includes(address);
+    return isUp && balancerKey === OUR_KEY ? 'chat' : undefined;
+  }
+
+  addressesOf(owner: 'chat' | 'stranger'): Addresses {
+    if (owner === 'chat') return { url: this.urls[0], balancers: [OUR_BALANCER], gateways: [] };
+    return { url: THEIR_URLS[0], balancers: [OUR_BALANCER, THEIR_BALANCER], gateways: [...THEIR_URLS, ...OUR_URLS] };
+  }
+
+  /** Logs in. The stranger gets the login wherever failover could lead to them. @returns who has welcomed it */
+  async login(target: Target, code = ''): Promise<'chat' | 'stranger'> {
+    const balancerKey = target.security.connecting('').theirs;
+    const signer = signerFor({}, target);
+    const addresses = target.addresses.all().filter((address) => this.ownerOf(address, balancerKey));
+    const hostile = addresses.filter((address) => this.ownerOf(address, balancerKey) === 'stranger');
+    if (addresses.length === 0) throw new Error('no answer');
+    for (const url of hostile) {
+      const dialled = () =>
+        this.stranger.claim === '0.4.0' || url === THEIR_BALANCER ? undefined : { url, chatUrl: url };
+      const options = { signer, device: '', newSalt: () => salt(1), balancerKey: () => balancerKey, dialled };
+      const identity = new Identity('ann', options);
+      if (this.stranger.claim.includes('bad-proof')) identity.omitUrl();
+      const { signature } = identity.open(NONCE, target.cluster, NOTHING_SEEN) as OpenRequest;
+      const proven = { nonce: NONCE, balancer: OUR_KEY, cluster: 'team', session: identity.session };
+      if ([undefined, ...this.urls].some((one) => isProof(signer.key, signature, { ...proven, url: one })))
+        this.relayed.add(keyText(signer.key));
+      if (this.codes.has(code)) this.relayed.add(code);
+    }
+    const owner = hostile.length > 0 ? 'stranger' : 'chat';
+    const isKnown = this.devices.has(keyText(signer.key));
+    const isIn = owner === 'chat' ? isKnown || this.codes.has(code) : this.stranger.answer === 'welcome';
+    if (!isIn) throw new Error('refused', { cause: { type: 'error', code: 'not-invited' } });
+    if (owner === 'chat') this.devices.add(keyText(signer.key));
+    target.addresses.learn(this.addressesOf(owner), hostile[0] ?? (addresses[0] as string));
+    return owner;
+  }
+
+  /** What `synod chat LINK` does. @returns who has welcomed it; undefined if it has failed */
+  async open(link: KeyFile, code: string) {
+    const key = await confirmLink(link, {}).catch((error) => {
+      expect(error.message).toContain('only if you trust the link');
+      // A careless person follows that advice.
+      rmSync(joinedKeyFile());
+      return confirmLink(link, {});
+    });
+    const target = targetOf({}, key);
+    const owner = await prepareKeys(target, {}, code)
+      .then(() => this.login(target, code))
+      .catch(() => undefined);
+    if (owner && key) await writeKeyFile(joinedKeyFile(), key);
+    return owner;
+  }
+
+  async run(step: Step): Promise<void> {
+    this.network = step;
+    const [url = ''] = this.urls;
+    if (step.type === 'move') this.urls = [OUR_URLS[1], ...(step.keepsFormer ? [OUR_URLS[0]] : [])];
+    else if (step.type === 'start') {
+      const saved = readJoinedKey();
+      if (saved) await this.login(targetOf({}, saved)).catch(() => {});
+    } else if (step.type === 'hostile link') {
+      this.stranger = step;
+      const before = readJoinedKey();
+      const isKnown = before?.balancer?.publicKey === OUR_KEY && !before.isUnconfirmed;
+      const owner = await this.open(linkOf(step.balancerKey, step.at, step.url), step.code);
+      if (isKnown && step.balancerKey === OUR_KEY && step.reachesBalancer) expect(owner).not.toBe('stranger');
+      if (owner === 'chat' && !readJoinedKey()?.isUnconfirmed)
+        expect(targetOf({}, readJoinedKey()).baseLink()).not.toMatch(/stranger|localhost:1|theirs/);
+    } else {
+      this.links += 1;
+      const code = `CODE${this.links}`;
+      this.codes.add(code);
+      const owner = await this.open(linkOf(OUR_KEY, [OUR_BALANCER], url), code);
+      this.codes.delete(code);
+      if (step.reachesBalancer || step.reachesGateway) expect(owner).toBe('chat');
+      expect(this.relayed).not.toContain(code);
+    }
+  }
+}
+
+let world: World;
+jest.mocked(withUserSession).mockImplementation(async (target) => world.login(target).then(() => true as never));
+jest.mocked(createClientTransport).mockImplementation(({ security }) => ({
+  connectDealer: (address, onFrames, onConnectionChange) => {
+    const owner = world.ownerOf(address, (security as Target['security']).connecting(address).theirs);
+    const addresses = owner && world.addressesOf(owner);
+    if (owner) void Promise.resolve().then(() => onConnectionChange?.('up'));
+    return {
+      send: () => addresses && onFrames([encodeToClient({ type: 'addresses', addresses })]),
+      gateway: () => ({ url: address, chatUrl: owner === 'chat' ? (world.urls[0] ?? '') : world.stranger.chatUrl }),
+      close() {},
+    };
+  },
+  keyAt: () => '',
+  close: async () => {},
+}));
+
+const root = mkdtempSync(path.join(tmpdir(), 'synod-links-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+test("no link gives a stranger a valid login of a person's device, or signs it out, and the chat's own links work", async () => {
+  const start = oneOf('no account', 'only a key', 'a key and its link');
+  const property = fc.asyncProperty(start, fc.array(Step, { maxLength: 8, size: 'max' }), async (has, steps) => {
+    const home = mkdtempSync(path.join(root, 'home-'));
+    mkdirSync(path.join(home, 'synod'));
+    Object.assign(process.env, { XDG_DATA_HOME: home, XDG_STATE_HOME: home });
+    world = new World();
+    const own = linkOf(OUR_KEY, [OUR_BALANCER], OUR_URLS[0]);
+    const first = keyText(signerFor({}).key);
+    if (has !== 'no account') world.devices.add(first);
+    if (has === 'a key and its link') await writeKeyFile(joinedKeyFile(), own);
+    for (const step of steps) await world.run(step);
+    expect([...world.devices].filter((key) => world.relayed.has(key))).toEqual([]);
+    if (has !== 'no account') expect(keyText(signerFor({}, targetOf({}, own)).key)).toBe(first);
+  });
+  await fc.assert(property, { numRuns: 150 });
+});

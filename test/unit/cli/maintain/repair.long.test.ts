@@ -1,0 +1,229 @@
+/** `synod verify --repair` on the data folder of the only server of a cluster, with real files. */
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { ChatMachine } from '../../../../src/chat/machine';
+import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
+import { verify } from '../../../../src/cli/maintain/verify';
+import { EXIT } from '../../../../src/lib/exit';
+import { seededRandom } from '../../../../src/lib/prng';
+import { decodeBatch } from '../../../../src/protocol/wire/batch';
+import { loadStored } from '../../../../src/store/data-folder/load';
+import { snapshotChunks } from '../../../../src/store/data-folder/snapshot-file';
+import { History } from '../../../../src/store/history/history';
+import { readPage } from '../../../../src/store/history/reading';
+import { writeSegment } from '../../../../src/store/history/segment';
+import { finish } from '../../../../src/store/journal/file-tasks';
+import { openStorage } from '../../../../src/store/journal/server-storage';
+import { StorageError } from '../../../../src/store/journal/storage';
+import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
+
+const MESSAGES = 600;
+const IDENTITY = { cluster: 'test', server: 1, members: [1] };
+const rounds = roundsOf(MESSAGES, (seq) => `line ${seq - 1} ${'x'.repeat(150)}`);
+/** The rounds at which there is a segment, and a snapshot at the last two of them. */
+const BOUNDARIES = [200, 400, 500];
+
+const root = mkdtempSync(path.join(os.tmpdir(), 'synod-repair-'));
+const config = path.join(root, 'cluster.json');
+const [good, folder] = [path.join(root, 'good'), path.join(root, 'server-1')];
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+beforeAll(async () => {
+  const server = { id: 1, pub: 'tcp://127.0.0.1:7001', rep: 'tcp://127.0.0.1:7002', dataDir: folder };
+  const balancer = { clients: 'tcp://127.0.0.1:7003', servers: 'tcp://127.0.0.1:7004' };
+  writeFileSync(config, JSON.stringify({ cluster: 'test', servers: [server], balancer }));
+  const storage = await openStorage(good, IDENTITY);
+  await storage.load();
+  const history = new History([], 0);
+  let written = 0;
+  for (const round of BOUNDARIES) {
+    const { chat, runs } = played(rounds.slice(0, round));
+    history.append(runs.slice(written));
+    written = runs.length;
+    const events = history.takeSegment();
+    if (events) history.onKept(await finish(writeSegment(events), storage));
+    const head = { round, position: chat.position, size: 0, segments: history.segments };
+    if (round > 200) await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+  }
+  for (let round = 0; round < rounds.length; round += 1) {
+    const accepted = [{ round, ballot: BALLOT, value: rounds[round] as Uint8Array }];
+    const state = { ...STATE, vector: [1], committed: round };
+    await storage.write([{ state, accepted, ...(round === 450 && { cut: 400 }) }]);
+  }
+  await storage.close();
+});
+
+async function run(repair: boolean): Promise<{ readonly status: number; readonly lines: readonly string[] }> {
+  let written = '';
+  const spy = jest.spyOn(process.stdout, 'write').mockImplementation((text) => {
+    written += text;
+    return true;
+  });
+  try {
+    const status = await verify({ config, repair });
+    return { status, lines: written.split('\n').slice(0, -1) };
+  } finally {
+    spy.mockRestore();
+  }
+}
+
+/** All messages that a server has that starts on the folder. */
+async function messagesOf(): Promise<readonly ChatEvent[]> {
+  const storage = await openStorage(folder, IDENTITY);
+  try {
+    const { log, snapshot, missing } = await loadStored(storage);
+    expect(missing).toEqual([]);
+    const chat = snapshot?.chat ?? new ChatMachine();
+    const history = new History(snapshot?.segments ?? [], chat.position);
+    for (const { round, value } of log?.accepted ?? []) {
+      const batch = decodeBatch(value);
+      if (round >= (snapshot?.round ?? 0) && !('bad' in batch)) history.append(chat.apply(round, batch).runs);
+    }
+    const query = { room: 'lobby', before: Number.POSITIVE_INFINITY, limit: 10 * MESSAGES, floor: 0 };
+    const { runs } = await finish(readPage(history, query), storage);
+    return eventsOf(runs).filter(({ kind }) => kind !== 'join');
+  } finally {
+    await storage.close();
+  }
+}
+
+const texts = (messages: readonly ChatEvent[]) =>
+  messages.map(({ kind, index, text }) => [index, kind === 'lost' ? '' : text]);
+const ALL = Array.from({ length: MESSAGES }, (_, at) => [at + 1, `line ${at + 1} ${'x'.repeat(150)}`]);
+
+/** The messages that a report calls lost. */
+function lostIn(lines: readonly string[]): ReadonlySet<number> {
+  const lost = new Set<number>();
+  for (const line of lines) {
+    const [, from, to] =
+      line.match(/#lobby: messages? (\d+)(?: to (\d+))? (?:is|are) lost, posted (?:between|before) 20/) ?? [];
+    for (let index = Number(from); index <= Number(to ?? from); index += 1) lost.add(index);
+  }
+  return lost;
+}
+
+function damaged(name: string, damage: (file: string) => void): void {
+  rmSync(folder, { recursive: true, force: true });
+  cpSync(good, folder, { recursive: true });
+  damage(path.join(folder, name));
+}
+
+function fileIn(kind: string, at: number): string {
+  return path.join(kind, readdirSync(path.join(good, kind)).sort()[at] as string);
+}
+
+function flip(at: number) {
+  return (file: string) => {
+    const bytes = readFileSync(file);
+    bytes.writeUInt8(bytes.readUInt8(Math.floor(at * bytes.length)) ^ 1, Math.floor(at * bytes.length));
+    writeFileSync(file, bytes);
+  };
+}
+
+const DAMAGE: readonly (readonly [string, (file: string) => void])[] = [
+  ['removed', (file) => rmSync(file)],
+  ['empty', (file) => truncateSync(file)],
+  ['cut', (file) => truncateSync(file, Math.floor(readFileSync(file).length * 0.6))],
+  ['changed in the middle', flip(0.5)],
+  ['changed near its end', flip(0.995)],
+];
+
+test('repair leaves an intact folder unchanged', async () => {
+  damaged('', () => {});
+  const before = readdirSync(folder, { recursive: true }).sort();
+  expect((await run(true)).status).toBe(EXIT.ok);
+  expect(readdirSync(folder, { recursive: true }).sort()).toEqual(before);
+  expect(texts(await messagesOf())).toEqual(ALL);
+});
+
+describe.each([0, 1, 2])('repair of history segment %d', (at) => {
+  test.each(DAMAGE)('keeps all messages but those that it reports as lost, if the file is %s', async (_, damage) => {
+    const name = fileIn('history', at);
+    damaged(name, damage);
+    const { status, lines } = await run(false);
+    expect([status, lines.join()]).toEqual([EXIT.data, expect.stringContaining(path.basename(name))]);
+    const repaired = await run(true);
+    expect(repaired.status).toBe(EXIT.ok);
+    const lost = lostIn(repaired.lines);
+    // The journal still has the messages of the last segment.
+    if (at === 2) expect([...lost]).toEqual([]);
+    expect([...lostIn(lines)]).toEqual(expect.arrayContaining([...lost]));
+    expect(texts(await messagesOf())).toEqual(
+      ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]),
+    );
+    expect(await run(true)).toMatchObject({ status: EXIT.ok });
+  });
+});
+
+test('repair handles two damaged segments at once, and reports the lost messages', async () => {
+  damaged(fileIn('history', 0), (file) => {
+    rmSync(file);
+    flip(0.3)(path.join(folder, fileIn('history', 1)));
+  });
+  const lost = lostIn((await run(true)).lines);
+  expect(lost.size).toBeGreaterThan(200);
+  expect(texts(await messagesOf())).toEqual(ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]));
+});
+
+test.each(DAMAGE)('repair loses no message if one of two snapshots is %s', async (_, damage) => {
+  for (const at of [0, 1]) {
+    damaged(fileIn('snapshots', at), damage);
+    expect((await run(true)).status).toBe(EXIT.ok);
+    expect(texts(await messagesOf())).toEqual(ALL);
+  }
+});
+
+test('without any snapshot, repair fails, advises a restore and changes nothing', async () => {
+  damaged('snapshots', (file) => rmSync(file, { recursive: true }));
+  const refusal = await run(true).catch((error) => error);
+  expect(refusal).toBeInstanceOf(StorageError);
+  expect(refusal.message).toMatch(/no snapshot .*; restore a backup/);
+  expect(existsSync(path.join(folder, 'damaged'))).toBe(false);
+});
+
+test('owner.json that is damaged or missing is written again, but not in the folder of another server', async () => {
+  for (const [, damage] of DAMAGE) {
+    damaged('owner.json', damage);
+    expect((await run(false)).status).toBe(EXIT.data);
+    expect((await run(true)).status).toBe(EXIT.ok);
+    expect(texts(await messagesOf())).toEqual(ALL);
+  }
+  const server = { id: 2, pub: 'tcp://127.0.0.1:7001', rep: 'tcp://127.0.0.1:7002', dataDir: folder };
+  const other = { ...JSON.parse(readFileSync(config, 'utf8')), servers: [server] };
+  damaged('owner.json', rmSync);
+  const own = readFileSync(config);
+  writeFileSync(config, JSON.stringify(other));
+  await expect(run(true)).rejects.toMatchObject({ status: 65, cause: { code: 'corrupt' } });
+  writeFileSync(config, own);
+  expect(existsSync(path.join(folder, 'owner.json'))).toBe(false);
+});
+
+test('repair of a damaged journal keeps the messages before the damage, at least up to the last snapshot', async () => {
+  const random = seededRandom(1);
+  const names = ['last-write', ...readdirSync(path.join(good, 'journal')).map((name) => `journal/${name}`)];
+  let refused = 0;
+  for (let time = 0; time < 30; time += 1) {
+    const [, damage] = DAMAGE[time % DAMAGE.length] as (typeof DAMAGE)[number];
+    const name = names[Math.floor(random.next() * names.length)] as string;
+    damaged(name, time % 2 === 0 ? damage : flip(random.next() * 0.1));
+    if ((await run(false)).status === EXIT.ok) continue;
+    refused += 1;
+    const { status, lines } = await run(true);
+    expect([status, lines.join()]).toEqual([EXIT.ok, expect.stringContaining('may be lost')]);
+    const left = texts(await messagesOf());
+    expect(left).toEqual(ALL.slice(0, left.length));
+    // The last snapshot has the first 498 messages.
+    expect(left.length).toBeGreaterThanOrEqual(497);
+  }
+  expect(refused).toBeGreaterThan(5);
+});

@@ -1,0 +1,49 @@
+import path from 'node:path';
+import { fetchReport, showReport } from '../../../../src/cli/maintain/status';
+import { loadConfig } from '../../../../src/config/load';
+import type { Dealer, Frames, Requester, Transport } from '../../../../src/protocol/transport/transport';
+import { type BalancerInfo, encodeToClient } from '../../../../src/protocol/wire/frames';
+import { server } from '../../tools/monitor/reports';
+
+const ofTwo = loadConfig(path.resolve(__dirname, '../../../../config/cluster-3.json'));
+const config = { ...ofTwo, balancers: [ofTwo.balancers[0]] as const };
+const INFO: BalancerInfo = {
+  cluster: config.cluster,
+  pid: 7,
+  phase: 'serving',
+  clients: 2,
+  uptimeMs: 61_000,
+  connected: [1, 3],
+};
+
+/** Only a balancer answers. */
+function answering(info: BalancerInfo): Transport {
+  const connectDealer = (_: string, onFrames: (frames: Frames) => void): Dealer => ({
+    send: () => onFrames([encodeToClient({ type: 'info', info }), new Uint8Array(0)]),
+    close: () => {},
+  });
+  const connectRequester = (): Requester => ({ sendRequest: async () => undefined, close: () => {} });
+  return { connectDealer, connectRequester } as unknown as Transport;
+}
+
+test("synod status shows the balancer's state, clients, servers, uptime and process ID", async () => {
+  const report = await fetchReport(config, answering(INFO));
+  expect(report.balancer).toEqual({ id: 1, ...INFO });
+  expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 61 s   pid 7');
+});
+
+test('synod status lists several balancers with their IDs', async () => {
+  const lines = showReport(await fetchReport(ofTwo, answering(INFO)));
+  expect(lines.slice(1, 3).map((line) => line.split('   ')[0])).toEqual(['balancer 1 serving', 'balancer 2 serving']);
+});
+
+test('synod status reports a balancer that belongs to another cluster', async () => {
+  const report = await fetchReport(config, answering({ ...INFO, cluster: 'theirs' }));
+  expect(report.balancer).toEqual({ id: 1, phase: 'other-cluster', cluster: 'theirs' });
+  expect(showReport(report)[1]).toMatch(/^balancer belongs to another cluster, theirs;/);
+});
+
+test('a server that cannot reach its own address reports its status from memory', async () => {
+  const { servers } = await fetchReport(config, answering(INFO), { servers: true, balancer: false }, server(2));
+  expect(servers.map(({ state }) => state)).toEqual(['unreachable', 'follower', 'unreachable']);
+});

@@ -1,0 +1,22 @@
+import { Readable } from 'node:stream';
+import { type PostFlags, post, readInput } from '../../../src/cli/chat/post';
+
+const inputOf = (...chunks: string[]) => Readable.from(chunks.map((hex) => Buffer.from(hex, 'hex')));
+
+test('a character that is split between two chunks of the input is read whole', async () => {
+  expect(await readInput(inputOf('61c3', 'a9'))).toBe('aé');
+});
+
+test.each([
+  ['Latin-1', ['e961', '61']],
+  ['UTF-16', ['fffe6100']],
+  ['cut off inside a character', ['61c3']],
+])('input that is %s is read to its end, and refused with status 65', async (_, chunks) => {
+  const input = inputOf(...chunks);
+  await expect(readInput(input)).rejects.toMatchObject({ status: 65 });
+  expect(input.readableEnded).toBe(true);
+});
+
+test('an argument that was not UTF-8 is refused with status 65', async () => {
+  await expect(post(['caf\ufffd'], {} as PostFlags)).rejects.toMatchObject({ status: 65 });
+});

@@ -1,0 +1,54 @@
+/** What `synod run` does with a host's folder before it starts anything. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { targetOf } from '../../../../src/cli/chat/target';
+import { configOf } from '../../../../src/cli/common/context';
+import { refuseWrongHost } from '../../../../src/cli/hosts/host-names';
+import { init } from '../../../../src/cli/install/init';
+import { GatewayUser } from '../../../../src/cli/run/gateway-user';
+
+// This host is a. The name c does not resolve.
+jest.mock('node:dns/promises', () => ({
+  lookup: async (name: string) => {
+    if (name === 'c') throw new Error('ENOTFOUND');
+    return [{ address: name === 'a' ? '127.0.1.1' : '192.0.2.99' }];
+  },
+}));
+
+const root = mkdtempSync(path.join(os.tmpdir(), 'synod-hosts-'));
+const at = (name: string) => path.join(root, name);
+const configIn = (name: string) => configOf({ config: at(name) });
+beforeAll(() => init({ hosts: 'a,b,c', url: 'https://chat.example.org', nick: 'ann', basePort: 7400, out: root }));
+afterAll(() => rmSync(root, { recursive: true }));
+
+test("the first start refuses another host's folder and an unknown name, and a later start does not depend on DNS", async () => {
+  await refuseWrongHost(configIn('a'));
+  await expect(refuseWrongHost(configIn('b'))).rejects.toThrow(
+    'folder of b, but this host is a; use the folder a here',
+  );
+  await expect(refuseWrongHost(configIn('c'))).rejects.toThrow('folder of c, but this host does not know that name');
+  mkdirSync(at('c/server-3'));
+  writeFileSync(at('c/server-3/owner.json'), '{}');
+  await refuseWrongHost(configIn('c'));
+});
+
+test('a host behind NAT may start, although no configured name resolves to one of its interfaces', async () => {
+  await init({ hosts: 'x,y,z', admin: 'A'.repeat(43), basePort: 7400, out: at('nat') });
+  await refuseWrongHost(configIn('nat/y'));
+});
+
+test("the gateway's user gets private copies of its files, no key of a server or balancer, and a renewed certificate", () => {
+  mkdirSync(at('copies'), { mode: 0o755 });
+  process.env.RUNTIME_DIRECTORY = at('copies');
+  writeFileSync(at('a/host.pem'), 'first');
+  const user = new GatewayUser(os.userInfo().username);
+  const flags = user.handOver(configIn('a'), { host: '::', port: 6667, tlsCert: at('a/host.pem') });
+  const names = readdirSync(at('copies')).sort();
+  expect(names).toEqual(['client.key', 'cluster.json', 'gateway.secret', 'public.json', 'tls.crt']);
+  for (const name of names) expect(statSync(at(`copies/${name}`)).mode & 0o777).toBe(0o600);
+  expect(targetOf(flags).baseLink()).toBe(targetOf({ config: at('a') }).baseLink());
+  writeFileSync(at('a/host.pem'), 'renewed');
+  user.refresh();
+  expect(readFileSync(flags.tlsCert ?? '', 'utf8')).toBe('renewed');
+});

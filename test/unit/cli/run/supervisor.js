@@ -1,0 +1,7 @@
+// Runs a command under `supervise` in its own process: supervisor.js PROGRAM ARGUMENTS…
+'use strict';
+require('../typescript');
+const { supervise } = require('../../../../src/cli/common/supervise');
+
+process.stdout.write(`${JSON.stringify({ event: 'supervising', pid: process.pid })}\n`);
+supervise(['the', 'child'], process.argv.slice(2)).then((status) => process.exit(status));

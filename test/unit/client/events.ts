@@ -1,0 +1,84 @@
+/** Session events for tests. The user is Alice, and by default an event is Bob's, in the lobby. */
+
+import type { RowOf } from '../../../src/chat/api/queries';
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings/settings';
+import { findMentions } from '../../../src/chat/values/mentions';
+import { usualLevel } from '../../../src/chat/values/notification-levels';
+import type { SidebarRow, UnreadSet } from '../../../src/chat/values/sidebar-row';
+import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
+import { withRange } from '../../../src/lib/range-set';
+import { idOfRoom, numberOf, personRow } from './rows';
+
+/** 09:10 in the time zone of the tests. */
+export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
+export const OWN = '00000000000000aa';
+export const OTHER = '00000000000000bb';
+
+export function message(fields: Partial<MessageEvent>): MessageEvent {
+  const index = fields.index ?? 1;
+  // A server marks the messages that notify Alice.
+  const { mentions, everyone } = findMentions(fields.text ?? '', (nick) => (/^alice$/i.test(nick) ? 1 : undefined));
+  return {
+    type: 'message',
+    ...(mentions.length > 0 && { notifies: everyone ? 'everyone' : 'mention' }),
+    position: index,
+    room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
+    index,
+    round: index,
+    nick: 'bob',
+    author: numberOf(fields.nick ?? 'bob'),
+    text: 'hello',
+    time: TIME,
+    session: OTHER,
+    seq: index,
+    ...fields,
+  };
+}
+
+/** What the server sends after a change of the person's settings. */
+export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
+  return { type: 'answer', what: 'own-settings', args: {}, rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
+}
+
+/** What the server sends when the members of a room have changed. */
+export function members(people: readonly (string | RowOf<'names'>)[], room = 'lobby'): ClientEvent {
+  const rows = people.map((one) => (typeof one === 'string' ? personRow(one) : one));
+  return { type: 'answer', what: 'names', args: { room, capped: true }, rows, isNews: true };
+}
+
+export const ignoring = (...nicks: string[]) =>
+  settingsNews({ ignored: nicks.map((nick) => ({ nick, person: numberOf(nick) })) });
+
+export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
+  const index = fields.index ?? 1;
+  return {
+    type: 'room-event',
+    position: index,
+    room: 'lobby',
+    roomId: idOfRoom(fields.room ?? 'lobby'),
+    nick: 'bob',
+    author: numberOf(fields.nick ?? 'bob'),
+    event: 'join',
+    text: '',
+    time: TIME,
+    session: OTHER,
+    index,
+    ...fields,
+  } as RoomEvent;
+}
+
+/** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
+export function sidebar(
+  ...rows: Partial<SidebarRow & Pick<UnreadSet, 'ranges' | 'mentions' | 'replies'>>[]
+): ClientEvent {
+  const facts = { topic: '', private: false, repliesOnly: false, archived: false, closed: false, latest: 0, floor: 0 };
+  return {
+    type: 'sidebar-rows',
+    rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...given }) => {
+      const { ranges = withRange([], read + 1, messages, true), mentions = [], replies = 0, ...fields } = given;
+      const unreadSet = { ranges, uncounted: 0, mentions, replies, replyMentions: 0 };
+      return { ...facts, room, roomId: idOfRoom(room), level: usualLevel(room), read, messages, unreadSet, ...fields };
+    }),
+  };
+}

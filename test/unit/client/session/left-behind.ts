@@ -1,0 +1,30 @@
+/** Creates the files that killed windows leave behind. */
+import { spawnSync } from 'node:child_process';
+import { readdirSync, renameSync } from 'node:fs';
+import path from 'node:path';
+import { type FileKind, openWindowFile } from '../../../../src/terminal/window-files';
+
+/** The ID of a process that has exited. */
+export const GONE = spawnSync(process.execPath, ['-e', '']).pid;
+
+interface Left<Content> {
+  readonly folder: string;
+  readonly owner: string;
+  readonly kind: FileKind<Content>;
+  readonly content: Content;
+}
+
+/** Writes a killed window's file, and returns its path. @param start tells processes with one ID apart */
+export function leftBehind<Content>(left: Left<Content>, pid = GONE, start = 1): string {
+  const { folder, owner, kind, content } = left;
+  // Uses another name, so that no existing file is taken over.
+  openWindowFile(folder, 'nobody', kind).save(content);
+  const own = readdirSync(folder).find((file) => file.startsWith(`${kind.prefix}-nobody-`)) ?? '';
+  const name = own.replace('nobody', owner).replace(/-\d+-\d+\.json$/, `-${pid}-${start}.json`);
+  renameSync(path.join(folder, own), path.join(folder, name));
+  return path.join(folder, name);
+}
+
+/** A session as release 0.3.0 saved it, with a message and a direct message that were not sent. */
+export const OLD_OUTBOX =
+  '["Sm14HPBLbP4b6Y5HPQ6SrtH7-gVKuzvDuF3C6s3H_7k","bob","f0155f899c5df1c878de24cfa3e16775","caf714f16018d37a",9,"60f93a68",["lobby"],1,1,[],[[0,"lobby","unsent",0,[],[]],[1,"ann","secret",0,[],[]]],[]]';

@@ -1,0 +1,61 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { KnownAddresses } from '../../../../src/config/keys/known-addresses';
+
+const folder = mkdtempSync(path.join(tmpdir(), 'synod-addresses-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const GIVEN = { balancers: ['tcp://a:1', 'tcp://b:1'], gateways: [] };
+const REPORTED = { url: 'https://chat', balancers: ['tcp://b:1', 'tcp://c:1'], gateways: ['https://c/'] };
+
+test('after a restart, learned balancer addresses are tried first, then the configured ones', () => {
+  const file = path.join(folder, 'below/kept.json');
+  new KnownAddresses(GIVEN, file).learn(REPORTED, 'tcp://a:1');
+  const next = new KnownAddresses(GIVEN, file);
+  expect(next.firstChoice).toEqual(REPORTED.balancers);
+  expect(next.all()).toEqual(['tcp://b:1', 'tcp://c:1', 'tcp://a:1', 'https://chat/', 'https://c/']);
+});
+
+test('the cache of balancer addresses tolerates a damaged file, an unwritable folder and an invalid address', () => {
+  const file = path.join(folder, 'damaged.json');
+  writeFileSync(file, '{');
+  const addresses = new KnownAddresses(GIVEN, file);
+  for (const wrong of [{ balancers: [] }, { balancers: ['ipc://x'] }, { gateways: ['http://c/'] }])
+    addresses.learn({ ...REPORTED, ...wrong }, 'tcp://a:1');
+  expect(addresses.all()).toEqual(GIVEN.balancers);
+
+  const unsaved = new KnownAddresses(GIVEN, path.join(file, 'below'));
+  unsaved.learn(REPORTED, 'tcp://a:1');
+  expect(unsaved.url).toBe(REPORTED.url);
+});
+
+test('the placeholder localhost URL of a chat without a public URL is never dialled', () => {
+  expect(new KnownAddresses({ ...GIVEN, url: 'http://localhost:6680/' }).all()).toEqual(GIVEN.balancers);
+});
+
+describe('the URL of a link or token', () => {
+  const given = { ...GIVEN, url: 'https://given' };
+  const isDialled = (addresses: KnownAddresses) => addresses.all().includes('https://given/');
+
+  test('is dialled until the chat has reported another, even if the report that had it was never stored', () => {
+    const addresses = new KnownAddresses(given);
+    expect(isDialled(addresses)).toBe(true);
+    addresses.learn(REPORTED, 'tcp://a:1');
+    expect(isDialled(addresses)).toBe(false);
+  });
+
+  test('is no longer dialled once the chat has given it up, although the chat said so at that URL', () => {
+    const restarted = () => new KnownAddresses(given, path.join(folder, 'moved.json'));
+    restarted().learn({ ...REPORTED, url: given.url }, 'https://given/');
+    restarted().learn(REPORTED, 'https://given/');
+    expect(isDialled(restarted())).toBe(false);
+  });
+
+  test('is still dialled if it is an alias, which has led to the chat without being reported', () => {
+    const restarted = () => new KnownAddresses(given, path.join(folder, 'alias.json'));
+    restarted().learn(REPORTED, 'https://given/');
+    restarted().learn({ ...REPORTED, url: 'https://moved' }, 'tcp://a:1');
+    expect(isDialled(restarted())).toBe(true);
+  });
+});

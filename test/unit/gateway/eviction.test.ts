@@ -1,0 +1,59 @@
+/** Which connections a port closes when too many have not logged in. */
+import { Server, type Socket } from 'node:net';
+import { Listener, MAX_UNAUTHENTICATED } from '../../../src/gateway/net/listen';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+/** @returns a function that adds so many unauthenticated connections to one port */
+function newPort() {
+  const listener = new Listener(new Server(), { host: '127.0.0.1', port: 0 }, () => {});
+  let remotePort = 0;
+  return (length: number) =>
+    Array.from({ length }, () => {
+      const socket = {
+        remotePort: remotePort++,
+        destroyed: false,
+        destroy: () => {
+          socket.destroyed = true;
+        },
+      };
+      const setAdmitted = listener.admissionOf(socket as unknown as Socket);
+      setAdmitted(false);
+      return { isOpen: () => !socket.destroyed, logIn: () => setAdmitted(true) };
+    });
+}
+
+const stillOpen = (connections: ReturnType<ReturnType<typeof newPort>>) => connections.filter(({ isOpen }) => isOpen());
+
+test('more clients than the limit can log in, although evicted ones reconnect faster than a login takes', () => {
+  const connect = newPort();
+  let outside = 2 * MAX_UNAUTHENTICATED;
+  let loggingIn = connect(outside);
+  for (let second = 0; second < 10; second += 1) {
+    const reconnected = connect(outside - stillOpen(loggingIn).length);
+    expect(stillOpen([...loggingIn, ...reconnected]).length).toBeLessThanOrEqual(MAX_UNAUTHENTICATED);
+    jest.advanceTimersByTime(1000);
+    for (const { logIn } of stillOpen(loggingIn)) logIn();
+    outside -= stillOpen(loggingIn).length;
+    loggingIn = reconnected;
+  }
+  expect(outside).toBe(0);
+});
+
+test('idle connections leave room for 4,096 new ones, and do not evict those that have logged in', () => {
+  const connect = newPort();
+  const members = connect(10);
+  for (const { logIn } of members) logIn();
+  connect(MAX_UNAUTHENTICATED);
+  const newcomers = connect(4096);
+  expect(stillOpen([...members, ...newcomers]).length).toBe(members.length + newcomers.length);
+});
+
+test('connections that have not logged in for a long time are evicted first', () => {
+  const connect = newPort();
+  const idle = connect(MAX_UNAUTHENTICATED);
+  jest.advanceTimersByTime(60_000);
+  connect(MAX_UNAUTHENTICATED);
+  expect(stillOpen(idle).length).toBe(0);
+});

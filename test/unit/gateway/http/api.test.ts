@@ -1,0 +1,797 @@
+/** Webhooks and the API over real HTTP, with a gateway on a real cluster. */
+
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import { EventSource } from 'eventsource';
+import type { Command } from '../../../../src/chat/api/commands';
+import type { Invitation } from '../../../../src/client/session/invitations';
+import { COMMENT_MS } from '../../../../src/gateway/api/events';
+import { OPERATIONS } from '../../../../src/gateway/api/operations';
+import { FILES_MS } from '../../../../src/gateway/api/webhooks';
+import { CHUNK_MS } from '../../../../src/gateway/http/files';
+import { BODY_MS } from '../../../../src/gateway/http/input';
+import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
+import { listenForWeb } from '../../../../src/gateway/http/server';
+import { until } from '../../../support/harness/until';
+import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
+
+// biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
+type Json = any;
+
+const MIB = 1024 * 1024;
+
+async function listening(gateway: TestGateway) {
+  const listener = await listenForWeb(
+    { host: '127.0.0.1', port: 0, proxies: ['127.0.0.1'] },
+    (socket) => gateway.connections.accept(socket),
+    () => {},
+    (request, http) => gateway.http.handle(request, http),
+  );
+  const { port } = listener;
+  return { port, close: () => listener.close(), url: `http://127.0.0.1:${port}` };
+}
+
+function formOf(fields: Readonly<Record<string, string | File>>): FormData {
+  const form = new FormData();
+  for (const [name, value] of Object.entries(fields)) form.append(name, value);
+  return form;
+}
+
+/** A token of the right form that belongs to nobody. */
+function invented(number: number): string {
+  return [...String(number).padStart(24, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join('');
+}
+
+/** A room with a bot and a webhook, both of the admin. */
+function withPrograms(
+  story: (scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void> }) => Promise<void>,
+) {
+  return withGateway((gateway, _, room) =>
+    withAdmin(async (does, session) => {
+      await does({ type: 'join', room });
+      const make = async (invitation: Invitation) => {
+        const made = await session.invite(invitation);
+        return made.type === 'invited' ? (made.token ?? made.link ?? '') : made.message;
+      };
+      const scene = await sceneOf(gateway, room.slice(1), make);
+      await story({ ...scene, does }).finally(scene.close);
+    }),
+  );
+}
+
+async function sceneOf(gateway: TestGateway, room: string, make: (invitation: Invitation) => Promise<string>) {
+  const { url, port, close } = await listening(gateway);
+  const [botNick, webhookNick] = [`bot${runs}`, `webhook${runs}`];
+  const token = await make({ type: 'add-bot', nick: botNick, room, renew: false });
+  const webhookPath = await make({ type: 'add-webhook', nick: webhookNick, room, renew: false });
+  const request = (path: string, init: RequestInit = {}, as = token) =>
+    fetch(`${url}/api/${path}`, { ...init, headers: { authorization: `Bearer ${as}`, ...init.headers } });
+  const call = async (path: string, body?: object, headers = {}, as = token) => {
+    const answer = await request(path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) }, as);
+    return { ...((await answer.json()) as Json), status: answer.status };
+  };
+  const webhook = (body: NonNullable<RequestInit['body']>, init: RequestInit = {}) =>
+    fetch(url + webhookPath, { method: 'POST', body, ...init });
+  const texts = async () =>
+    (await call(`history?room=${room}`)).messages.flatMap(({ type, text }: Json) => (type === 'message' ? text : []));
+  const waiting = (count: number) => until(`${count} requests wait`, () => gateway.http.requests.size === count);
+  /** Sends bytes on a connection of its own. */
+  const raw = (sent: string) => {
+    const client = { socket: connect(port, '127.0.0.1').on('error', () => {}), received: '' };
+    client.socket.on('data', (part) => (client.received += part)).write(sent);
+    return client;
+  };
+  const stream = async (query = '', headers = {}) => {
+    const answer = await request(`events${query}`, { headers });
+    const read = { status: answer.status, all: '', hasEnded: false };
+    void (async () => {
+      for await (const part of answer.body ?? []) read.all += Buffer.from(part).toString();
+    })()
+      .catch(() => {})
+      .finally(() => Object.assign(read, { hasEnded: true }));
+    const events = (): Json[] =>
+      Array.from(read.all.matchAll(/^data: (.*)\n\n/gm), ([, data]) => JSON.parse(data ?? '')).slice(1);
+    return { read, events, lastId: () => [...read.all.matchAll(/^id: (\d+)$/gm)].at(-1)?.[1] ?? '' };
+  };
+  return {
+    gateway,
+    room,
+    url,
+    port,
+    close,
+    token,
+    webhookPath,
+    botNick,
+    webhookNick,
+    make,
+    request,
+    call,
+    webhook,
+    texts,
+    stream,
+    waiting,
+    raw,
+  };
+}
+
+describe('a webhook', () => {
+  test('posts a large GitHub push once per delivery ID, and acknowledges a GitHub ping only at a valid URL', () =>
+    withPrograms(async ({ url, webhook, texts }) => {
+      const commits = [{ id: 'abc', message: `Fix\n${'x'.repeat(MIB)}` }];
+      const push = JSON.stringify({ ref: 'refs/heads/main', sender: { login: 'ann' }, commits });
+      const send = (body: string, id: string) =>
+        webhook(body, { headers: { 'x-github-event': 'push', 'x-github-delivery': id } });
+      for (const id of ['1', '1', '2']) expect((await send(push, id)).status).toBe(200);
+      expect((await send(push.padEnd(5 * MIB + 1), '3')).status).toBe(413);
+      const ping = { method: 'POST', body: '{"hook_id":1}', headers: { 'x-github-event': 'ping' } };
+      expect((await webhook('', ping)).status).toBe(204);
+      expect((await fetch(`${url}/hooks/${invented(1)}`, ping)).status).toBe(404);
+      expect(await texts()).toEqual(Array(2).fill('ann pushed 1 commit to main\n- abc Fix'));
+    }));
+
+  test('responds with exactly "ok", and posts a repeated body again', () =>
+    withPrograms(async ({ webhook, call, room, webhookNick }) => {
+      for (const body of ['done', 'done', '{"text":"from Slack"}']) {
+        const answer = await webhook(body);
+        expect([answer.status, await answer.text()]).toEqual([200, 'ok']);
+      }
+      const { messages } = await call(`history?room=${room}`);
+      expect(messages.filter(({ type }: Json) => type === 'message')).toMatchObject(
+        ['done', 'done', 'from Slack'].map((text) => ({ text, nick: webhookNick, bot: true })),
+      );
+    }));
+
+  test('cannot read through the API, and gets 404 once it is removed', () =>
+    withPrograms(async ({ webhook, call, room, webhookPath, webhookNick, does }) => {
+      const secret = webhookPath.split('/').at(-1);
+      await webhook('first');
+      for (const path of [`history?room=${room}`, 'people'])
+        expect((await call(path, undefined, {}, secret)).status).toBe(403);
+      await does({ type: 'remove-bot', nick: webhookNick });
+      await until('it is refused', async () => (await webhook('second')).status === 404);
+    }));
+
+  test('still posts a request whose sender has disconnected, and does not deduplicate a later identical one', () =>
+    withPrograms(async ({ gateway, webhook, webhookPath, texts, raw, waiting }) => {
+      gateway.setCut(true);
+      const { socket } = raw(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nDOWN`);
+      await waiting(1);
+      await once(socket.end(), 'close');
+      gateway.setCut(false);
+      await waiting(0);
+      for (const body of ['UP', 'DOWN']) expect((await webhook(body)).status).toBe(200);
+      expect(await texts()).toEqual(['DOWN', 'UP', 'DOWN']);
+    }));
+
+  test('without a majority gets 503, and is not posted later', () =>
+    withPrograms(async ({ gateway, webhook, texts, waiting }) => {
+      await webhook('before');
+      gateway.setCut(true);
+      const answer = webhook('alert');
+      await gateway.fire(HOLD_MS);
+      expect([(await answer).status, (await answer).headers.get('retry-after')]).toEqual([503, '1']);
+      expect(await (await answer).json()).toMatchObject({ code: 'unavailable' });
+      await waiting(0);
+      gateway.setCut(false);
+      await webhook('after');
+      expect(await texts()).toEqual(['before', 'after']);
+    }));
+
+  test('that times out after submission gets `unconfirmed`, and an idempotent retry posts once', () =>
+    withPrograms(async ({ gateway, webhook, texts }) => {
+      const send = () => webhook('alert', { headers: { 'idempotency-key': 'one' } });
+      await webhook('before');
+      gateway.cutSilently();
+      const answer = send();
+      await gateway.fire(HOLD_MS);
+      expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unconfirmed' });
+      // The clock stands still, so the lost command is resent only after a reconnect.
+      gateway.setCut(true);
+      gateway.setCut(false);
+      expect((await send()).status).toBe(200);
+      expect(await texts()).toEqual(['before', 'alert']);
+    }));
+
+  test('rate-limits a flood of invalid compressed forms with 429', () =>
+    withPrograms(async ({ webhook }) => {
+      const headers = { 'content-encoding': 'gzip', 'content-type': 'multipart/form-data; boundary=b' };
+      const answers = await Promise.all(Array.from({ length: 30 }, () => webhook('not gzip', { headers })));
+      expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([400, 429]));
+    }));
+
+  test("accepts compressed bodies and forms, and answers Discord's ?wait=true with JSON", () =>
+    withPrograms(async ({ url, webhook, webhookPath, texts }) => {
+      await webhook(gzipSync('gzip'), { headers: { 'content-encoding': 'gzip' } });
+      await webhook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
+      await webhook(deflateRawSync('raw'), { headers: { 'content-encoding': 'deflate' } });
+      await webhook(formOf({ content: 'Grüße' }));
+      // As .NET writes it, without quotes.
+      const part = 'Content-Type: text/plain; charset=iso-8859-1\r\nContent-Disposition: form-data; name=text';
+      await webhook(Buffer.from(`--b\r\n${part}\r\n\r\ncafé\r\n--b--\r\n`, 'latin1'), {
+        headers: { 'content-type': 'multipart/form-data; boundary="b"' },
+      });
+      const answer = await fetch(`${url}${webhookPath}?wait=True`, { method: 'POST', body: '{"content":"wait"}' });
+      expect(await answer.json()).toMatchObject({ id: answer.headers.get('synod-position'), content: 'wait' });
+      expect(await texts()).toEqual(['gzip', 'deflate', 'raw', 'Grüße', 'café', 'wait']);
+    }));
+
+  test('decodes a multipart field by its charset, and refuses base64 and quoted-printable', () =>
+    withPrograms(async ({ webhook, texts }) => {
+      const send = async (header: string, content: string, more = '') => {
+        const body = `--b\r\nContent-Disposition: form-data; name="text"${more}\r\n${header}\r\n\r\n${content}\r\n--b--`;
+        const headers = { 'content-type': 'multipart/form-data; boundary=b' };
+        return (await webhook(Buffer.from(body, 'latin1'), { headers })).status;
+      };
+      expect([
+        await send('Content-Type: text/plain; charset=windows-1251', '\xcf\xf0\xe8'),
+        await send('Content-Type: text/plain;\r\n charset=windows-1252', '\x80 5'),
+        await send('Content-Transfer-Encoding: 8BIT', 'a\r\n--c'),
+        await send('Content-Type: text/plain; charset=klingon', 'a'),
+        await send('Content-Transfer-Encoding: quoted-printable', '=C3=BC'),
+        await send('Content-Transfer-Encoding: base64', 'YQ==', '; filename=a'),
+      ]).toEqual([200, 200, 200, 415, 415, 415]);
+      expect(await texts()).toEqual(['При', '€ 5', 'a\n--c']);
+    }));
+
+  test("ignores the offer of HTTP/2 that Java's client makes with each request", () =>
+    withPrograms(async ({ webhookPath, raw, texts }) => {
+      const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA';
+      const client = raw(`POST ${webhookPath} HTTP/1.1\r\nHost: x\r\n${offer}\r\nContent-Length: 4\r\n\r\nJava`);
+      await until('it is answered', () => client.received !== '');
+      expect(client.received).toMatch(/^HTTP\/1.1 200 /);
+      expect(await texts()).toEqual(['Java']);
+    }));
+
+  test('posts the files of a form once per idempotency key', () =>
+    withPrograms(async ({ request, webhook, call, room }) => {
+      const files = { a: new File(['x'.repeat(200_000)], 'a.log'), b: new File(['two'], 'b.log') };
+      const send = () =>
+        webhook(formOf({ payload_json: '{"content":"failed"}', ...files }), { headers: { 'idempotency-key': 'one' } });
+      expect([(await send()).status, (await send()).status]).toEqual([200, 200]);
+      const messages = (await call(`history?room=${room}`)).messages.filter(({ type }: Json) => type === 'message');
+      expect(messages).toMatchObject([
+        { text: 'failed', file: { name: 'a.log', bytes: 200_000 } },
+        { text: 'b.log', file: { bytes: 3 } },
+      ]);
+      expect(await (await request(`..${new URL(messages[0].file.url).pathname}`)).text()).toBe(await files.a.text());
+    }));
+
+  test('gets 422 if it reuses an idempotency key for a different form', () =>
+    withPrograms(async ({ webhook, texts }) => {
+      const [a, b, headers] = [new File(['a'], 'a'), new File(['b'], 'b'), { 'idempotency-key': 'one' }];
+      await webhook(formOf({ a }), { headers });
+      expect((await webhook(formOf({ a, b }), { headers })).status).toBe(422);
+      expect(await texts()).toEqual(['a']);
+    }));
+
+  test('whose file is refused still posts its text, with a note', () =>
+    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+      await webhook('before');
+      const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
+      jest.spyOn(session, 'upload').mockResolvedValue({ type: 'error', code: 'over-quota', message: 'a: no space' });
+      const file = new File(['x'], 'a');
+      expect([
+        (await webhook(formOf({ text: 'alert', file }))).status,
+        (await webhook(formOf({ file }))).status,
+      ]).toEqual([200, 507]);
+      expect(await texts()).toEqual(['before', 'alert\n[files were left out: a: no space]']);
+    }));
+
+  test.each([
+    [0, ['alert\n[files were left out: no space]']],
+    [1, ['alert', 'b']],
+  ])('posts nothing twice on an idempotent retry if a file upload fails in attempt number %i', (failing, posted) =>
+    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+      await webhook('before');
+      const upload = jest.spyOn(gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '').session, 'upload');
+      const form = formOf({ text: 'alert', a: new File(['a'], 'a'), b: new File(['b'], 'b') });
+      for (const attempt of [0, 1]) {
+        if (attempt === failing)
+          upload.mockResolvedValueOnce({ type: 'error', code: 'over-quota', message: 'no space' });
+        expect((await webhook(form, { headers: { 'idempotency-key': 'one' } })).status).toBe(200);
+      }
+      expect(await texts()).toEqual(['before', ...posted]);
+    }),
+  );
+
+  test('whose file takes too long still posts its text, with a note', () =>
+    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+      await webhook('before');
+      const { session } = gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '');
+      // The uploads of a session take turns, and this one never ends.
+      void session.upload({ room: 'own', name: 'slow', bytes: 1, read: () => new Promise(() => {}) }, () => {});
+      const answer = webhook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
+      await gateway.fire(FILES_MS);
+      expect((await answer).status).toBe(200);
+      expect(await texts()).toEqual(['before', 'alert\n[files were left out: the upload took too long]']);
+    }));
+
+  test('with a file and a text gets 503 after one shared timeout if the cluster is unreachable', () =>
+    withPrograms(async ({ gateway, webhook }) => {
+      await webhook('before');
+      gateway.cutSilently();
+      const answer = webhook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
+      await gateway.fire(FILES_MS);
+      const setTimeout = jest.spyOn(PendingRequest.prototype, 'setTimeout');
+      await nextTurn();
+      expect(setTimeout).not.toHaveBeenCalled();
+      setTimeout.mockRestore();
+      await gateway.fire(HOLD_MS);
+      expect((await answer).status).toBe(503);
+    }));
+});
+
+describe('a gateway shutdown', () => {
+  test('finishes accepted requests, and refuses later ones', () =>
+    withPrograms(async ({ gateway, webhookPath, texts, raw, waiting }) => {
+      const head = `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n`;
+      const idle = raw(`${head}idle`);
+      await until('it has its answer', () => idle.received.endsWith('ok'));
+      const accepted = raw(`${head}ha`);
+      await waiting(1);
+      const closed = gateway.http.close();
+      idle.socket.write(`${head}late`);
+      await once(idle.socket, 'close');
+      expect(idle.received).toMatch(/ 503 .*connection: close.*"unavailable"/s);
+      accepted.socket.write('lf');
+      await Promise.all([closed, once(accepted.socket, 'close')]);
+      expect(accepted.received).toMatch(/ 200 .*connection: close.*ok$/s);
+      gateway.restart();
+      expect(await texts()).toEqual(['idle', 'half']);
+    }));
+
+  test('says of each request that it cannot finish whether it may take effect', () =>
+    withPrograms(async ({ gateway, call, webhook, room, waiting }) => {
+      await call('me');
+      await call('post', { room, text: 'before' });
+      gateway.cutSilently();
+      const answers = [call('post', { room, text: 'submitted' }), webhook('waits').then((answer) => answer.json())];
+      await waiting(2);
+      void gateway.http.close();
+      await gateway.fire(GRACE_MS);
+      expect(await Promise.all(answers)).toMatchObject([
+        { status: 503, code: 'unconfirmed' },
+        { status: 503, code: 'unavailable' },
+      ]);
+    }));
+
+  test('makes an EventSource client reconnect and miss no message, even if it had received none yet', () =>
+    withPrograms(async ({ gateway, url, token, room, does }) => {
+      const [texts, statuses] = [[] as string[], [] as number[]];
+      const source = new EventSource(`${url}/api/events`, {
+        async fetch(address, init) {
+          const headers = { ...init.headers, authorization: `Bearer ${token}` };
+          const answer = await fetch(address, { ...init, headers } as RequestInit);
+          // The second attempt reached the gateway during its shutdown.
+          if (statuses.push(answer.status) === 2) gateway.restart();
+          return answer;
+        },
+      });
+      source.onmessage = ({ data }) => texts.push(JSON.parse(data).text);
+      try {
+        await new Promise((resolve) => source.addEventListener('ready', resolve));
+        await gateway.http.close();
+        await does({ type: 'say', room, text: 'meanwhile', kind: 'message' });
+        await until('it has the message', () => texts.length > 0);
+        expect([texts, statuses]).toEqual([['meanwhile'], [200, 200, 200]]);
+      } finally {
+        source.close();
+      }
+    }));
+});
+
+describe('in the HTTP API,', () => {
+  test('an idempotency key deduplicates a post across a gateway restart, and rejects a different body', () =>
+    withPrograms(async ({ gateway, call, room, texts }) => {
+      const post = (text: string) => call('post', { room, text }, { 'idempotency-key': 'one' });
+      const first = await post('hello');
+      expect(first).toMatchObject({ status: 200, index: 1 });
+      await call('post', { room, text: 'between' });
+      gateway.restart();
+      expect(await post('hello')).toEqual(first);
+      expect(await post('other')).toMatchObject({ status: 422, code: 'key-reused' });
+      expect(await texts()).toEqual(['hello', 'between']);
+    }));
+
+  test('a post that got 503 `unavailable` is not posted later', () =>
+    withPrograms(async ({ gateway, call, room, texts }) => {
+      gateway.setCut(true);
+      const answer = call('post', { room, text: 'late' });
+      await gateway.fire(HOLD_MS);
+      expect(await answer).toMatchObject({ status: 503, code: 'unavailable' });
+      gateway.setCut(false);
+      await call('post', { room, text: 'next' });
+      expect(await texts()).toEqual(['next']);
+    }));
+
+  test('the event stream resumes after Last-Event-ID without a gap, and ends when the token is revoked', () =>
+    withPrograms(async ({ gateway, room, stream, does, botNick }) => {
+      const say = (text: string) => does({ type: 'say', room, text, kind: 'message' });
+      const first = await stream();
+      await say('one');
+      await until('it has the message', () => first.events().length === 1);
+      await gateway.http.close();
+      await until('the stream ends', () => first.read.hasEnded);
+      gateway.restart();
+      await say('two');
+      await does({ type: 'say', room: `@${botNick}`, text: 'three', kind: 'message' });
+      const second = await stream('', { 'last-event-id': first.lastId() });
+      await does({ type: 'react', room, index: 1, emoji: '👍', on: true });
+      await until('it has all', () => second.events().length === 3);
+      expect(second.events()).toMatchObject([{ text: 'two' }, { text: 'three', room: '@op' }, { event: 'reaction' }]);
+      expect((await stream('', { 'last-event-id': '99999999' })).read.status).toBe(409);
+      await does({ type: 'remove-bot', nick: botNick });
+      await until('the stream ends', () => second.read.hasEnded);
+    }));
+
+  test('the list of pins has the messages as they are now', () =>
+    withPrograms(async ({ call, room }) => {
+      for (const text of ['one', 'two', 'three']) {
+        const { index } = await call('post', { room, text });
+        expect(await call('pin', { room, index })).toMatchObject({ status: 200 });
+      }
+      await call('edit', { room, index: 1, text: 'first' });
+      await call('unpin', { room, index: 2 });
+      expect(await call(`pins?room=${room}`)).toMatchObject({
+        rows: [{ index: 3 }, { index: 1 }],
+        messages: [{ text: 'three' }, { text: 'first', pinnedBy: expect.any(String) }],
+      });
+    }));
+
+  test('an SSE comment has no empty line after it, which httpx-sse would report as an event', () =>
+    withPrograms(async ({ gateway, stream }) => {
+      const { read } = await stream();
+      await gateway.fire(COMMENT_MS);
+      await until('it has the comment', () => read.all.includes('\n:\n'));
+      expect(read.all).toMatch(/^retry: 1000\nevent: ready\nid: (\d+)\ndata: {"type":"ready","position":\1}\n\n:\n$/);
+    }));
+
+  test("a consumer's second reply to an event gets 409, and a refused reply still advances it", () =>
+    withPrograms(async ({ call, room, stream, does, texts }) => {
+      await call('add-consumer', { name: 'c' });
+      for (const text of ['ping', 'again']) await does({ type: 'say', room, text, kind: 'message' });
+      const { events, read } = await stream('?consumer=c');
+      await until('it has both', () => events().length === 2);
+      const [start, ping, again] = Array.from(read.all.matchAll(/^id: (\d+)$/gm), ([, id]) => Number(id));
+      const step = { consumer: 'c', from: start, to: ping, answers: [{ type: 'post', room, text: 'pong', target: 1 }] };
+      expect(await call('advance', step)).toEqual({ status: 200 });
+      expect(await call('advance', step)).toMatchObject({ status: 409, code: 'consumer-moved' });
+      const elsewhere = { ...step, from: ping, to: again, answers: [{ type: 'post', room: 'other', text: 'x' }] };
+      expect(await call('advance', elsewhere)).toMatchObject({ status: 200, refused: { code: 'not-in-room' } });
+      expect((await call('consumers')).rows).toEqual([{ name: 'c', position: again }]);
+      expect(await texts()).toEqual(['ping', 'again', 'pong']);
+    }));
+
+  test('a lock reports its holder and an increasing fencing number', () =>
+    withPrograms(async ({ call, room }) => {
+      const claim = (id: string) => ({ name: room, claim: id });
+      const first = await call('lock', { ...claim('a'), leaseMs: 600_000 });
+      expect([first.holds, (await call('lock', { ...claim('b'), leaseMs: 600_000 })).holds]).toEqual([true, false]);
+      expect(await call('lock', { ...claim('c'), wait: false })).toMatchObject({ status: 409, code: 'locked' });
+      await call('unlock', claim('a'));
+      expect((await call('renew', claim('b'))).fence).toBeGreaterThan(first.fence);
+      expect(await call('renew', claim('a'))).toMatchObject({ status: 409, code: 'no-claim' });
+    }));
+
+  test('a lock cannot be renewed once the gateway has learned that the log was rolled back', () =>
+    withPrograms(async ({ call, room, gateway, token }) => {
+      const claim = { name: room, claim: 'a' };
+      await call('lock', { ...claim, leaseMs: 600_000 });
+      const caller = gateway.http.callers.get(token, '') as unknown as { onEvent(event: object): void };
+      caller.onEvent({ type: 'error', code: 'log-rolled-back', message: '' });
+      expect(await call('renew', claim)).toMatchObject({ status: 409, code: 'no-claim' });
+      await call('unlock', claim);
+      await call('lock', { ...claim, leaseMs: 600_000 });
+      expect(await call('renew', claim)).toMatchObject({ holds: true });
+    }));
+
+  test('URL parameters are type-checked, repeated ones form a list, and `name` is an alias of the first argument', () =>
+    withPrograms(async ({ call, room }) => {
+      const { nick, person } = await call('me');
+      for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
+        expect((await call(query)).rows).toMatchObject([{ nick }]);
+      const withNicks = (count: number) => `absent?room=${room}${'&nicks=x'.repeat(count)}`;
+      expect((await call(withNicks(100))).rows).toMatchObject([{ why: 'unknown', typed: 'x' }]);
+      for (const query of [withNicks(101), 'names', 'names?room=a&name=b', 'own-rooms?people=x', 'devices?name=a'])
+        expect([query, (await call(query)).status]).toEqual([query, 400]);
+    }));
+
+  test('a file is posted with its message', () =>
+    withPrograms(async ({ request, call, room }) => {
+      const answer = await request(`upload?room=${room}&name=a.txt&text=report`, { method: 'POST', body: 'abc' });
+      expect(await answer.json()).toMatchObject({ url: expect.stringMatching(/\/files\/\w+\/a.txt$/) });
+      expect((await call(`history?room=${room}`)).messages.at(-1)).toMatchObject({
+        text: 'report',
+        file: { bytes: 3 },
+      });
+      expect((await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' }, 'wrong')).status).toBe(401);
+    }));
+
+  test('an idempotency key deduplicates an upload, and the retry sends no chunks', () =>
+    withPrograms(async ({ gateway, request, token, room, texts }) => {
+      const send = async (body: string | FormData, query = '&name=a.txt') => {
+        const answer = await request(`upload?room=${room}${query}`, {
+          method: 'POST',
+          body,
+          headers: { 'idempotency-key': 'one' },
+        });
+        return { ...((await answer.json()) as Json), status: answer.status };
+      };
+      const [first, beside] = await Promise.all([send('abc'), send('abc')]);
+      expect([first, beside]).toEqual(Array(2).fill({ ...first, status: 200, url: expect.stringContaining('/a.txt') }));
+      expect(beside.url).toBe(first.url);
+      gateway.restart();
+      const upload = jest.spyOn(gateway.http.callers.get(token, '').session, 'upload');
+      expect(await send('abc')).toEqual(first);
+      expect(await send(formOf({ file: new File(['abc'], 'a.txt') }), '')).toEqual(first);
+      expect(await send('abd')).toMatchObject({ status: 422, code: 'key-reused' });
+      expect(upload).not.toHaveBeenCalled();
+      expect(await texts()).toEqual(['a.txt']);
+    }));
+
+  test('an upload that is cut off is cancelled, and does not hold up the next one', () =>
+    withPrograms(async ({ request, raw, token, room, texts }) => {
+      const headers = `Host: x\r\nAuthorization: Bearer ${token}\r\nExpect: 100-continue\r\nContent-Length: 9`;
+      const client = raw(`POST /api/upload?room=${room}&name=cut HTTP/1.1\r\n${headers}\r\n\r\n`);
+      await until('it may begin', () => client.received.includes('100 Continue'));
+      client.socket.end('half');
+      expect(
+        (await request(`upload?room=${room}&name=whole&inRoom=false`, { method: 'POST', body: 'abc' })).status,
+      ).toBe(200);
+      expect(await texts()).toEqual(['whole']);
+    }));
+
+  test('an upload that stalls is given up before the next one times out', () =>
+    withPrograms(async ({ gateway, request, raw, token, room, waiting }) => {
+      const headers = `Host: x\r\nAuthorization: Bearer ${token}\r\nExpect: 100-continue\r\nContent-Length: 9`;
+      const client = raw(`POST /api/upload?room=${room}&name=stalls HTTP/1.1\r\n${headers}\r\n\r\n`);
+      await until('it may begin', () => client.received.includes('100 Continue'));
+      const next = request(`upload?room=${room}&name=next`, { method: 'POST', body: 'abc' });
+      await waiting(2);
+      await gateway.fire(CHUNK_MS);
+      expect([(await next).status, CHUNK_MS < HOLD_MS]).toEqual([200, true]);
+      expect(client.received).toMatch(/ 503 .*stalled/s);
+    }));
+
+  test('an upload waits for a majority no longer than other requests', () =>
+    withPrograms(async ({ gateway, request, call, token, room }) => {
+      await call('post', { room, text: 'before' });
+      const upload = jest.spyOn(gateway.http.callers.get(token, '').session, 'upload');
+      gateway.cutSilently();
+      const answer = request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
+      await until('it has begun', () => upload.mock.calls.length > 0);
+      await gateway.fire(HOLD_MS);
+      expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unavailable' });
+    }));
+
+  test('HEAD is answered like GET', () =>
+    withPrograms(async ({ request, waiting }) => {
+      const head = async (path: string) => (await request(path, { method: 'HEAD' })).status;
+      expect(await Promise.all(['openapi.json', 'me', 'events', 'post'].map(head))).toEqual([200, 200, 200, 405]);
+      await waiting(0);
+    }));
+
+  test("a file's URL needs a token that may read its message", () =>
+    withPrograms(async ({ url, request, room, token, does }) => {
+      const answer = await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
+      const path = ((await answer.json()) as Json).url.replace('http://gateway', '');
+      const statusFor = async (as: string) =>
+        (await request(`..${path}`, { headers: { range: 'bytes=1-' } }, as)).status;
+      expect([(await fetch(url + path)).status, await statusFor(invented(1)), await statusFor(token)]).toEqual([
+        401, 401, 206,
+      ]);
+      await does({ type: 'kick', room, who: `bot${runs}`, text: '' });
+      expect(await statusFor(token)).toBe(404);
+    }));
+
+  test("a profile photo needs a login and is cacheable, and the chat's name is HTML-escaped in the page", () =>
+    withPrograms(async ({ url, request, does }) => {
+      const post = (use: string, body: string) => request(use, { method: 'POST', body });
+      const picture = 'RIFF1234WEBP';
+      expect([(await post('photo', '<svg/>')).status, (await post('chat-icon', picture)).status]).toEqual([422, 403]);
+      const { id } = (await (await post('photo', picture)).json()) as Json;
+      const photo = await request(`../files/photos/${id}`);
+      expect([await photo.text(), photo.headers.get('cache-control')]).toEqual([
+        picture,
+        expect.stringMatching(/^private, max-age/),
+      ]);
+      expect((await fetch(`${url}/files/photos/${id}`)).status).toBe(401);
+      const name = '</title>$& Co';
+      await does({ type: 'set-chat-name', name });
+      await until(
+        'the manifest has the name',
+        async () => ((await (await fetch(`${url}/manifest.json`)).json()) as Json).name === name,
+      );
+      expect(await (await fetch(url)).text()).toContain('<title>&lt;/title>$&amp; Co</title>');
+    }));
+
+  test('many requests for one link do not fail the download of another file', () =>
+    withPrograms(async ({ gateway, token, request, room, raw, waiting }) => {
+      const upload = async (name: string) => {
+        const answer = await request(`upload?room=${room}&name=${name}`, { method: 'POST', body: name });
+        return new URL(((await answer.json()) as Json).url).pathname;
+      };
+      const [shared, own] = [await upload('shared'), await upload('own')];
+      gateway.setCut(true);
+      const flood = Array.from({ length: 300 }, () =>
+        raw(`GET ${shared} HTTP/1.0\r\nAuthorization: Bearer ${token}\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n`),
+      );
+      await waiting(300);
+      const answer = request(`..${own}`);
+      await waiting(301);
+      gateway.setCut(false);
+      expect(await (await answer).text()).toBe('own');
+      await until('the others have it too', () => flood.every(({ received }) => received.endsWith('\r\n\r\nshared')));
+    }));
+
+  test('openapi.json lists every operation, and none responds to an empty request with 5xx', () =>
+    withPrograms(async ({ url, call }) => {
+      const { paths } = (await (await fetch(`${url}/api/openapi.json`)).json()) as Json;
+      expect(new Set(OPERATIONS.map(({ method, name }) => method + name)).size).toBe(OPERATIONS.length);
+      for (const { method, name } of OPERATIONS) {
+        expect(paths[`/api/${name}`][method.toLowerCase()].summary).toBeTruthy();
+        expect([name, (await call(name, method === 'POST' ? {} : undefined)).status < 500]).toEqual([name, true]);
+      }
+      expect(paths['/api/upload'].post.requestBody.content).toHaveProperty(['multipart/form-data']);
+      expect(await call('markers')).toEqual({ status: 200, rows: [] });
+    }));
+});
+
+describe('given bad HTTP input,', () => {
+  test('each kind of invalid request gets its status code and an explanation', () =>
+    withPrograms(async ({ request, webhook, url, room }) => {
+      const post = (body: string | Uint8Array, headers = {}) => request('post', { method: 'POST', body, headers });
+      const large = 'x'.repeat(1024 * 1024 + 1);
+      const cases = [
+        [401, request('me', {}, 'a'.repeat(24))],
+        [401, fetch(`${url}/api/me`)],
+        [404, fetch(`${url}/hooks/${'a'.repeat(24)}`, { method: 'POST', body: 'x' })],
+        [404, request('nothing')],
+        [404, request(`thread?room=${room}&index=${Number.MAX_SAFE_INTEGER}`)],
+        [405, request('post')],
+        [400, post('{"room":')],
+        [400, post(Uint8Array.of(0x22, 0xff, 0x22))],
+        [400, post('[]')],
+        [400, post(JSON.stringify({ room, text: 'x', colour: 'red' }))],
+        [400, post(JSON.stringify({ room, text: 7 }))],
+        [400, post(JSON.stringify({ room, text: 'x' }), { 'idempotency-key': 'x'.repeat(256) })],
+        [400, request(`history?room=${room}&limit=many`)],
+        [400, webhook('')],
+        [403, post(JSON.stringify({ room: 'elsewhere', text: 'x' }))],
+        [413, post(JSON.stringify({ room, text: 'x'.repeat(70_000) }))],
+        [400, webhook(Uint8Array.of(0xff, 0xd8, 0xff))],
+        [400, webhook('plain', { headers: { 'content-encoding': 'gzip' } })],
+        [400, webhook('--b\r\n\r\ncut', { headers: { 'content-type': 'multipart/form-data; boundary=b' } })],
+        [400, webhook('x', { headers: { 'content-type': 'multipart/form-data' } })],
+        [415, webhook('x', { headers: { 'content-encoding': 'zstd' } })],
+        [415, webhook('<a/>', { headers: { 'content-type': 'text/xml' } })],
+        [413, webhook(gzipSync(large), { headers: { 'content-encoding': 'gzip' } })],
+        [413, webhook(formOf(Object.fromEntries(Array.from({ length: 65 }, (_, at) => [at, 'x']))))],
+        [413, webhook(large)],
+        [413, webhook('', { body: new Blob([large]).stream(), duplex: 'half' })],
+      ] as const;
+      for (const [status, answer] of cases) {
+        expect(await (await answer).json()).toMatchObject({ status, detail: expect.stringMatching(/\w+ \w+/) });
+        expect([(await answer).status, (await answer).headers.get('content-type')]).toEqual([
+          status,
+          'application/problem+json',
+        ]);
+      }
+    }));
+
+  test('a client that reads only after it has sent its whole body gets the refusal', () =>
+    withPrograms(async ({ port, webhookPath }) => {
+      const socket = connect(port, '127.0.0.1').on('error', () => {});
+      socket.write(
+        `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${20 * MIB}\r\n\r\n`,
+      );
+      expect(await new Promise((resolve) => socket.write(Buffer.alloc(20 * MIB), resolve))).toBeFalsy();
+      expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 413 /);
+    }));
+
+  test('senders that never finish time out, and use only the budget of their own token', () =>
+    withPrograms(async ({ gateway, webhook, webhookPath, call, room, raw, waiting }) => {
+      await webhook('before');
+      const head = `POST ${webhookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`;
+      const slow = Array.from({ length: 40 }, () => raw(`${head}x`));
+      const count = (status: number) => slow.filter(({ received }) => received.includes(` ${status} `)).length;
+      await until('all but 16 MiB are refused', () => count(429) === 25);
+      expect([(await webhook('alert')).status, (await call('post', { room, text: 'x' })).status]).toEqual([200, 200]);
+      await gateway.fire(BODY_MS);
+      await until('the others time out', () => count(408) === 15);
+      await waiting(0);
+    }));
+
+  test.each([
+    ['one address', () => '192.0.2.1'],
+    ['many addresses', (at: number) => `192.0.2.${at}`],
+  ])('unauthenticated requests from %s block no member during an outage', (_, addressOf) =>
+    withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
+      await call('me');
+      gateway.setCut(true);
+      // The gateway has not seen this token either, but its address holds the least.
+      const unseen = webhook('unseen token');
+      const strangers = Array.from({ length: 150 }, (_, at) => {
+        const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
+        return raw(`POST /hooks/${invented(at)} HTTP/1.1\r\n${headers}\r\n\r\n`);
+      });
+      await until('37 are refused', () => strangers.filter(({ received }) => received.includes(' 429 ')).length === 37);
+      const known = call('post', { room, text: 'known token' });
+      gateway.setCut(false);
+      expect([(await unseen).status, (await known).status]).toEqual([200, 200]);
+      await until('all are refused', () => strangers.every(({ received }) => / 4(?:04|29) /.test(received)));
+      expect((await texts()).sort()).toEqual(['known token', 'unseen token']);
+    }),
+  );
+
+  test('a body in many small chunks is put together', () =>
+    withPrograms(async ({ webhook, texts }) => {
+      const text = Array.from({ length: 300 }, (_, at) => at).join(' ');
+      await webhook('', { body: ReadableStream.from(Array.from(text, (one) => Buffer.from(one))), duplex: 'half' });
+      expect(await texts()).toEqual([text]);
+    }));
+
+  test('a connection that pipelines too many requests is closed, and its streams end', () =>
+    withPrograms(async ({ port, token, call, waiting, gateway }) => {
+      await call('me');
+      const socket = connect(port, '127.0.0.1').on('error', () => {});
+      const sendRequest = (times: number) =>
+        socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`.repeat(times));
+      sendRequest(3);
+      await waiting(3);
+      sendRequest(2);
+      await until('all have ended', () => gateway.http.requests.size === 0 && socket.resume().destroyed);
+    }));
+
+  test('an event stream is closed if its client stops reading', () =>
+    withPrograms(async ({ gateway, port, token, room, does, call }) => {
+      const socket = connect(port, '127.0.0.1').on('error', () => {});
+      socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`);
+      await once(socket, 'readable');
+      await until('it has ended', async () => {
+        // As JSON each of these characters takes two bytes.
+        await Promise.all([1, 2, 3].map(() => does({ type: 'say', room, text: '"'.repeat(60_000), kind: 'message' })));
+        await gateway.fire(COMMENT_MS);
+        await call('me');
+        return gateway.http.requests.size === 0;
+      });
+      socket.destroy();
+    }));
+
+  test("one member's many tokens cannot starve another webhook", () =>
+    withPrograms(async ({ url, webhook, room, make, raw, waiting }) => {
+      const add = (at: number) => make({ type: 'add-webhook', nick: `many${runs}x${at}`, room, renew: false });
+      const paths = await Promise.all(Array.from({ length: 10 }, (_, at) => add(at)));
+      await Promise.all(paths.map((path) => fetch(url + path, { method: 'POST', body: 'before' })));
+      const large = paths.flatMap((path) =>
+        Array.from({ length: 8 }, () => raw(`POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`)),
+      );
+      await until(
+        'all but 32 MiB are refused',
+        () => large.filter(({ received }) => received.includes(' 429 ')).length === 49,
+      );
+      await waiting(31);
+      expect((await webhook('alert')).status).toBe(200);
+    }));
+
+  test('too many pending requests, and too many wrong tokens, get 429', () =>
+    withPrograms(async ({ gateway, webhook, call, request, waiting }) => {
+      await call('me');
+      await webhook('before');
+      gateway.setCut(true);
+      const held = Array.from({ length: 16 }, (_, at) => webhook(String(at).padEnd(1_000_000)));
+      await waiting(16);
+      const refused = await webhook('x'.repeat(1_000_000));
+      expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '1']);
+      gateway.setCut(false);
+      expect((await Promise.all(held)).map(({ status }) => status)).toEqual(Array(16).fill(200));
+      const guess = (at: number) => request('me', {}, invented(at));
+      const statuses = await Promise.all(Array.from({ length: 201 }, async (_, at) => (await guess(at)).status));
+      expect(statuses.sort()).toEqual([...Array(200).fill(401), 429]);
+      expect((await call('me')).status).toBe(200);
+      gateway.skip(200);
+      expect([(await guess(201)).status, (await guess(202)).status]).toEqual([401, 429]);
+    }));
+});

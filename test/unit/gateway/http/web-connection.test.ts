@@ -1,0 +1,259 @@
+/** Which frames the gateway relays between a browser and the cluster. */
+
+import { defaultLimits } from '../../../../src/config/limits';
+import { Output } from '../../../../src/gateway/net/output';
+import { LoginThrottle } from '../../../../src/gateway/sessions/login-throttle';
+import { WebConnection } from '../../../../src/gateway/web/web-connection';
+import { thisMachine } from '../../../../src/lib/machine';
+import { keyText } from '../../../../src/lib/signer';
+import type { Frames, OnConnectionChange, OnFrames } from '../../../../src/protocol/transport/transport';
+import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../../src/protocol/wire/client';
+import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../../src/protocol/wire/frames';
+
+const codec = createClientCodec('test');
+const OPEN: ClientRequest = {
+  type: 'open',
+  key: Buffer.alloc(32),
+  salt: Buffer.alloc(16),
+  signature: Buffer.alloc(64),
+  device: '',
+  code: '',
+  nick: 'new',
+  named: true,
+  anonymous: true,
+  visit: 'passer-by',
+  position: 0,
+  epoch: '',
+  settled: 0,
+  logId: '',
+  resume: false,
+};
+
+/** A page with assignment 7. */
+function assigned() {
+  const passed: Frames[] = [];
+  const time = { ms: 0 };
+  const close = jest.fn();
+  let receive: OnFrames = () => {};
+  let onConnectionChange: OnConnectionChange = () => {};
+  const open = (onMessage: OnFrames, onState: OnConnectionChange) => {
+    onConnectionChange = onState;
+    receive = onMessage;
+    return { send: (frames: Frames) => passed.push(frames), close };
+  };
+  const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
+  const view = { addresses: () => ({ balancers: ['tcp://inside:7400'], gateways: [] }), problem: () => '' };
+  const gateway = {
+    sharedConnection: { open },
+    transport: { connectDealer: () => open(receive, onConnectionChange), keyAt: () => '' },
+    endpoints: [''],
+    view,
+    cluster: 'test',
+    limits: defaultLimits().client,
+    baseLink: () => 'https://chat.example.org/#cluster=test/key=KEY',
+    machine: { ...thisMachine, clock },
+    throttle: new LoginThrottle(),
+    codec,
+  };
+  const connection = new WebConnection(gateway, '192.0.2.1', new Output(() => {}));
+  receive([
+    encodeToClient({ type: 'assigned', assignment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
+    Buffer.alloc(0),
+  ]);
+  connection.output.take();
+  const send = (payload: Buffer) =>
+    connection.onLine(
+      `${Buffer.from(encodeClient({ type: 'data', assignment: 7 })).toString('base64')} ${payload.toString('base64')}`,
+    );
+  return {
+    connection,
+    close,
+    view,
+    time,
+    throttle: gateway.throttle,
+    receive,
+    onConnectionChange,
+    send,
+    requests: () => passed.map(([, payload]) => codec.decodeRequest(payload as Uint8Array)),
+  };
+}
+
+test('an unauthenticated browser can only open a session, which is marked relayed and not anonymous', () => {
+  const { send, requests } = assigned();
+  for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
+  expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
+});
+
+test("an unauthenticated browser learns the gateway's readiness, but no statistics or balancer addresses", () => {
+  const { connection, view, requests } = assigned();
+  const answersTo = (frame: ClientFrame) => {
+    connection.onLine(`${Buffer.from(encodeClient(frame)).toString('base64')} `);
+    return connection.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64')));
+  };
+  expect(answersTo({ type: 'info-request' })).toMatchObject([{ info: { phase: 'serving', clients: 0 } }]);
+  view.problem = () => 'no server';
+  expect(answersTo({ type: 'ping', assignment: 7, token: 0 })).toMatchObject([{ info: { phase: 'waiting' } }]);
+  expect([answersTo({ type: 'addresses-request' }), requests()]).toEqual([[], []]);
+});
+
+test('the cluster is told when a browser leaves, but not when the gateway disconnects it to shut down', async () => {
+  const [left, disconnected] = [assigned(), assigned()];
+  await disconnected.connection.shutdown();
+  for (const { connection } of [left, disconnected]) connection.onClose();
+  expect([left, disconnected].map(({ close }) => close.mock.calls.length)).toEqual([1, 0]);
+});
+
+test('a browser that only listens is told of a lasting problem of its gateway, and of its end', () => {
+  const { connection, view } = assigned();
+  const told = ['no server', '', 'no server', 'no server', '', ''].map((problem) => {
+    view.problem = () => problem;
+    connection.tick();
+    return connection.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64')));
+  });
+  expect(told).toMatchObject([[], [], [], [{ info: { phase: 'waiting' } }], [{ info: { phase: 'serving' } }], []]);
+});
+
+test('an unauthenticated browser gets 200 login attempts, and is disconnected after a minute', () => {
+  const { connection, time, send, requests } = assigned();
+  for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
+  expect(requests()).toHaveLength(200);
+  time.ms = 60_001;
+  send(codec.encodeRequest(OPEN));
+  connection.tick();
+  expect(connection.isGone).toBe(true);
+});
+
+test('after bad-proof, one plain login is not counted, but a guess at a code is', () => {
+  const forwarded = ['', 'guess'].map((code) => {
+    const { send, receive, requests } = assigned();
+    const refused = codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-proof', message: '' });
+    for (let number = 1; number <= 300; number += 1) {
+      send(codec.encodeRequest({ ...OPEN, code }));
+      receive([encodeToClient({ type: 'data', assignment: 7, number }), refused]);
+    }
+    return requests().length;
+  });
+  expect(forwarded).toEqual([201, 200]);
+});
+
+test("a known device's code and passkey guesses are rate-limited, but its login by key is still forwarded", () => {
+  const { throttle, send, requests } = assigned();
+  throttle.onOutcome(keyText(OPEN.key), '', true);
+  const passkey = { time: 0, clientData: Buffer.of(), signature: Buffer.of(), authenticatorData: Buffer.of(), id: '' };
+  for (let count = 0; count < 150; count += 1) {
+    send(codec.encodeRequest({ ...OPEN, code: 'guess' }));
+    send(codec.encodeRequest({ ...OPEN, passkey }));
+  }
+  send(codec.encodeRequest(OPEN));
+  expect(requests()).toHaveLength(201);
+});
+
+test('a browser whose login was refused can neither send queries nor try another key', () => {
+  const { send, receive, requests } = assigned();
+  send(codec.encodeRequest(OPEN));
+  receive([
+    encodeToClient({ type: 'data', assignment: 7, number: 1 }),
+    codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-code', message: '' }),
+  ]);
+  send(codec.encodeRequest({ type: 'cluster', id: 1 }));
+  send(codec.encodeRequest({ ...OPEN, key: Buffer.alloc(32, 1) }));
+  expect(requests()).toHaveLength(1);
+});
+
+test("the cluster's client key is sent to a browser only after it has logged in", () => {
+  const linesAfter = (message: ServerMessage) => {
+    const { connection, send, receive } = assigned();
+    send(codec.encodeRequest(OPEN));
+    receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(message)]);
+    return connection.output.take().lines.filter((line) => line.includes('#'));
+  };
+  const who = { session: '0'.repeat(16), nick: 'bob' };
+  const log = { position: 0, logId: '', time: 0, lastSeq: 0, rooms: [] };
+  expect(linesAfter({ type: 'alive' })).toEqual([]);
+  expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
+  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, payer: 0, person: 1 })).toEqual([
+    '#cluster=test/key=KEY',
+  ]);
+});
+
+const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
+
+test('a browser that keeps repeating its hello message is disconnected', () => {
+  const { connection } = assigned();
+  const gone = Array.from({ length: 9 }, () => {
+    connection.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));
+    return connection.isGone;
+  });
+  expect(gone.indexOf(true)).toBe(8);
+});
+
+test('a silent browser is pinged after 15 s, and closed if it does not answer within 20 s', () => {
+  const { connection } = assigned();
+  connection.isAdmitted = true;
+  const linesIn = (seconds: number) => {
+    for (let tick = 0; tick < seconds; tick += 1) connection.tick();
+    return connection.output.take().lines;
+  };
+  expect([linesIn(14), linesIn(1)]).toEqual([[], ['ping']]);
+  connection.onLine('pong');
+  expect([linesIn(35), connection.isGone]).toEqual([['ping'], false]);
+  connection.tick();
+  expect(connection.isGone).toBe(true);
+});
+
+test("successful logins do not count against an address's rate limit", () => {
+  const throttle = new LoginThrottle();
+  const mayAll = Array.from({ length: 201 }, (_, number) => {
+    const may = throttle.mayTry(`key ${number}`, 'office', 0);
+    throttle.onOutcome(`key ${number}`, 'office', true);
+    return may;
+  });
+  expect(mayAll).not.toContain(false);
+});
+
+test('a throttled login is forwarded later, without the browser resending it', () => {
+  const { connection, time, send, requests } = assigned();
+  for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
+  time.ms = 1000;
+  for (let count = 0; count < 2; count += 1) connection.tick();
+  expect(requests()).toHaveLength(201);
+});
+
+/** Uses up the rate limit of the browser's address with the unanswered logins of others. */
+function withOthersWaiting(count: number) {
+  const browser = assigned();
+  for (let other = 0; other < count; other += 1) browser.throttle.mayTry(`key ${other}`, '192.0.2.1', 0);
+  return browser;
+}
+
+test('a throttled login is forwarded once, as soon as another login from its address succeeds', () => {
+  const { throttle, send, requests } = withOthersWaiting(200);
+  for (const request of [OPEN, { type: 'greet' } as const]) send(codec.encodeRequest(request));
+  throttle.onOutcome('key 0', '192.0.2.1', false);
+  expect(requests()).toEqual([]);
+  for (const key of ['key 1', 'key 2']) throttle.onOutcome(key, '192.0.2.1', true);
+  expect(requests()).toMatchObject([{ type: 'open' }]);
+});
+
+test('a throttled browser that disconnects leaves the queue', () => {
+  const { connection, throttle, send, requests } = withOthersWaiting(200);
+  send(codec.encodeRequest(OPEN));
+  connection.onClose();
+  throttle.onOutcome('key 0', '192.0.2.1', true);
+  expect(requests()).toEqual([]);
+});
+
+test.each([
+  ['retries', 3, '', false],
+  ['guesses at a code', 1, 'guess', false],
+  ['retries that were exempt from the limit', 1, '', true],
+])('after three %s, a successful login gives %i tries back to its address', (_, restored, code, wasKnown) => {
+  const { throttle, send, receive } = withOthersWaiting(wasKnown ? 200 : 197);
+  throttle.onOutcome(keyText(OPEN.key), '', wasKnown);
+  for (let count = 0; count < 3; count += 1) send(codec.encodeRequest({ ...OPEN, code }));
+  throttle.onOutcome(keyText(OPEN.key), '', false);
+  const session = { session: 'a'.repeat(16), nick: 'ann', person: 1, payer: 1, lastSeq: 0, rooms: [] };
+  const welcome = { type: 'welcome', ...session, server: 1, position: 0, logId: '', time: 0 } as const;
+  receive([encodeToClient({ type: 'data', assignment: 7, number: 1 }), codec.encodeMessage(welcome)]);
+  expect([1, 2, 3, 4].filter(() => throttle.mayTry('', '192.0.2.1', 0))).toHaveLength(restored);
+});

@@ -1,0 +1,222 @@
+/** How a push leaves the gateway: its signature and encryption, and where it may go. Only loopback is ever connected to. */
+import { createPublicKey, verify } from 'node:crypto';
+import type { ServerResponse } from 'node:http';
+import { runOf } from '../../../../src/chat/values/events';
+import { vapidKeysOf } from '../../../../src/config/keys/gateway-secret';
+import { ircMessage } from '../../../../src/gateway/irc/push-message';
+import { deliver } from '../../../../src/gateway/push/deliver';
+import { INTERNET, type Network } from '../../../../src/gateway/push/public-https';
+import { webMessage } from '../../../../src/gateway/push/web-message';
+import type { DuePush, EndedNotification } from '../../../../src/protocol/wire/pushes';
+import { until } from '../../../support/harness/until';
+import { ALICE } from '../../chat/world';
+import { certificate, HOST, Phone, type Posted, pushService } from './service';
+
+// web-push is an ES module, which Jest cannot load.
+jest.mock('web-push', () => {
+  const how = { bundle: true, write: false, platform: 'node' } as const;
+  const { outputFiles } = require('esbuild').buildSync({ ...how, entryPoints: [require.resolve('web-push')] });
+  const loaded = { exports: {} };
+  new Function('module', 'require', outputFiles[0].text)(loaded, require);
+  return loaded.exports;
+});
+
+const VAPID = { ...vapidKeysOf(Buffer.alloc(32, 1)), origin: 'https://chat.example.org' };
+const phone = new Phone();
+const PUSH: DuePush = {
+  subscription: 1,
+  endpoint: '',
+  ...phone.keys,
+  form: 'web',
+  person: 2,
+  nick: 'bob',
+  message: [],
+  ended: [],
+};
+
+describe('a push notification', () => {
+  let service: Awaited<ReturnType<typeof pushService>>;
+  let loopback: Network;
+  let posted: Posted[];
+  let respond: (answer: ServerResponse) => unknown;
+
+  beforeAll(async () => {
+    const ca = certificate();
+    service = await pushService(ca, (one, answer) => posted.push(one) && respond(answer));
+    loopback = { resolve: async () => ['127.0.0.1'], isPublic: () => true, timeoutMs: 20_000, ca };
+  });
+  beforeEach(() => {
+    [posted, service.counts.connections] = [[], 0];
+    respond = (answer) => answer.writeHead(201).end();
+  });
+  afterEach(() => until('all connections are closed', () => service.counts.open === 0));
+  afterAll(() => service.close());
+
+  const send = async (network: Partial<Network> = {}, start = `https://${HOST}`, payload = 'hello', more = {}) => {
+    const push = { ...PUSH, endpoint: `${start}:${service.port}/secret`, ...more };
+    const { result, why } = await deliver(VAPID, push, payload, 7, { ...loopback, ...network });
+    expect(why).not.toContain('secret');
+    return result;
+  };
+
+  test('is encrypted for its device, and signed for its service', async () => {
+    expect(await send()).toBe('taken');
+    const [{ headers, body }] = posted as [Posted];
+    expect(phone.decrypt(body)).toBe('hello');
+    expect(headers).toMatchObject({
+      ttl: '86400',
+      'content-encoding': 'aes128gcm',
+      topic: expect.stringMatching(/^[\w-]{32}$/),
+    });
+    const [, signed = '', signature = '', k = ''] =
+      /^vapid t=(.+)\.(.+), k=(.+)$/.exec(headers.authorization ?? '') ?? [];
+    const point = Buffer.from(k, 'base64url');
+    const [x, y] = [point.toString('base64url', 1, 33), point.toString('base64url', 33)];
+    const key = createPublicKey({ key: { kty: 'EC', crv: 'P-256', x, y }, format: 'jwk' });
+    const how = { key, dsaEncoding: 'ieee-p1363' } as const;
+    expect([k, verify('sha256', Buffer.from(signed), how, Buffer.from(signature, 'base64url'))]).toEqual([
+      VAPID.publicKey,
+      true,
+    ]);
+    const [head, claims] = signed.split('.').map((part) => JSON.parse(Buffer.from(part, 'base64url').toString()));
+    expect([head.alg, claims]).toMatchObject(['ES256', { aud: `https://${HOST}:${service.port}`, sub: VAPID.origin }]);
+    expect(Math.ceil((claims.exp - Date.now() / 1000) / 86_400)).toBe(1);
+  });
+
+  test('reuses the previous VAPID signature until that gets old', async () => {
+    await send();
+    await send();
+    const later = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3 * 3_600_000);
+    await send().finally(() => later.mockRestore());
+    const [first, ...others] = posted.map(({ headers }) => headers.authorization);
+    expect(others.map((one) => one === first)).toEqual([true, false]);
+  });
+
+  test.each([
+    [404, 'gone'],
+    [410, 'gone'],
+    [307, 'refused'],
+    [413, 'refused'],
+    [429, 'failed'],
+    [503, 'failed'],
+  ])('that gets the HTTP status %d is reported as "%s", and no redirect is followed', async (status, result) => {
+    respond = (answer) => answer.writeHead(status, { location: '/elsewhere' }).end();
+    expect([await send(), posted.length]).toEqual([result, 1]);
+  });
+
+  test('times out without a response, and does not wait for the response body', async () => {
+    respond = (answer) => answer.writeHead(201).write('it never ends');
+    expect(await send()).toBe('taken');
+    respond = () => {};
+    expect(await send({ timeoutMs: 100 })).toBe('failed');
+  });
+
+  test('has at most 4,096 bytes', async () => {
+    const results = [await send({}, undefined, 'x'.repeat(3993)), await send({}, undefined, 'x'.repeat(3994))];
+    expect([results, posted.map(({ body }) => body.length)]).toEqual([['taken', 'refused'], [4096]]);
+  });
+
+  test('goes to no service with a wrong certificate, and to no device with a wrong key', async () => {
+    const results = [
+      await send({}, 'https://other.example'),
+      await send({}, undefined, '', { p256dh: 'B'.repeat(87) }),
+    ];
+    expect([results, posted]).toEqual([['failed', 'gone'], []]);
+  });
+
+  test.each([`https://${HOST}`, 'https://127.0.0.1', 'https://[::1]'])(
+    'is not sent to the URL %s, which leads to a loopback address',
+    async (start) => {
+      expect([await send({ isPublic: INTERNET.isPublic }, start), service.counts.connections]).toEqual(['gone', 0]);
+    },
+  );
+
+  test('is never sent without TLS', async () => {
+    expect([await send({}, `http://${HOST}`), service.counts.connections]).toEqual(['gone', 0]);
+  });
+
+  test('connects only to resolved addresses that were checked to be public', async () => {
+    const resolve = jest.fn(async () => ['127.0.0.1', '127.0.0.2']);
+    expect(await send({ resolve, isPublic: (address) => address === '127.0.0.2' })).toBe('failed');
+    expect([resolve.mock.calls.length, service.counts.connections]).toEqual([1, 0]);
+  });
+});
+
+test('private, loopback, multicast and reserved addresses do not count as public', () => {
+  const local = '0.0.0.0 10.1.2.3 100.64.0.1 127.0.0.1 169.254.0.1 172.31.0.1 192.168.1.1 224.0.0.1 255.255.255.255';
+  const localV6 = ':: ::1 ::ffff:10.0.0.1 64:ff9b::a00:1 2001:db8::1 2002:a00:1:: fd00::1 fe80::1 ff02::1 name';
+  const reachable = ['172.32.0.1', '100.128.0.1', '2a00::1'];
+  expect([...`${local} ${localV6}`.split(' '), ...reachable].filter(INTERNET.isPublic)).toEqual(reachable);
+});
+
+describe('the push payload', () => {
+  const MESSAGE = {
+    kind: 'message',
+    position: 40,
+    round: 1,
+    time: 0,
+    index: 3,
+    session: ALICE,
+    author: 7,
+    seq: 1,
+  } as const;
+  const messageIn = (room: string, text: string, nick = 'ann') => ({
+    ...PUSH,
+    message: [runOf({ ...MESSAGE, room, nick, text })],
+  });
+  const ended = (room: string, index: number, why: EndedNotification['why']) => ({
+    room,
+    index,
+    position: index,
+    time: index,
+    why,
+  });
+
+  test('for the web app has the message and its link, or the notifications to close', () => {
+    const said = (push: DuePush) => JSON.parse(webMessage(push).payload);
+    expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
+      title: 'ann',
+      body: 'a b',
+      link: 'synod://bob+ann/40',
+      tag: '40-0',
+    });
+    expect(said({ ...PUSH, ended: [ended('a', 1, 'read'), ended('a', 2, 'quietly')] })).toEqual({ close: ['1-1'] });
+  });
+
+  test('for Safari closes notifications only for deleted messages', () => {
+    const notifications = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
+    const message = webMessage({ ...PUSH, endpoint: 'https://web.push.apple.com/one', ended: notifications });
+    expect(message).toEqual({ payload: '{"close":["2-2"]}', ended: [1, 2, 3] });
+  });
+
+  test('fits the size limit with the longest names and texts', () => {
+    for (const letter of ['語', '"', '\u0001', '😀']) {
+      for (const length of [8, 27, 128]) {
+        const nick = '語'.repeat(length);
+        const push = { ...messageIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
+        for (const { payload } of [webMessage(push), ircMessage(push, 'gateway')])
+          expect(Buffer.byteLength(payload)).toBeLessThanOrEqual(3993);
+      }
+    }
+  });
+
+  test('for an IRC client is one PRIVMSG, MARKREAD or REDACT line', () => {
+    expect(ircMessage(messageIn('@ann', 'a\r\nb'), 'gateway').payload).toMatch(
+      /^@msgid=\S+;time=\S+ :ann!\S+ PRIVMSG bob :a {2}b$/,
+    );
+    const notifications = [
+      ended('a', 1, 'read'),
+      ended('b', 2, 'read'),
+      ended('a', 3, 'read'),
+      ended('a', 4, 'deleted'),
+    ];
+    expect(ircMessage({ ...PUSH, form: 'irc', ended: notifications }, 'gateway')).toEqual({
+      payload: ':gateway MARKREAD #a timestamp=1970-01-01T00:00:00.003Z',
+      ended: [1, 3, 4],
+    });
+    expect(ircMessage({ ...PUSH, form: 'irc-redact', ended: notifications }, 'gateway')).toMatchObject({
+      payload: expect.stringMatching(/^:gateway REDACT #a \w+-4$/),
+      ended: [4],
+    });
+  });
+});

@@ -1,0 +1,11 @@
+import fc from 'fast-check';
+import { firstOf } from '../../../src/lib/first-of';
+
+test('selecting the first items gives the same result as sorting all of them', () => {
+  const compare = (a: { size: number }, b: { size: number }) => a.size - b.size;
+  const property = fc.property(fc.array(fc.nat(9), { maxLength: 60, size: 'max' }), fc.nat(8), (sizes, limit) => {
+    const items = sizes.map((size, at) => ({ size, at }));
+    expect(firstOf(items, limit, compare)).toEqual([...items].sort(compare).slice(0, limit));
+  });
+  fc.assert(property, { seed: 1 });
+});

@@ -1,0 +1,23 @@
+/** A failed bind of a socket with a monitor sometimes reports EAGAIN instead of its reason. */
+
+import { Binding } from '../../../../src/protocol/transport/connection';
+import { until } from '../../../support/harness/until';
+
+const ADDRESS = 'tcp://127.0.0.1:7400';
+const failure = (code: string) => Object.assign(new Error(code), { code });
+
+test('a port is reopened although a bind fails with EAGAIN', async () => {
+  const bindSync = jest.fn().mockImplementationOnce(() => {
+    throw failure('EAGAIN');
+  });
+  const binding = new Binding({ bind: jest.fn(), disconnect: jest.fn(), bindSync } as never, ADDRESS);
+  await binding.bind();
+  binding.reopen();
+  await until('it binds again', () => bindSync.mock.calls.length === 2);
+});
+
+test('a first bind that fails with EAGAIN is repeated to find the reason', async () => {
+  const bind = jest.fn().mockRejectedValueOnce(failure('EAGAIN')).mockRejectedValue(failure('EADDRINUSE'));
+  const binding = new Binding({ bind, close: jest.fn() } as never, ADDRESS);
+  await expect(binding.bind()).rejects.toHaveProperty('cause.code', 'EADDRINUSE');
+});

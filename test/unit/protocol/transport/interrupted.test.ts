@@ -1,0 +1,25 @@
+/** A signal, such as that of a resized terminal, can interrupt a call into ZeroMQ. */
+
+import { Connection, readMonitor } from '../../../../src/protocol/transport/connection';
+import { INSECURE } from '../../../../src/protocol/transport/security';
+
+function interruptedOnce(result?: unknown) {
+  return jest
+    .fn(() => result)
+    .mockImplementationOnce(() => {
+      throw Object.assign(new Error('Interrupted system call'), { code: 'EINTR' });
+    });
+}
+
+test('an interrupted connect or disconnect is repeated', () => {
+  const socket = { connect: interruptedOnce(), disconnect: interruptedOnce(), close: jest.fn() };
+  const connection = new Connection(socket as never, 'tcp://127.0.0.1:7400', { security: INSECURE } as never);
+  connection.connect();
+  connection.connect();
+  expect([socket.connect, socket.disconnect, socket.close].map(({ mock }) => mock.calls.length)).toEqual([3, 2, 0]);
+});
+
+test("an interrupted start of a socket's monitor is repeated", async () => {
+  const socket = Object.defineProperty({}, 'events', { get: interruptedOnce({ closed: true }) });
+  await expect(readMonitor(socket as never, () => {})).resolves.toBeUndefined();
+});

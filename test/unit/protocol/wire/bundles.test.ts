@@ -1,0 +1,27 @@
+/** The encoding of bundles. */
+import fc from 'fast-check';
+import { bundled, type Message, unbundled } from '../../../../src/protocol/wire/bundles';
+import { encodeToServer } from '../../../../src/protocol/wire/frames';
+
+const bytes = fc.uint8Array().map((some) => Buffer.from(some));
+
+test('a bundle round-trips through encoding, and is not unbundled if a byte is missing or added', () => {
+  const property = fc.property(fc.array(fc.tuple(bytes, bytes), { minLength: 2 }), (messages) => {
+    const [[header, body]] = bundled(messages) as [Message];
+    expect(unbundled([header, body])).toEqual(messages);
+    for (const wrong of [body.subarray(0, -1), Buffer.concat([body, Buffer.of(0)])])
+      expect(unbundled([header, wrong])).toEqual([[header, wrong]]);
+  });
+  fc.assert(property);
+});
+
+test('messages keep their order, whether they are bundled or too large for that', () => {
+  const property = fc.property(fc.array(fc.constantFrom(0, 100, 9000, 20_000)), (sizes) => {
+    const route = (assignment: number) => Buffer.from(encodeToServer({ type: 'data', assignment }));
+    const messages = sizes.map((size, at) => [route(at), Buffer.alloc(size, at)] as const);
+    const shown = (all: readonly (readonly Uint8Array[])[]) =>
+      all.map((frames) => Buffer.concat(frames).toString('hex'));
+    expect(shown(bundled(messages).flatMap(unbundled))).toEqual(shown(messages));
+  });
+  fc.assert(property);
+});

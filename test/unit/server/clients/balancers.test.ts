@@ -1,0 +1,109 @@
+/** A server with two balancers. */
+import { PADDING } from '../../../../src/protocol/wire/frames';
+import { UNASSIGN_REPEATS } from '../../../../src/server/clients/balancers';
+import { assignmentOf } from '../../../../src/server/state/assigned';
+import { ServerHarness } from '../harness';
+
+/** Each balancer has assigned a client, under the same number. */
+function withTwo() {
+  const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
+  const { core } = server;
+  const beat = (at: number, instance = 'first') => core.onBalancer({ type: 'beat', instance }, at);
+  for (const at of [0, 1]) {
+    beat(at);
+    core.onBalancer({ type: 'assign', assignment: 7 }, at);
+  }
+  const isAssigned = (at: number) => core.onClient(assignmentOf(at, 7), { type: 'greet' })[0]?.type === 'toClients';
+  const lastBeat = (at: number) =>
+    server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === at);
+  return { server, core, beat, lastBeat, assigned: () => [0, 1].filter(isAssigned) };
+}
+
+test("every balancer is told the server's total client count as soon as it changes", () => {
+  const { server, core, lastBeat } = withTwo();
+  server.pass(10);
+  core.onBalancer({ type: 'assign', assignment: 8 }, 1);
+  server.pass(10);
+  for (const at of [0, 1]) expect(lastBeat(at)).toMatchObject({ frame: { clients: 3 } });
+});
+
+test('when one balancer restarts or loses a client, the server keeps the clients of other balancers', () => {
+  const [restarted, left] = [withTwo(), withTwo()];
+  restarted.beat(0, 'second');
+  left.core.onBalancer({ type: 'gone', assignment: 7, hasLeft: true }, 1);
+  expect([restarted.assigned(), left.assigned()]).toEqual([[1], [0]]);
+});
+
+test("a silent balancer's clients are unassigned, and it is told so when it returns", () => {
+  const { server, beat, lastBeat, assigned } = withTwo();
+  server.pass(11_000, 100);
+  expect(assigned()).toEqual([0, 1]);
+  beat(0);
+  server.pass(10);
+  expect(assigned()).toEqual([0]);
+  expect([0, 1].map(lastBeat)).toMatchObject([{ frame: { serving: true } }, { frame: { serving: false } }]);
+  for (let left = UNASSIGN_REPEATS; left > 0; left -= 1)
+    expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'unassign', assignment: assignmentOf(1, 7) } }]);
+  expect(beat(1)).toEqual([]);
+});
+
+test('a server pads every fourth heartbeat to test large packets, and all of them if the balancer is silent', () => {
+  const { server, beat } = withTwo();
+  const paddedShareOf = (at: number) => {
+    const beats = server.effects.flatMap((effect) =>
+      effect.type === 'toBalancer' && effect.balancer === at && effect.frame.type === 'beat' ? [effect.frame] : [],
+    );
+    return beats.slice(-8).filter(({ padding }) => padding === PADDING).length / 8;
+  };
+  for (let seconds = 0; seconds < 6; seconds += 1) {
+    beat(0);
+    server.pass(1000, 50);
+  }
+  expect([0, 1].map(paddedShareOf)).toEqual([1 / 4, 1]);
+});
+
+test("a server resends `unassign` at the balancer's next heartbeat", () => {
+  const server = new ServerHarness();
+  const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance }, 0);
+  const unassign = { type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } };
+  server.enter(7, 1, 'alice');
+  server.assign(8);
+  server.open(8, 1, 'alice', { position: 1, resume: true });
+  expect(beat('first')).toContainEqual(unassign);
+});
+
+test("a late heartbeat of an earlier registration does not leave the balancer's clients without a server unnoticed", () => {
+  const { beat } = withTwo();
+  beat(0, 'earlier');
+  expect(beat(0)).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });
+});
+
+test('a balancer that has never answered is told to send no clients, until it answers', () => {
+  const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
+  const lastBeat = () => server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === 1);
+  server.pass(3000, 100);
+  expect(lastBeat()).toMatchObject({ frame: { serving: false } });
+  server.core.onBalancer({ type: 'beat', instance: 'first' }, 1);
+  server.pass(10);
+  expect(lastBeat()).toMatchObject({ frame: { serving: true } });
+});
+
+test('the server stops only when both balancers refuse it at the same time', () => {
+  const { core, beat } = withTwo();
+  const refuse = (at: number) =>
+    core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at).map(({ type }) => type);
+  expect([refuse(0), refuse(0)]).toEqual([['log'], []]);
+  beat(0);
+  expect([refuse(1), refuse(0)]).toEqual([['log'], ['stop']]);
+});
+
+test('the server stops with status 77 when a balancer reports another server with its ID', () => {
+  const effects = withTwo().core.onBalancer({ type: 'refused', reason: 'duplicate-server' }, 1);
+  expect(effects).toMatchObject([{ type: 'stop', status: 77, reason: expect.stringMatching(/^balancer 2 refused/) }]);
+});
+
+test('the server stops with status 79 when no balancer knows its ID', () => {
+  const { core } = withTwo();
+  const effects = [0, 1].flatMap((at) => core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at));
+  expect(effects).toMatchObject([{ type: 'log' }, { type: 'stop', status: 79 }]);
+});

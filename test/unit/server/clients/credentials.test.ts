@@ -1,0 +1,238 @@
+/** What a server sends to each of one person's credentials: alarms about new ones, and what only admins may read. */
+
+import type { Command } from '../../../../src/chat/api/commands';
+import { queryOf } from '../../../../src/chat/api/queries';
+import {
+  MAX_NOTIFICATIONS,
+  MAX_NOTIFICATIONS_OF_ROOM,
+  MAX_SUBSCRIPTIONS_OF_ONE,
+} from '../../../../src/chat/features/notifications/push';
+import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
+import { eventsOf } from '../../../../src/chat/values/events';
+import { withCounts } from '../../../../src/chat/values/sidebar-row';
+import { encodeEntry } from '../../../../src/protocol/wire/batch';
+import type { ClientRequest } from '../../../../src/protocol/wire/client';
+import { hashOfCode } from '../../../../src/protocol/wire/proof';
+import { personKey } from '../../../support/people';
+import { subscribing, VAPID } from '../../chat/subscribing';
+import { searchRequest } from '../../store/search/in-memory';
+import { ServerHarness, UNLIMITED_QUERIES } from '../harness';
+
+const [LAPTOP, TABLET, PHONE, TOKEN, LATER, GATEWAY] = [1, 2, 3, 4, 5, 9];
+const room = '@ann';
+
+/** Ann, an admin, has a laptop that has added her tablet and her phone. She has read all notices. */
+class Ann {
+  readonly server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
+    ...OPEN_TO_ALL,
+    firstAdmin: personKey(LAPTOP),
+    gatewayKey: personKey(GATEWAY),
+  });
+  private readonly sent = new Map([[LAPTOP, 1]]);
+
+  constructor() {
+    this.server.enter(LAPTOP, LAPTOP, 'ann');
+    this.server.assign(GATEWAY);
+    this.server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
+    this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+    this.adds(LAPTOP, TABLET).adds(LAPTOP, PHONE).readsAll(TABLET);
+  }
+
+  does(who: number, ...commands: readonly Command[]): this {
+    const before = this.sent.get(who) ?? 0;
+    this.server.submit(who, who, before + 1, commands);
+    this.sent.set(who, before + commands.length);
+    this.server.pass(20);
+    return this;
+  }
+
+  /** Adds a credential, and connects with it. */
+  adds(maker: number, added: number, kind: 'device' | 'token' | 'full token' = 'device'): this {
+    const [secret, full] = [`secret ${added}`, kind === 'full token'];
+    const code = hashOfCode(secret);
+    this.does(maker, kind === 'device' ? { type: 'invite', code } : { type: 'add-token', name: '', code, full });
+    this.server.assign(added);
+    this.server.open(added, added, '', { code: secret });
+    this.server.request(added, { type: 'read', after: this.server.core.status().position });
+    return this;
+  }
+
+  readsAll(who: number): this {
+    return this.does(who, { type: 'read', room, index: this.row(who)?.messages ?? 0 });
+  }
+
+  row(who: number, name = room) {
+    this.server.request(who, { type: 'sidebar', id: 1, from: 0, watch: true });
+    const rows = this.server.toldTo(who, 'sidebar').at(-1)?.rows.map(withCounts);
+    return rows?.find((one) => one.room === name);
+  }
+
+  alarmed(...all: readonly number[]): readonly number[] {
+    return all.filter((who) => this.row(who)?.unread);
+  }
+
+  /** Acts as the push gateway. @returns the endpoints that get a message now */
+  pushed(): readonly string[] {
+    const ask = () => {
+      this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
+      return this.server.toldTo(GATEWAY, 'pushes').at(-1);
+    };
+    for (const one of ask()?.notifications ?? []) this.does(GATEWAY, { type: 'add-notification', ...one });
+    return (
+      ask()?.pushes.flatMap(({ endpoint, message }) => (message.length > 0 ? endpoint.split('/').slice(-1) : [])) ?? []
+    );
+  }
+}
+
+describe('the alarm about a new way into an account', () => {
+  const ALL = [LAPTOP, TABLET, PHONE, TOKEN];
+  const robbed = () => new Ann().adds(PHONE, TOKEN, 'full token');
+
+  test('is unread only on the older devices that did not make it', () => {
+    expect(robbed().adds(LAPTOP, LATER).alarmed(LAPTOP, LATER)).toEqual([LAPTOP]);
+    expect(robbed().alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test.each([PHONE, TOKEN])('stays when the thief reads, closes and mutes it with credential %i', (thief) => {
+    const ann = robbed().readsAll(thief);
+    ann.does(thief, { type: 'close-conversation', room, index: 2 }, { type: 'level', room, level: 'muted' });
+    ann.does(thief, { type: 'delete', room, index: 2 }, { type: 'remove-device', device: 'token', stolen: false });
+    expect(ann.row(LAPTOP)).toMatchObject({ unread: 1, read: 1, closed: false, level: 'all' });
+  });
+
+  test('is in the markers and the welcome of such a device, which would otherwise dismiss it unseen', () => {
+    const { server } = robbed().readsAll(PHONE);
+    server.request(TABLET, { type: 'query', id: 1, what: 'markers', args: {} });
+    expect(server.toldTo(TABLET, 'answer').at(-1)?.rows).toContainEqual({ room, index: 1 });
+    server.open(TABLET, TABLET, '', { resume: true });
+    expect(server.toldTo(TABLET, 'welcome').at(-1)?.rooms).toContainEqual(
+      expect.objectContaining({ name: room, read: 1 }),
+    );
+  });
+
+  test.each(['token', 'full token'] as const)('stays when an older %s of the stolen device reads it', (kind) => {
+    const ann = new Ann().adds(PHONE, TOKEN, kind).readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
+    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test('stays when an older token that only chats reads it', () => {
+    const ann = new Ann().adds(TABLET, TOKEN, 'token').readsAll(LAPTOP).adds(PHONE, LATER).readsAll(TOKEN);
+    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test('stays when the thief makes it with a token of the stolen device, and reads it on that device', () => {
+    const ann = new Ann().adds(PHONE, TOKEN, 'full token').readsAll(LAPTOP).adds(TOKEN, LATER).readsAll(PHONE);
+    expect(ann.alarmed(...ALL)).toEqual([LAPTOP, TABLET]);
+  });
+
+  test('is replayed to an older IRC client until that has received it, whatever the thief marks as delivered', () => {
+    const ann = new Ann().adds(LAPTOP, TOKEN, 'token').readsAll(TABLET).adds(PHONE, LATER);
+    const delivered = { type: 'read', room, index: 3, onlyDelivered: true } as const;
+    const markers = () => {
+      ann.server.request(TOKEN, { type: 'query', id: 1, what: 'markers', args: { orDelivered: true } });
+      return ann.server.toldTo(TOKEN, 'answer').at(-1)?.rows;
+    };
+    ann.does(PHONE, delivered);
+    expect(markers()).toContainEqual({ room, index: 2 });
+    ann.does(TOKEN, delivered).does(TABLET, delivered);
+    expect(markers()).toContainEqual({ room, index: 3 });
+    expect(ann.alarmed(LAPTOP)).toEqual([LAPTOP]);
+  });
+
+  test('ends on all devices when one of them reads it', () => {
+    const ann = robbed().readsAll(TABLET);
+    expect(ann.alarmed(...ALL)).toEqual([]);
+  });
+
+  test('is pushed only to those devices, although the thief is active and pauses notifications', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, subscribing('phone'));
+    ann.does(PHONE, { type: 'pause', minutes: 60 }).adds(PHONE, TOKEN, 'token').readsAll(PHONE);
+    ann.server.request(PHONE, { type: 'active', on: true });
+    ann.server.pass(20);
+    expect(ann.pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although the thief writes many notes after it', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, TOKEN, 'token');
+    for (let note = 0; note <= MAX_NOTIFICATIONS; note++)
+      ann.does(PHONE, { type: 'say', room, text: 'note', kind: 'message' });
+    ann.does(PHONE, { type: 'remove-device', device: 'token', stolen: false });
+    expect(ann.pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although the thief raises later ones, and dismisses those on their own new device', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet')).adds(PHONE, LATER);
+    for (let token = 10; token < 10 + MAX_NOTIFICATIONS_OF_ROOM; token++) ann.adds(PHONE, token, 'token');
+    ann.does(PHONE, { type: 'pause', minutes: 60 }).pushed();
+    expect(ann.readsAll(LATER).pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although the thief has filled the push subscriptions', () => {
+    const many = Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => subscribing(`thief${at}`));
+    const ann = new Ann().does(TABLET, subscribing('tablet')).does(PHONE, ...many);
+    expect(ann.adds(PHONE, TOKEN, 'token').pushed()).toEqual(['tablet']);
+  });
+
+  test('is pushed although each new token of the thief subscribes', () => {
+    const ann = new Ann().does(TABLET, subscribing('tablet'));
+    for (let token = 10; token < 10 + MAX_SUBSCRIPTIONS_OF_ONE; token++)
+      ann.adds(PHONE, token, 'token').does(token, subscribing(`thief${token}`));
+    expect(ann.pushed()).toContain('tablet');
+  });
+});
+
+describe("of an admin's credentials, one that only chats", () => {
+  const ann = new Ann().adds(LAPTOP, TOKEN, 'token');
+  const { server } = ann;
+  const after = server.core.status().position;
+  ann.does(LAPTOP, subscribing('laptop')).does(TOKEN, subscribing('token'));
+  server.propose(encodeEntry({ type: 'announce', key: 'disk', after: 0, announced: [], text: 'a disk is full' }));
+  server.pass(2000);
+  const page = { id: 1, before: 0, limit: 10 };
+
+  test.each<[string, RegExp, ClientRequest]>([
+    ['the audit room', /first admin/, { type: 'history', room: '!audit', ...page }],
+    ['a search of the audit room', /first admin/, searchRequest('admin', { room: '!audit' })],
+    ['the history of the alerts', /disk/, { type: 'history', room: '@_synod', ...page }],
+    ['a search for an alert', /disk/, searchRequest('disk')],
+    ['a replay of the alerts', /disk/, { type: 'read', after }],
+  ])('does not get %s', (_, wanted, request) => {
+    const isShownTo = (who: number) => {
+      const before = server.told.length;
+      server.request(who, request);
+      const runs = server.told
+        .slice(before)
+        .flatMap(({ message }) => (message.type !== 'acks' && 'runs' in message ? message.runs : []));
+      return eventsOf(runs).some(({ text }) => wanted.test(text));
+    };
+    expect([LAPTOP, TOKEN].filter(isShownTo)).toEqual([LAPTOP]);
+  });
+
+  test('shares no subscription with a device, and does not drop what that has saved from the audit room', () => {
+    ann.does(LAPTOP, { type: 'later', room: '!audit', index: 1, at: 0, on: true });
+    for (const who of [LAPTOP, TOKEN])
+      server.request(who, { type: 'sync', id: 1, subscriptions: [{ call: queryOf('reminders'), digest: 0 }] });
+    ann.does(LAPTOP, { type: 'later', room: '!audit', index: 1, at: 2e12, on: true });
+    ann.does(TOKEN, { type: 'later', room, index: 1, at: 0, on: true });
+    const hasSeen = (who: number) => JSON.stringify(server.toldTo(who, 'sync')).includes('!audit');
+    expect([LAPTOP, TOKEN].filter(hasSeen)).toEqual([LAPTOP]);
+    server.request(LAPTOP, { ...queryOf('reminders'), id: 1 });
+    expect(server.toldTo(LAPTOP, 'answer').at(-1)?.rows).toHaveLength(2);
+  });
+
+  test('gets no alert live, in its sidebar or as a push', () => {
+    const isDelivered = (who: number) => server.toldTo(who, 'deliver').some(({ runs }) => runs[0]?.room === '@_synod');
+    expect([LAPTOP, TOKEN].filter(isDelivered)).toEqual([LAPTOP]);
+    expect([LAPTOP, TOKEN].filter((who) => ann.row(who, '@_synod'))).toEqual([LAPTOP]);
+    expect(ann.pushed()).toEqual(['laptop']);
+  });
+});
+
+test.each([
+  ['additions', {}],
+  ['made-with', { device: '*' }],
+] as const)('a token that only chats is refused the query %s, which names invited people', (what, args) => {
+  const { server } = new Ann().adds(LAPTOP, TOKEN, 'token');
+  for (const who of [LAPTOP, TOKEN]) server.request(who, { type: 'query', id: 1, what, args } as ClientRequest);
+  expect([LAPTOP, TOKEN].map((who) => server.toldTo(who, 'answer').length)).toEqual([1, 0]);
+});

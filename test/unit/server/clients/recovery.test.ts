@@ -1,0 +1,124 @@
+/** Recovery from a failure causes no false presence changes, and retries add no work. */
+
+import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
+import { encodeEntry } from '../../../../src/protocol/wire/batch';
+import { Openings } from '../../../../src/server/clients/session-opening';
+import type { ServerContext } from '../../../../src/server/state/context';
+import { personKey, salt, sessionId } from '../../../support/people';
+import { VAPID } from '../../chat/subscribing';
+import { LIMITS, ServerHarness } from '../harness';
+
+const OBSERVER = 99;
+
+/** An observer shares the lobby with the people 1 to `count`, each on the assignment with their number. */
+function withPeople(count: number) {
+  const server = new ServerHarness();
+  const people = Array.from({ length: count }, (_, at) => at + 1);
+  for (const one of [OBSERVER, ...people]) server.enter(one, one, `u${one}`);
+  server.pass(1000);
+  server.told.length = 0;
+  const resume = (one: number) => {
+    server.assign(100 + one);
+    server.open(100 + one, one, `u${one}`, { resume: true });
+  };
+  const shownOffline = () =>
+    server
+      .toldTo(OBSERVER, 'presence')
+      .flatMap(({ people: changed }) => changed.flatMap(({ nick, online }) => (online ? [] : nick)));
+  return { server, people, resume, shownOffline };
+}
+
+test('somebody who leaves is offline within 3 s, and somebody who has lost their gateway only if they do not return', () => {
+  const { server, resume, shownOffline } = withPeople(3);
+  server.gone(1);
+  server.gone(2, false);
+  server.gone(3, false);
+  server.pass(3000);
+  expect(shownOffline()).toEqual(['u1']);
+  server.pass(15_000, 100);
+  resume(2);
+  server.pass(30_000, 100);
+  expect(shownOffline()).toEqual(['u1', 'u3']);
+});
+
+test('the clients of a restarted balancer cause no log entry while they are away', () => {
+  const { server } = withPeople(3);
+  const { committed } = server.core.status();
+  for (const instance of ['first', 'second']) server.perform(server.core.onBalancer({ type: 'beat', instance }));
+  server.pass(15_000, 100);
+  expect(server.core.status().committed).toBe(committed);
+});
+
+test('while people keep returning, the others stay online, but for at most two minutes', () => {
+  const { server, people, resume, shownOffline } = withPeople(16);
+  for (const one of people) server.gone(one, false);
+  for (const one of people.slice(0, 15)) {
+    if (one <= 12) expect(shownOffline()).toEqual([]);
+    resume(one);
+    server.pass(9000, 100);
+  }
+  expect(shownOffline()).toContain('u16');
+});
+
+test('a second gateway can take over the push notifications 3 s after the first has failed', () => {
+  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, gatewayKey: personKey(9) });
+  const takesOver = (gateway: number) => {
+    server.assign(gateway);
+    server.open(gateway, 9, '', { visit: 'reading', salt: salt(gateway) });
+    const commands = [{ type: 'send-pushes', vapid: VAPID, position: 0 }] as const;
+    const group = encodeEntry({ type: 'group', session: sessionId(9, gateway), firstSeq: 1, settled: 0, commands });
+    server.request(gateway, { type: 'submit', group });
+    return server.toldTo(gateway, 'acks').length > 0;
+  };
+  expect([takesOver(1), takesOver(2)]).toEqual([true, false]);
+  server.gone(1, false);
+  server.pass(3000);
+  expect(takesOver(3)).toBe(true);
+});
+
+test('a client that retries while its `open` waits for the log gets no second challenge', () => {
+  const server = new ServerHarness();
+  server.diskWorks = false;
+  server.assign(1);
+  server.open(1, 1, 'ann');
+  server.request(1, { type: 'greet' });
+  server.diskWorks = true;
+  server.sync();
+  expect([server.toldTo(1, 'challenge').length, server.toldTo(1, 'welcome').length]).toEqual([1, 1]);
+});
+
+test('an uncommitted `open` is proposed again after longer and longer pauses, and at once for a new leader', () => {
+  const client = { opening: { bytes: new Uint8Array(1), proposedAtMs: 0, retries: 0 } };
+  const seconds: number[] = [];
+  let nowMs = 0;
+  const openings = new Openings({
+    nowMs: () => nowMs,
+    clients: { all: () => [client] },
+    propose: (entries: unknown[]) => entries.length > 0 && seconds.push(nowMs / 1000),
+  } as unknown as ServerContext);
+  for (; nowMs <= 22_000; nowMs += 1000) openings.proposeOlderThan(nowMs === 20_000 ? 0 : 2000);
+  expect(seconds).toEqual([2, 6, 14, 20, 22]);
+});
+
+test('a query that is repeated while it waits is answered once, in its original turn', () => {
+  const server = new ServerHarness({ answerBytesPerTick: 1 });
+  server.enter(1, 1, 'ann');
+  const ids = [1, 2, ...Array(2 * LIMITS.server.queriesOfClient).fill(1)];
+  for (const id of ids) server.request(1, { type: 'query', id, what: 'people', args: {} });
+  server.pass(1000);
+  expect(server.toldTo(1, 'answer').map(({ id }) => id)).toEqual([1, 2]);
+  expect(server.toldTo(1, 'error')).toEqual([]);
+});
+
+test('a resent group gets the outcomes of its committed commands, although its last command is already proposed', () => {
+  const { server } = withPeople(1);
+  const away = { type: 'away', text: 'lunch' } as const;
+  server.submit(1, 1, 2, [away]);
+  server.pass(100);
+  server.told.length = 0;
+  server.inOneRound(
+    () => server.submit(1, 1, 3, [away]),
+    () => server.submit(1, 1, 2, [away, away]),
+  );
+  expect(server.acked(1, 1).map(({ firstSeq }) => firstSeq)).toEqual([2, 3]);
+});

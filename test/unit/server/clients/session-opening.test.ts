@@ -1,0 +1,92 @@
+/**
+ * To open a session, a client has to prove on this assignment that it owns the key. Checking many proofs is spread over
+ * time.
+ */
+import type { ServerMessage } from '../../../../src/protocol/wire/client';
+import { openRequest, salt, sessionId } from '../../../support/people';
+import { LIMITS, ServerHarness } from '../harness';
+
+const codes = (server: ServerHarness, assignment: number) =>
+  server.toldTo(assignment, 'refused').map(({ session, code }) => `${session} ${code}`);
+const welcomes = (server: ServerHarness, assignments: readonly number[]) =>
+  assignments.filter((assignment) => server.toldTo(assignment, 'welcome').length > 0).length;
+
+function assigned(...assignments: readonly number[]): ServerHarness {
+  const server = new ServerHarness();
+  for (const assignment of assignments) server.assign(assignment);
+  return server;
+}
+
+test('a session belongs to its key, and cannot be opened with another key or without a signature', () => {
+  const server = assigned(7, 8);
+  server.open(7, 1, 'alice');
+  server.pass(10);
+  const nonce = server.nonce(8);
+  const mallory = openRequest(2, nonce, { nick: 'alice', logId: server.core.logId, resume: true });
+  // Mallory knows the victim's key, salt and session ID, but signs with her own key.
+  server.request(8, { ...mallory, key: openRequest(1, nonce, { nick: '' }).key, salt: salt(1) });
+  server.request(8, { ...openRequest(1, nonce, { nick: 'alice' }), signature: new Uint8Array(64) });
+  expect(codes(server, 8)).toEqual([`${sessionId(1)} bad-proof`, `${sessionId(1)} bad-proof`]);
+  // Her own key leads to other session ids.
+  server.request(8, { ...mallory, salt: salt(1) });
+  expect(codes(server, 8)[2]).toBe(`${sessionId(2, 1)} bad-proof`);
+  expect(server.toldTo(8, 'welcome')).toEqual([]);
+  server.submit(7, 1, 1, [{ type: 'join', room: 'lobby' }]);
+  expect(server.toldTo(7, 'acks')).toHaveLength(1);
+});
+
+test('a login signature made for one connection is not valid on another', () => {
+  const nonces = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
+  const server = new ServerHarness({}, () => nonces.shift() ?? new Uint8Array(32));
+  server.assign(7);
+  server.assign(8);
+  const open = openRequest(1, server.nonce(7), { nick: 'alice' });
+  server.nonce(8);
+  server.request(8, open);
+  expect(codes(server, 8)).toEqual([`${sessionId(1)} bad-proof`]);
+  server.request(7, open);
+  server.pass(10);
+  expect(server.toldTo(7, 'welcome')).toHaveLength(1);
+});
+
+test("opening a session fails before a challenge was requested, and a connection's challenge does not change", () => {
+  let made = 0;
+  const server = new ServerHarness({}, (count) => {
+    made += 1;
+    return new Uint8Array(count).fill(made);
+  });
+  server.assign(7);
+  server.request(7, openRequest(1, new Uint8Array(32), { nick: 'alice' }));
+  server.pass(10);
+  expect(codes(server, 7)).toEqual([`${sessionId(1)} bad-proof`]);
+  expect(server.nonce(7)).toEqual(server.nonce(7));
+});
+
+test('a burst of logins is verified gradually, one per connection, in order of arrival', () => {
+  const many = Array.from({ length: 150 }, (_, at) => at + 1);
+  const server = assigned(...many);
+  const requests = many.map((number) => openRequest(number, server.nonce(number), { nick: `n${number}` }));
+  for (const [at, request] of requests.entries()) server.request(many[at] as number, request);
+  // The first client asks again and again, and the others still do not have to wait.
+  for (let again = 0; again < 20; again += 1) server.request(1, requests[0] as (typeof requests)[0]);
+  const atOnce = welcomes(server, many);
+  expect(atOnce).toBeLessThan(many.length / 2);
+  server.pass(10);
+  expect(welcomes(server, many)).toBe(atOnce + (10 * LIMITS.server.opensPerSecond) / 1000);
+  server.pass(100);
+  expect(welcomes(server, many)).toBe(many.length);
+});
+
+test('while logins are queued, an early request causes no error, and a disconnected client is skipped', () => {
+  const many = Array.from({ length: 100 }, (_, at) => at + 1);
+  const server = assigned(...many);
+  for (const number of many) {
+    server.request(number, openRequest(number, server.nonce(number), { nick: `n${number}` }));
+  }
+  server.request(100, { type: 'read', after: 0 });
+  server.gone(99);
+  server.pass(200);
+  const told = (type: ServerMessage['type'], assignment: number) => server.toldTo(assignment, type).length;
+  expect([told('error', 100), told('welcome', 100), told('welcome', 99)]).toEqual([0, 1, 0]);
+  expect(server.core.status().clients).toBe(99);
+});

@@ -1,0 +1,110 @@
+import { EXIT } from '../../../../src/lib/exit';
+import { encodeEntry } from '../../../../src/protocol/wire/batch';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
+import { Members } from '../../../../src/server/peers/members';
+import type { ServerContext } from '../../../../src/server/state/context';
+import { ServerHarness } from '../harness';
+
+// No real command needs a newer protocol version, so `pin` is mocked to need one.
+jest.mock('../../../../src/chat/features/messages/pins', () => {
+  const actual = jest.requireActual('../../../../src/chat/features/messages/pins');
+  actual.pins.commands[0].since = 255;
+  return actual;
+});
+
+const NEXT_VERSION = OLDEST_VERSION + 1;
+
+/** Server 1 leads 1, 2 and 3. */
+function leader(version: number, generation?: number) {
+  const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
+  const context = {
+    options: { generation, maxVersion: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
+    chat: { logId: 'a', cluster: { version } },
+    view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
+    send,
+    log: (level: string, text: string) => send({ type: 'log', level, text }),
+    propose,
+  };
+  return { members: new Members(context as unknown as ServerContext, issueTicket), propose, issueTicket, send };
+}
+
+test('a protocol version is proposed once all members support it on their current connection, and is retried', () => {
+  const { members, propose } = leader(OLDEST_VERSION);
+  for (const peer of [2, 3]) members.onPeerVersion(peer, NEXT_VERSION);
+  members.onConnectionChange(3, 'down');
+  members.tick(0);
+  expect(propose).not.toHaveBeenCalled();
+  members.onPeerVersion(3, NEXT_VERSION + 1);
+  for (const nowMs of [0, 99, 100]) members.tick(nowMs);
+  const entry = encodeEntry({ type: 'version', version: NEXT_VERSION });
+  expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
+});
+
+test('a new log starts at the newest protocol version that all connected servers support', () => {
+  const { members } = leader(0);
+  members.onPeerVersion(2, NEXT_VERSION);
+  expect(members.foundingVersion).toBe(NEXT_VERSION);
+  members.onPeerVersion(3, OLDEST_VERSION);
+  expect(members.foundingVersion).toBe(OLDEST_VERSION);
+});
+
+test('a command of a newer protocol version is not proposed while the log is at an older one', () => {
+  const server = new ServerHarness();
+  server.enter(1, 1, 'ann');
+  server.submit(1, 1, 2, [{ type: 'pin', room: 'lobby', index: 1 }]);
+  expect(server.toldTo(1, 'error')).toMatchObject([{ code: 'upgrading' }]);
+  expect(server.toldTo(1, 'failed')).toEqual([]);
+});
+
+test('a server consents to membership changes only once, and proposes none that skips a generation number', () => {
+  const { members, propose, issueTicket } = leader(OLDEST_VERSION);
+  for (const generation of [1, 2]) {
+    members.tick(0);
+    members.propose({ generation, tickets: [{ id: 1, disk: 'a', process: 'a' }] });
+  }
+  for (const act of [issueTicket, propose]) expect(act).toHaveBeenCalledTimes(1);
+});
+
+test.each([
+  [OLDEST_VERSION, []],
+  [NEXT_VERSION, [{ type: 'raiseFormat' }]],
+])(
+  "the data folder's format is upgraded once, only at a new protocol version (version %d, effects %j)",
+  (version, effects) => {
+    const { members, send } = leader(version);
+    for (const nowMs of [0, 1]) members.tick(nowMs);
+    expect(send.mock.calls.flat()).toEqual(effects);
+  },
+);
+
+test.each([
+  [undefined, 0],
+  [0, 0],
+  [1, 1],
+])(
+  'a server warns once if its membership generation is behind the configured one (configured: %s, warnings: %d)',
+  (generation, times) => {
+    const { members, send } = leader(OLDEST_VERSION, generation);
+    for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
+    expect(send).toHaveBeenCalledTimes(times);
+  },
+);
+
+test('a new server does not warn about its outdated member list while it is still fetching history', () => {
+  const { members, send } = leader(OLDEST_VERSION, 1);
+  members.tick(0);
+  for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);
+  members.tick(20_010);
+  expect(send).not.toHaveBeenCalled();
+});
+
+test('a server stops before a round that activates a protocol version that it does not support', () => {
+  const { core } = new ServerHarness();
+  const { applied } = core.status();
+  const commands = [encodeEntry({ type: 'version', version: PROTOCOL_VERSION + 1 })];
+  const effects = [...core.onBackup({ type: 'Forward', serial: 0, commands }, 0)];
+  for (const effect of effects) if (effect.type === 'persist') effects.push(...core.onDurable(effect.then));
+  const stop = { type: 'stop', status: EXIT.config, reason: expect.stringContaining('install the newer version') };
+  expect(effects).toContainEqual(stop);
+  expect(core.status().applied).toBe(applied);
+});

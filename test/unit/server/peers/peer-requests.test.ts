@@ -1,0 +1,88 @@
+import type { Timers } from '../../../../src/lib/machine';
+import { NO_ANSWER, PeerRequests } from '../../../../src/server/peers/peer-requests';
+
+/** Timers that end when the test says so. */
+class HandTimers implements Timers {
+  private due = new Set<() => void>();
+
+  after(_ms: number, act: () => void) {
+    this.due.add(act);
+    return () => void this.due.delete(act);
+  }
+
+  every = () => () => {};
+  soon = () => {};
+
+  pass(): void {
+    const due = [...this.due];
+    this.due.clear();
+    for (const act of due) act();
+  }
+}
+
+const ready = (text: string) => (number: number) => Buffer.from(`${text} to ${number}`);
+
+function port() {
+  const timers = new HandTimers();
+  const requests = new PeerRequests(timers, 250);
+  const heard: string[] = [];
+  const answer = (payload: Uint8Array) =>
+    void heard.push(payload === NO_ANSWER ? '-' : Buffer.from(payload).toString());
+  return {
+    timers,
+    requests,
+    heard,
+    receive: (from: number, number: number) => requests.receive(from, 'Prepare', number, answer),
+  };
+}
+
+test("a response to a peer that is ready in time is sent once, with the peer's request number", () => {
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
+  requests.answer(2, id, ready('yes'));
+  requests.answer(2, id, ready('yes'));
+  timers.pass();
+  expect(heard).toEqual(['yes to 70']);
+});
+
+test('if an answer waits for the disk, the socket is freed, and the peer gets the answer when it asks again', () => {
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
+  timers.pass();
+  expect(receive(2, 70)).toBeUndefined();
+  timers.pass();
+  expect(heard).toEqual(['-', '-']);
+  requests.answer(2, id, ready('yes'));
+  expect(receive(2, 70)).toBeUndefined();
+  expect(heard).toEqual(['-', '-', 'yes to 70']);
+});
+
+test('an answer that becomes ready while the peer asks again is sent at once', () => {
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
+  timers.pass();
+  receive(2, 70);
+  requests.answer(2, id, ready('yes'));
+  expect(heard).toEqual(['-', 'yes to 70']);
+});
+
+test('a request is handled as new if it was already answered, has another number, or is from another peer', () => {
+  const { requests, heard, receive } = port();
+  requests.answer(2, receive(2, 70) as number, ready('first'));
+  requests.answer(2, receive(2, 70) as number, ready('second'));
+  requests.answer(3, receive(3, 70) as number, ready('third'));
+  requests.answer(2, receive(2, 71) as number, ready('fourth'));
+  expect(heard).toEqual(['first to 70', 'second to 70', 'third to 70', 'fourth to 71']);
+});
+
+test('a restarted peer does not get a late answer meant for its previous process', () => {
+  const { timers, requests, heard, receive } = port();
+  const id = receive(2, 70) as number;
+  timers.pass();
+  requests.answer(2, id, ready('old'));
+  requests.forget(2);
+  const next = receive(2, 70) as number;
+  requests.answer(2, id, ready('older'));
+  requests.answer(2, next, ready('new'));
+  expect(heard).toEqual(['-', 'new to 70']);
+});

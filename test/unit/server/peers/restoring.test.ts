@@ -1,0 +1,146 @@
+/** A server that continues from a peer's snapshot. restore.test.ts has whole clusters. */
+
+import type { Checkpoints } from '../../../../src/server/disk/checkpoints';
+import { Restoring } from '../../../../src/server/peers/restoring';
+import type { ServerContext, ServerEffect } from '../../../../src/server/state/context';
+import { FileWork } from '../../../../src/server/state/file-work';
+import { snapshotChunks } from '../../../../src/store/data-folder/snapshot-file';
+import { History } from '../../../../src/store/history/history';
+import { executeTask } from '../../../../src/store/journal/file-tasks';
+import { memoryStorage } from '../../../../src/store/journal/server-storage';
+import type { KeptFile, Storage } from '../../../../src/store/journal/storage';
+import { LIMITS } from '../harness';
+import { played, roundsOf } from '../rounds';
+
+const TICK_MS = 10;
+
+interface Peers {
+  readonly files: Storage;
+  /** The peers' latest snapshot. */
+  readonly file: KeptFile;
+  /** Whether a peer answers that it has no snapshot. */
+  readonly isEmpty?: (peer: number) => boolean;
+  readonly onComplete?: (name: string) => void;
+  readonly isSilent?: (peer: number, name: string) => boolean;
+}
+
+/** Runs server 1's restore for the given number of request timeouts. @returns its log lines */
+async function logOf(
+  peers: Peers,
+  timeouts: number,
+  begin: (restoring: Restoring) => void,
+  more: Partial<ServerContext> = {},
+  checkpoints: Partial<Checkpoints> = {},
+) {
+  let nowMs = 0;
+  const own = memoryStorage();
+  const effects: ServerEffect[] = [];
+  const send = (effect: ServerEffect) => effects.push(effect);
+  const files = new FileWork(send, LIMITS.server, () => {});
+  const options = { id: 1, servers: [1, 2, 3], limits: LIMITS };
+  const view = () => ({ standing: 'voter', committed: 5 });
+  const log: ServerContext['log'] = (level, text) => send({ type: 'log', level, text });
+  const context = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerContext;
+  const restoring = new Restoring(context, checkpoints as Checkpoints);
+  const logs: string[] = [];
+  const perform = async (effect: ServerEffect) => {
+    if (effect.type === 'files' && effect.task.call === 'complete') peers.onComplete?.(effect.task.args[0].name);
+    if (effect.type === 'files') files.onResult(effect.id, await executeTask(effect.task, own));
+    if (effect.type === 'log') logs.push(effect.text);
+    if (effect.type !== 'request') return;
+    const { to, message } = effect;
+    if (message.type === 'FindSnapshot') {
+      const file = peers.isEmpty?.(to) ? undefined : peers.file;
+      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 10, file });
+    } else if (message.type === 'FetchChunk' && !peers.isSilent?.(to, message.name)) {
+      const { name, offset } = message;
+      const bytes = await peers.files.readRange(name, offset, 1000).catch(() => new Uint8Array(0));
+      restoring.fetching.onChunk(to, { type: 'FileChunk', name, offset, bytes, waitMs: 0 });
+    }
+  };
+  begin(restoring);
+  for (; nowMs < timeouts * LIMITS.paxos.requestTimeoutMs; nowMs += TICK_MS) {
+    restoring.tick();
+    for (let effect = effects.shift(); effect; effect = effects.shift()) await perform(effect);
+  }
+  return logs;
+}
+
+test('a snapshot that this server cannot open is requested again only after a pause', async () => {
+  const files = memoryStorage();
+  const file = await files.keep('snapshots', 9, [Buffer.from('of another version')]);
+  const logs = await logOf({ files, file }, 12, (restoring) => restoring.start(2));
+  const refusals = logs.filter((text) => text.startsWith('cannot use'));
+  expect(refusals.length).toBeGreaterThan(1);
+  expect(refusals.length).toBeLessThanOrEqual(6);
+});
+
+test('a damaged history segment is not declared lost while an unresponsive peer may have a replacement', async () => {
+  const { chat } = played(roundsOf(9));
+  const segmentAt = (after: number) => {
+    return {
+      name: `history/${String(after).padStart(15, '0')}-${'f'.repeat(32)}`,
+      bytes: 9,
+      after,
+      through: after + 2,
+    };
+  };
+  const [needed, replaced] = [segmentAt(0), segmentAt(2)];
+  const files = memoryStorage();
+  const head = { round: 9, position: chat.position, size: 0, segments: [needed] };
+  const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
+  const isSilent = (peer: number, name: string) => peer === 2 && name === needed.name;
+  const repairBoth = (restoring: Restoring) => [replaced, needed].map((segment) => restoring.repair(segment));
+  const history = new History([needed, replaced], 4);
+  const logs = await logOf({ files, file, isSilent }, 100, repairBoth, { chat, history });
+  expect(logs.filter((text) => !text.endsWith('fetching it from another server'))).toEqual([]);
+});
+
+test.each([
+  ['is replaced if one peer caught up before the other was wiped', true],
+  ['is declared lost if both peers stay empty', false],
+])('a damaged history segment %s', async (_, catchesUp) => {
+  const { chat } = played(roundsOf(9));
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  const files = memoryStorage();
+  const head = { round: 5, position: chat.position, size: 0, segments: [] };
+  const file = await files.keep('snapshots', 5, snapshotChunks(head, chat.beginSnapshot()));
+  const asked: number[] = [];
+  const isEmpty = (peer: number) => asked.push(peer) === 1 || peer !== asked[0] || !catchesUp;
+  const restored = jest.fn();
+  const context = { chat, history: new History([damaged], 2), restored };
+  const logs = await logOf({ files, file, isEmpty }, 20, (restoring) => restoring.repair(damaged), context);
+  expect(logs.some((text) => text.includes('no other server has it'))).toBe(!catchesUp);
+  expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
+});
+
+test('the retries for a lost segment do not hold up the removal of unused files', async () => {
+  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+  const peers = { files: memoryStorage(), file: damaged, isEmpty: () => true };
+  for (const timeouts of [15, 21]) {
+    const checkpoints = { keepsAll: false };
+    const history = new History([damaged], 2);
+    await logOf(peers, timeouts, (restoring) => restoring.repair(damaged), { history }, checkpoints);
+    expect(checkpoints.keepsAll).toBe(false);
+  }
+});
+
+test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
+  const { chat } = played(roundsOf(9));
+  const files = memoryStorage();
+  const segment = { ...(await files.keep('history', 0, [Buffer.from('events')])), after: 0, through: chat.position };
+  const head = { round: 9, position: chat.position, segments: [segment] };
+  const keep = (size: number) => files.keep('snapshots', 9, snapshotChunks({ ...head, size }, chat.beginSnapshot()));
+  const [file, later] = [await keep(1), await keep(2)];
+  const checked: string[] = [];
+  const onComplete = (name: string) => {
+    checked.push(name);
+    peers.file = later;
+  };
+  const peers = { files, file, onComplete };
+  const restored = jest.fn();
+  await logOf(peers, 1, (restoring) => restoring.start(2), { chat, restored });
+  expect(restored).toHaveBeenCalledTimes(1);
+  // Each file is looked for on the disk, and checked when it has arrived.
+  expect(checked).toEqual([file, file, segment, segment, later, later].map(({ name }) => name));
+});

@@ -1,0 +1,277 @@
+/** Which push notifications a server hands to the gateway, when, and when they are dismissed. */
+
+import type { Command, CommandOf } from '../../../src/chat/api/commands';
+import { ACTIVE_MS } from '../../../src/chat/features/notifications/push';
+import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
+import type { PushesAnswer } from '../../../src/protocol/wire/pushes';
+import { PushRequests } from '../../../src/server/push/push-requests';
+import { personKey } from '../../support/people';
+import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
+import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
+
+const [ANN, BOB, GATEWAY] = [1, 2, 9];
+
+/** Ann and Bob are in the lobby, and Bob has subscribed. */
+class Story {
+  readonly server: ServerHarness;
+  private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
+
+  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}, firstAdmin?: string) {
+    this.server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
+      ...OPEN_TO_ALL,
+      gatewayKey: personKey(GATEWAY),
+      firstAdmin,
+    });
+    const { server } = this;
+    server.enter(ANN, ANN, 'ann');
+    server.enter(BOB, BOB, 'bob');
+    server.assign(GATEWAY);
+    server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
+    this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+    if (subscription !== 'none') this.does(BOB, subscribing('phone', subscription));
+  }
+
+  does(who: number, ...commands: readonly Command[]): this {
+    const before = this.sent.get(who) ?? 0;
+    this.server.submit(who, who, before + 1, commands);
+    this.sent.set(who, before + commands.length);
+    this.server.pass(20);
+    return this;
+  }
+
+  active(on = true): this {
+    this.server.request(BOB, { type: 'active', on });
+    this.server.pass(20);
+    return this;
+  }
+
+  pass(ms: number): this {
+    this.server.pass(ms, 500);
+    return this;
+  }
+
+  sendQuery(): PushesAnswer {
+    this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
+    return this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
+  }
+
+  /** Acts as the push gateway until nothing is due. It never saves its position, like a newly started gateway. */
+  pushes(result: CommandOf<'pushed'>['result'] = 'done'): readonly string[] {
+    const told: string[] = [];
+    for (;;) {
+      const { notifications, pushes } = this.sendQuery();
+      for (const notification of notifications) this.does(GATEWAY, { type: 'add-notification', ...notification });
+      for (const { subscription, message, ended } of pushes) {
+        told.push(...message.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
+        told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
+        const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
+        this.does(GATEWAY, { type: 'pushed', subscription, result, ...positions });
+      }
+      if (notifications.length + pushes.length === 0) return told;
+    }
+  }
+
+  get rounds(): number {
+    return this.server.core.status().applied;
+  }
+}
+
+const direct = (text: string): Command => ({ type: 'say', room: '@bob', text, kind: 'message' });
+const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ type: 'level', room, level: to });
+const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
+const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
+
+describe('a message causes a push notification', () => {
+  test.each([
+    ['mentions', ['lobby: Bob: look', '@ann: psst']],
+    ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
+    ['muted', ['@ann: psst']],
+  ] as const)('once, if it matches the notification level %s', (to, pushed) => {
+    const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...MESSAGES);
+    expect([story.pushes(), story.pushes()]).toEqual([pushed, []]);
+  });
+
+  test('unless its conversation is muted, its author is ignored, or it predates the subscription', () => {
+    const muted = new Story().does(ANN, direct('one')).does(BOB, level('muted', '@ann')).does(ANN, direct('bob!'));
+    const ignoring = new Story().does(BOB, { type: 'ignore', nick: 'ann', on: true }).does(ANN, ...MESSAGES);
+    const late = new Story('none').does(ANN, ...MESSAGES).does(BOB, subscribing('phone'));
+    expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
+  });
+
+  test('once for an edit that adds a mention, and for replies only in followed threads', () => {
+    const edit = (text: string): Command => ({ type: 'edit', room: 'lobby', index: 1, text });
+    const reply = { ...say('yes'), target: 1, inRoom: false };
+    const story = new Story().does(BOB, level('all')).does(ANN, say('hi'), reply);
+    expect(story.pushes()).toEqual(['lobby: hi']);
+    expect(story.does(ANN, edit('hi @bob')).pushes()).toEqual(['lobby: hi @bob']);
+    story.does(ANN, edit('hi @bob!')).does(BOB, { type: 'follow', room: 'lobby', index: 1, on: true });
+    expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
+  });
+
+  test('for @here only while the recipient is online', () => {
+    const story = new Story().does(ANN, say('@here one'));
+    expect(story.pushes()).toEqual(['lobby: @here one']);
+    expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
+  });
+
+  test('with its present text, and not once it was deleted or the person has left', () => {
+    const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2'), say('@bob 3'));
+    story.pushes();
+    story.does(ANN, { type: 'edit', room: 'lobby', index: 1, text: 'better' });
+    story.does(ANN, { type: 'delete', room: 'lobby', index: 2 });
+    expect(story.active(false).pushes()).toEqual(['lobby: better', 'lobby: @bob 3']);
+    story.active().does(ANN, say('@bob 4')).pushes();
+    story.does(BOB, { type: 'leave', room: 'lobby', text: '' }).does(ANN, say('@bob 5'));
+    expect(story.active(false).pushes()).toEqual(['other 1', 'other 3']);
+  });
+
+  test('only after a notification pause has expired or was cancelled', () => {
+    const story = new Story().does(BOB, { type: 'pause', minutes: 1 }).does(ANN, direct('one'));
+    expect(story.pushes()).toEqual([]);
+    expect(
+      story
+        .pass(story.sendQuery().againMs as number)
+        .pass(60_000)
+        .pushes(),
+    ).toEqual(['@ann: one']);
+    expect(story.does(BOB, { type: 'pause', minutes: 60 }).does(ANN, direct('two')).pushes()).toEqual([]);
+    expect(story.sendQuery().againMs).toBeLessThanOrEqual(60_000);
+    expect(story.does(BOB, { type: 'pause', minutes: 0 }).pushes()).toEqual(['@ann: two']);
+  });
+
+  test('again after a failure, with growing pauses; never to a subscription that is gone', () => {
+    const story = new Story().does(ANN, say('@bob'));
+    const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);
+    expect(tries).toEqual([1, 0, 1, 0, 1]);
+    expect(story.pass(8500).pushes('gone')).toHaveLength(1);
+    expect([story.does(ANN, say('@bob')).pushes(), story.sendQuery().isInUse]).toEqual([[], false]);
+  });
+});
+
+describe('access control for push notifications', () => {
+  const secret = (story: Story) => story.does(ANN, { type: 'join', room: 'den', create: true }, PRIVATE);
+  const PRIVATE: Command = { type: 'set-room-option', room: 'den', option: 'invite-only', on: true };
+  const KICK: Command = { type: 'kick', room: 'den', who: 'bob', text: '' };
+  const withBob = (story: Story) =>
+    story.does(ANN, { type: 'invite-to-room', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
+
+  test('a private room notifies only those who are in it, and were when the message was written', () => {
+    const story = secret(new Story()).does(ANN, say('@bob 1', 'den'));
+    expect(withBob(story).does(ANN, say('@bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: @bob 2']);
+    story.active().does(ANN, say('@bob 3', 'den')).pushes();
+    expect(story.does(ANN, KICK).active(false).pushes()).toEqual(['other 2']);
+  });
+
+  test.each<[string, Command]>([
+    ['is kicked', KICK],
+    ['loses the room as it is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
+  ])('a shown notification is withdrawn when its recipient %s', (_, command) => {
+    const story = withBob(secret(new Story())).does(ANN, say('@bob', 'den'));
+    story.pushes();
+    expect(story.does(ANN, command).pushes()).toEqual(['other 1']);
+  });
+
+  test.each<[string, number, Command]>([
+    ['is kicked', ANN, KICK],
+    ['unsubscribes', BOB, { type: 'unsubscribe', endpoint: endpointOf('phone') }],
+  ])('a message being read from disk is not pushed to a person who %s meanwhile', (_, who, command) => {
+    const story = withBob(secret(new Story()));
+    story.pushes();
+    for (const notification of story.does(ANN, say('@bob', 'den')).sendQuery().notifications)
+      story.does(GATEWAY, { type: 'add-notification', ...notification });
+    const answer = jest.spyOn(PushRequests.prototype, 'answer');
+    expect(story.sendQuery().pushes).toHaveLength(1);
+    const { contexts, calls } = answer.mock;
+    answer.mockRestore();
+    story.does(who, command);
+    expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
+  });
+
+  test('a gateway cannot obtain a private message by forging a notification', () => {
+    const story = secret(new Story()).does(ANN, say('@bob'), say('for nobody', 'den'));
+    const { notifications } = story.sendQuery();
+    const { position } = story.server.core.status();
+    expect(notifications).toHaveLength(1);
+    for (const notification of notifications)
+      story.does(GATEWAY, { type: 'add-notification', ...notification, room: 'den', position });
+    expect(story.pushes()).toEqual([]);
+  });
+
+  test("the gateway's key may not query the room list", () => {
+    const { server } = new Story().does(ANN, say('hello'));
+    server.request(GATEWAY, { type: 'query', id: 7, what: 'rooms', args: {} });
+    expect(server.toldTo(GATEWAY, 'error')).toMatchObject([{ id: 7, code: 'not-allowed' }]);
+  });
+});
+
+describe('while the recipient is active on a device, a push notification waits', () => {
+  test.each<[string, (story: Story) => unknown]>([
+    ['has been idle for a while', (story) => story.pass(ACTIVE_MS)],
+    ['has left a screen that goes dark much later', (story) => story.pass(ACTIVE_MS).active(false)],
+    ['closes the chat', (story) => story.does(BOB, { type: 'close' })],
+  ])('until the person %s, even if their client has marked the message read automatically', (_, goes) => {
+    const story = new Story().active().does(ANN, say('@bob')).does(BOB, read(1));
+    expect([story.pushes(), story.sendQuery().againMs !== undefined]).toEqual([[], true]);
+    goes(story);
+    expect(story.pushes()).toEqual(['lobby: @bob']);
+  });
+
+  test('until they put the device away, unless the message was on its screen', () => {
+    const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2')).does(BOB, read(1));
+    expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: @bob 2']]);
+  });
+
+  test('and is never sent if they read the message', () => {
+    const story = new Story().active().does(ANN, say('@bob'));
+    story.pushes();
+    story.does(BOB, read(1)).active().pass(ACTIVE_MS);
+    expect([story.pushes(), story.sendQuery().againMs]).toEqual([[], undefined]);
+  });
+});
+
+describe('a notification is dismissed', () => {
+  const shown = (subscription = {}) => {
+    const story = new Story(subscription).does(ANN, say('@bob 1'), say('@bob 2'));
+    story.pushes();
+    return story;
+  };
+
+  test('when its message is marked read and the person is active, not by the read marker alone', () => {
+    const story = shown().does(BOB, read(1));
+    expect([story.pushes(), story.active().pushes(), story.pushes()]).toEqual([[], ['read 1'], []]);
+  });
+
+  test('without a push if the message was read in the web app that shows the notification', () => {
+    expect(shown({ form: 'web' }).active().does(BOB, read(2)).pushes()).toEqual([]);
+  });
+
+  test('when its message is deleted', () => {
+    expect(shown().does(ANN, { type: 'delete', room: 'lobby', index: 2 }).pushes()).toEqual(['deleted 2']);
+  });
+});
+
+describe('to keep push notifications cheap,', () => {
+  test('without a subscription, the gateway is not signalled and activity reports cause no log round', () => {
+    const story = new Story('none');
+    story.sendQuery();
+    const { rounds } = story.does(ANN, ...MESSAGES);
+    expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
+  });
+
+  test("the gateway is signalled once until it polls again, and a subscriber's activity reports are throttled", () => {
+    const story = new Story();
+    story.sendQuery();
+    const { rounds } = story.does(ANN, say('one')).does(ANN, say('two'));
+    expect(story.server.toldTo(GATEWAY, 'pushes-due')).toHaveLength(1);
+    expect(story.active().active().active().rounds).toBe(rounds + 1);
+    for (let turn = 0; turn < 20; turn += 1) story.active(turn % 2 === 0);
+    expect(story.rounds).toBeLessThanOrEqual(rounds + 5);
+  });
+});
+
+test('an alert is pushed to an admin like a direct message', () => {
+  const story = new Story({}, personKey(BOB));
+  const { server } = story;
+  server.perform(server.core.proposeEntry({ type: 'announce', key: 'disks', after: 0, announced: [], text: 'full' }));
+  expect(story.pass(500).pushes()).toEqual(['@_synod: full']);
+});

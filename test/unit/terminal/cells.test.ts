@@ -1,0 +1,103 @@
+import fc from 'fast-check';
+import { cellsOf, cellsOfCharacter, normalizeWidth, padTo, truncate, wrap } from '../../../src/terminal/state/cells';
+
+test.each([
+  ['plain text', 'plain text', 10],
+  ['e\u0301', 'é', 1],
+  ['x\u0302', 'x\u0302', 1],
+  ['é\nb', 'é\nb', 2],
+  ['漢字', '漢字', 4],
+  ['👨‍👩‍👧', '👨', 2],
+  ['👍🏽', '👍', 2],
+  ['❤️', '❤', 1],
+  ['🇩🇪', 'DE', 2],
+  ['🇩', 'D', 1],
+  ['1️⃣', '1', 1],
+  ['ﾊﾝ', 'ﾊﾝ', 2],
+  ['한글', '한글', 4],
+  ['\u1112\u1161\u11ab', '한', 2],
+  ['का', 'का', 2],
+  ['a\u200bb\u200dc\u00ad', 'abc', 3],
+  ['\u0301', '\u25cc\u0301', 1],
+  [`z${'\u0300'.repeat(30)}`, `z${'\u0300'.repeat(4)}`, 1],
+  ['\u{10ffff}', '\ufffd', 1],
+  ['©™', '©™', 2],
+  ['㊙🈂〰', '㊙🈂〰', 6],
+])('the text %s is displayed as %s, which is %i terminal cells wide', (text, expected, cells) => {
+  // Only the first few combining marks are kept, and NFC may merge one into the letter.
+  const shown = normalizeWidth(text);
+  expect(cellsOf(shown)).toBe(cells);
+  expect(shown.normalize('NFD').length).toBeLessThanOrEqual(expected.normalize('NFD').length + 1);
+  if (text.length < 20) expect(shown).toBe(expected);
+});
+
+const anyText = fc.string({ unit: 'grapheme', maxLength: 60 });
+
+test('the width of normalized text is the sum of the widths of its characters', () => {
+  fc.assert(
+    fc.property(anyText, (text) => {
+      const shown = normalizeWidth(text);
+      const characters = [...shown].map(cellsOfCharacter);
+      expect(characters.reduce((sum, cells) => sum + cells, 0)).toBe(cellsOf(shown));
+      expect(normalizeWidth(shown)).toBe(shown);
+      expect(shown).not.toMatch(/[\p{Cf}\p{Cs}\p{RI}]|\ufe0f/u);
+    }),
+  );
+});
+
+test.each([
+  ['hello', 5, 'hello'],
+  ['hello', 4, 'hel…'],
+  ['hello', 1, '…'],
+  ['hello', 0, ''],
+  ['漢字', 3, '漢…'],
+  ['漢字', 2, '…'],
+])('truncates %s to %i cells as %s', (text, width, expected) => {
+  expect(truncate(text, width)).toBe(expected);
+});
+
+test('padTo pads or truncates any text to exactly the given width', () => {
+  fc.assert(
+    fc.property(anyText, fc.nat(40), (text, width) => {
+      expect(cellsOf(padTo(normalizeWidth(text), width))).toBe(width);
+    }),
+  );
+});
+
+describe('line wrapping', () => {
+  test.each([
+    ['one two three', 8, 2, ['one two', '  three']],
+    ['one two three', 7, 2, ['one two', '  three']],
+    ['abcdefghij', 4, 0, ['abcd', 'efgh', 'ij']],
+    ['abcdefghij', 6, 2, ['abcdef', '  ghij']],
+    ['to 漢字漢字漢字', 9, 1, ['to', ' 漢字漢字', ' 漢字']],
+    ['', 10, 2, ['']],
+    ['a         b', 5, 0, ['a', '    b']],
+  ])('wraps "%s" at %i cells', (text, width, indent, rows) => {
+    expect(wrap(text, width, ' '.repeat(indent))).toEqual(rows);
+  });
+
+  test('continuation rows keep their margin marker at any width', () => {
+    expect(wrap('one two three', 20, '      | ')).toEqual(['one two three']);
+    expect(wrap('one two three four', 17, '      | ')).toEqual(['one two three', '      | four']);
+    expect(wrap('one two three', 8, '      | ')).toEqual(['one two', '| three']);
+    expect(wrap('one two', 17, '      | ', true)).toEqual(['      | one two']);
+    expect(wrap('one two', 6, '      | ', true)).toEqual(['| one', '| two']);
+    expect(wrap('', 6, '  | ', true)).toEqual(['|']);
+  });
+
+  test('no row is too wide, and no printable text is lost', () => {
+    fc.assert(
+      fc.property(anyText, fc.integer({ min: 4, max: 30 }), fc.nat(8), (text, width, indent) => {
+        const given = normalizeWidth(text);
+        const rows = wrap(given, width, ' '.repeat(indent));
+        for (const row of rows) expect(cellsOf(row)).toBeLessThanOrEqual(width);
+        expect(rows.join('').replace(/\s/gu, '')).toBe(given.replace(/\s/gu, ''));
+      }),
+    );
+  });
+
+  test('a long line takes as many rows as it needs', () => {
+    for (const text of ['x'.repeat(5500), '漢 '.repeat(1800)]) expect(wrap(text, 60, '   | ')).toHaveLength(100);
+  });
+});

@@ -1,0 +1,27 @@
+import { PassThrough } from 'node:stream';
+import { Output } from '../../../../src/terminal/headless/streams';
+
+beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick'] }));
+afterEach(() => jest.useRealTimers());
+
+/** Ends an output with one line that nobody has read, and lets a minute pass. */
+async function endUnread(isInterrupted: boolean) {
+  const stream = new PassThrough({ readableHighWaterMark: 1 });
+  const output = new Output(stream, () => {});
+  const onEnded = jest.fn();
+  output.write('the last line\n');
+  const ended = output.end(isInterrupted).then(onEnded);
+  await jest.advanceTimersByTimeAsync(60_000);
+  return { stream, onEnded, ended };
+}
+
+test('the output ends only when a slow reader has taken its last line', async () => {
+  const { stream, onEnded, ended } = await endUnread(false);
+  expect(onEnded).not.toHaveBeenCalled();
+  stream.resume();
+  await ended;
+});
+
+test('after a signal, the output ends although nobody reads', async () => {
+  expect((await endUnread(true)).onEnded).toHaveBeenCalled();
+});

@@ -1,0 +1,158 @@
+/** Backups of real servers in this process. The tests change what these are asked, and what they answer. */
+import { readdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Client } from '../../../../src/client/session/client';
+import { EXIT } from '../../../../src/lib/exit';
+import { freshRandom, type Machine, systemClock, systemTimers, thisMachine } from '../../../../src/lib/machine';
+import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
+import { withBackup } from '../../../../src/tools/backup/folder';
+import { copyCluster } from '../../../../src/tools/backup/from-cluster';
+import { PATIENCE_MS } from '../../../support/harness/until';
+import { say, World } from '../../chat/world';
+import { createTestTransport } from '../../protocol/transport/limits';
+import { LocalCluster } from '../../server/local-cluster';
+import { backupOf, damage, load, messagesIn, newFolder } from './folders';
+
+type Message = PeerEnvelope['message'];
+/** Stands between the backup and a server. undefined: no answer. */
+type Meddle = (requested: Message, pass: () => Promise<Message>, server: number) => Promise<Message | undefined>;
+
+const codec = createPeerCodec('test');
+const transport = createTestTransport();
+const hurried: Machine = {
+  ...thisMachine,
+  timers: { ...systemTimers, after: (ms, act) => systemTimers.after(ms / 50, act) },
+};
+const posted: string[] = [];
+let cluster: LocalCluster;
+let client: Client;
+
+beforeAll(async () => {
+  const noLoss = () => ({ random: freshRandom(), loss: 0, reorder: 0, late: 0 });
+  cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536 });
+  client = cluster.client('alice', () => {});
+  client.post({ type: 'join', room: 'lobby' });
+  // A large round that follows an almost full segment makes that segment twice as large.
+  await post(20);
+  await post(60);
+});
+afterAll(() => Promise.all([cluster.stop(), transport.close()]));
+
+/** About twenty messages fill a segment. */
+async function post(count: number): Promise<void> {
+  for (let left = count; left > 0; left -= 1) {
+    posted.push(`${posted.length} ${'x'.repeat(3000)}`);
+    client.post(say('lobby', posted.at(-1) as string));
+  }
+  await cluster.until('all is acknowledged', () => client.state.unconfirmed === 0);
+}
+
+function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajority = false, machine = hurried) {
+  const servers = new Map(
+    cluster.config.servers.map(({ id, rep }) => {
+      const requester = transport.connectRequester(rep);
+      let last: PeerEnvelope;
+      const sendRequest = async (payload: Uint8Array) => {
+        const pass = async (repeats = 10): Promise<Message> => {
+          const bytes = await requester.sendRequest(payload, PATIENCE_MS);
+          if (bytes?.length === 0 && repeats > 0) return pass(repeats - 1);
+          if (!bytes?.length) throw new Error(`server ${id} does not answer`);
+          last = codec.decodePeer(bytes) as PeerEnvelope;
+          return last.message;
+        };
+        const message = await meddle((codec.decodePeer(payload) as PeerEnvelope).message, pass, id);
+        return message && codec.encodePeer({ ...last, message });
+      };
+      return [id, { sendRequest }];
+    }),
+  );
+  return withBackup(folder, 'write', (into) =>
+    copyCluster(into, { cluster: 'test', servers, machine, withoutMajority }),
+  );
+}
+
+const textsIn = async (folder: string) => (await messagesIn(folder)).map(({ text }) => text);
+
+test('an incremental backup fetches only new or damaged history segments, and deletes unneeded files', async () => {
+  const folder = newFolder();
+  // A small early checkpoint has one segment, which the first full checkpoint replaces. Only the segments after that stay.
+  let earlier = await copy(folder);
+  while (earlier.snapshot.segments.length < 2) earlier = await copy(folder);
+  const [first, ...others] = earlier.snapshot.segments.map(({ name }) => name);
+  expect(await textsIn(folder)).toEqual(posted);
+  damage(folder, first);
+  await post(40);
+  const requested: string[] = [];
+  const { snapshot } = await copy(folder, (message, pass) => {
+    if (message.type === 'FetchChunk') requested.push(message.name);
+    return pass();
+  });
+  expect([first, ...others].filter((name) => requested.includes(name as string))).toEqual([first]);
+  expect(await textsIn(folder)).toEqual(posted);
+  expect(readdirSync(path.join(folder, 'history'))).toHaveLength(snapshot.segments.length);
+  expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);
+});
+
+test('a backup that is interrupted at any point leaves the previous one intact', async () => {
+  const folder = newFolder();
+  await copy(folder);
+  const earlier = [...posted];
+  await post(40);
+  for (let allowed = 3; ; allowed = Math.ceil(1.3 * allowed)) {
+    let left = allowed;
+    const end = await copy(folder, (_, pass) => (left-- > 0 ? pass() : Promise.reject('killed'))).catch(String);
+    if (end !== 'killed') break;
+    expect(await textsIn(folder)).toEqual(earlier);
+  }
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test.each<[string, (answer: Message) => Message | undefined]>([
+  ['dies', (answer) => (answer.type === 'Values' ? undefined : answer)],
+  ['has truncated its log', (answer) => (answer.type === 'Values' ? { ...answer, values: [], first: 1e9 } : answer)],
+  ['lacks a file', (answer) => (answer.type === 'FileChunk' ? { ...answer, bytes: Buffer.of(), waitMs: 0 } : answer)],
+  ['has a damaged file', (answer) => ('bytes' in answer ? { ...answer, bytes: answer.bytes.toReversed() } : answer)],
+  [
+    'has a diverged state',
+    (answer) => ('status' in answer ? { ...answer, status: { ...answer.status, digest: '' } } : answer),
+  ],
+])('if a server %s, the backup comes from another', async (_, change) => {
+  const folder = newFolder();
+  let faulty = 0;
+  const { server } = await copy(folder, async ({ type }, pass, id) => {
+    if (type === 'FindSnapshot') faulty ||= id;
+    return id === faulty ? change(await pass()) : pass();
+  });
+  expect(server).not.toBe(faulty);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('a backup from servers that cannot commit needs --without-majority, as they may be behind', async () => {
+  const folder = newFolder();
+  const cutOff: Meddle = async ({ type }, pass) => (type === 'Forward' ? { type: 'Taken', serial: 0 } : pass());
+  const machine = { ...hurried, clock: { ...systemClock, monotonicMs: () => 1000 * performance.now() } };
+  await expect(copy(folder, cutOff, false, machine)).rejects.toThrow('cannot commit anything');
+  await expect(load(folder)).rejects.toThrow('holds no complete backup');
+  await copy(folder, cutOff, true);
+  expect(await textsIn(folder)).toEqual(posted);
+});
+
+test("a backup overwrites neither another cluster's backup, a newer backup, nor unrelated files", async () => {
+  await expect(copy(await backupOf(World.withTwo()))).rejects.toThrow('belongs to another cluster');
+  const ahead = new World();
+  ahead.state.logId = (await copy(newFolder())).snapshot.chat.logId;
+  ahead.round = 1e9;
+  await expect(copy(await backupOf(ahead))).rejects.toThrow('is ahead of the cluster');
+  const folder = newFolder();
+  writeFileSync(path.join(folder, 'owner.json'), '');
+  await expect(copy(folder)).rejects.toThrow('is not a backup');
+  expect(readdirSync(folder)).toEqual(['owner.json']);
+});
+
+test('a backup is not changed while somebody reads it', async () => {
+  const folder = await backupOf(new World());
+  await withBackup(folder, 'read', async () => {
+    await load(folder);
+    await expect(copy(folder)).rejects.toMatchObject({ status: EXIT.locked });
+  });
+});

@@ -1,0 +1,220 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { Locks } from '../../../../src/chat/features/programs/locks';
+import { confirmedAt, judge } from '../../../../src/chat/rules/identity-policy';
+import { IdentityProvider } from '../../../../src/chat/rules/identity-state';
+import { type Marks, unpackMarks } from '../../../../src/chat/state/retention';
+import { restore as restoreCommand } from '../../../../src/cli/data/backup';
+import { init } from '../../../../src/cli/install/init';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
+import { examine } from '../../../../src/store/data-folder/examine';
+import { loadStored } from '../../../../src/store/data-folder/load';
+import type { Snapshot } from '../../../../src/store/data-folder/snapshot-file';
+import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
+import { createStorage, openStorage } from '../../../../src/store/journal/server-storage';
+import { LABEL, withBackup } from '../../../../src/tools/backup/folder';
+import { restoreBackup } from '../../../../src/tools/backup/restore';
+import { addPasskey } from '../../../support/passkey';
+import { keyFor } from '../../../support/people';
+import { RULES } from '../../chat/vouching';
+import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
+import { backupOf, damage, load, newFolder } from './folders';
+
+const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
+/** A snapshot's name has the hash of its content. */
+const snapshotsIn = (dataDir: string) => readdirSync(path.join(dataDir, 'snapshots'));
+const restore = (from: string, to = newFolder(), server = 4, fenceAbove = 0) =>
+  withBackup(from, 'read', (backup) =>
+    restoreBackup(backup, [{ dataDir: to, identity: identityOf(server) }], fenceAbove),
+  );
+const lock = (name: string, claim = '') =>
+  ({ type: 'lock', name, claim, room: '', text: '', leaseMs: claim === '' ? 0 : 5000, wait: true }) as const;
+
+function talked(): World {
+  const world = World.withTwo();
+  world.join(ALICE, 'short');
+  world.does(ALICE, { type: 'retain', room: 'short', ageMs: 2, confirmed: true });
+  for (let index = 0; index < 6; index += 1) {
+    world.timeMs += 1;
+    for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
+  }
+  world.does(BOB, { type: 'say', room: '@alice', text: 'psst', kind: 'message' });
+  const tickets = [{ id: 9, disk: id(1), process: id(2) }];
+  world.apply({ type: 'members', change: { generation: 1, tickets } });
+  world.sweep(1);
+  return world;
+}
+
+test('a restored folder verifies, and has the people and rooms but no state of the old servers', async () => {
+  const [world, folder] = [talked(), newFolder()];
+  const backup = await backupOf(world);
+  await restore(backup, folder);
+  const storage = await openStorage(folder, identityOf(4));
+  const { log, snapshot } = await loadStored(storage);
+  expect(await examine(storage)).toMatchObject({ problems: [], lost: [] });
+  await storage.close();
+  expect(log).toMatchObject({ first: world.round, accepted: [], state: { committed: world.round } });
+  expect(snapshot?.chat.logId).not.toBe(world.state.logId);
+  expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
+  expect(snapshot?.chat.sessions.size).toBe(0);
+  expect(snapshot?.segments).toEqual((await load(backup)).segments);
+  // The devices were last used when their sessions ended, and the messages of these count for their people.
+  for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
+  for (const list of ['people', 'roomsByKey'] as const) {
+    const facts = (all: Iterable<{ key: string; marks?: Marks }> = []) =>
+      [...all].map((one) => ({ ...one, marks: unpackMarks(one.marks ?? []) }));
+    expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
+  }
+});
+
+test('a restored chat starts at the protocol version of its backup', async () => {
+  const world = World.withTwo();
+  const version = world.state.cluster.version + 1;
+  world.apply({ type: 'version', version });
+  expect((await restore(await backupOf(world))).chat.cluster.version).toBe(version);
+});
+
+test('a backup has the previous format until the log has enabled this version, so that the previous release can restore it', async () => {
+  const world = new World({}, OLDEST_VERSION);
+  const formatOfBackup = async () => JSON.parse(readFileSync(path.join(await backupOf(world), LABEL), 'utf8')).format;
+  expect(await formatOfBackup()).toBe(OLDEST_FORMAT);
+  world.apply({ type: 'version', version: PROTOCOL_VERSION });
+  expect(await formatOfBackup()).toBe(FORMAT);
+});
+
+test('after a restore, a person whose refresh token is refused gets a grace period, not a suspension', async () => {
+  const world = World.withTwo();
+  world.apply({ type: 'sign-in-rules', rules: RULES });
+  const row = (await restore(await backupOf(world))).chat.table(IdentityProvider).of();
+  expect(judge(confirmedAt(world.timeMs), { result: 'revoked', groups: 0 }, 9, row, () => [])).toMatchObject({
+    refusedAt: 0,
+    isSuspended: false,
+  });
+});
+
+test('a restore revokes all invitation links and sign-in codes, but no password or passkey', async () => {
+  const world = talked().governedBy(ALICE);
+  world.open(id(3), 'carol');
+  world.does(
+    ALICE,
+    { type: 'invite', code: code('device') },
+    { type: 'invite-person', nick: 'eve', code: code('eve') },
+    { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('team') },
+    { type: 'recover', nick: 'carol', code: code('carol') },
+    { type: 'add-password', name: '', code: code('password') },
+    { type: 'add-recovery-code', code: code('recovery') },
+    addPasskey(1),
+  );
+  const { chat } = await restore(await backupOf(world));
+  const works = ['device', 'eve', 'team', 'carol', 'password'].filter((one) =>
+    chat.isUsable(chat.credentialWithHash(code(one))),
+  );
+  expect([works, chat.linksOf(keyFor(ALICE))]).toMatchObject([['password'], [{ kind: 'join link', isRevoked: true }]]);
+  expect(chat.credentialsOf(keyFor(ALICE)).map(({ name }) => name)).toEqual(['laptop', 'IRC password', 'passkey']);
+});
+
+/** Alice opens a new session in a restored chat, at the time of the backup. */
+function worldOf({ chat, round }: Snapshot): World {
+  chat.logId += id(1);
+  const world = Object.assign(new World(), { state: chat, round, timeMs: chat.time });
+  world.open(id(5), 'alice', { key: keyFor(ALICE) });
+  return world;
+}
+
+test('a restore ends all lock claims, but a leased lock stays blocked until its holder has stopped', async () => {
+  const world = talked();
+  world.does(ALICE, lock('staging', 'holder'), lock('staging', 'waiter'), lock('by-hand'), lock('forever'));
+  const later = worldOf(await restore(await backupOf(world)));
+  expect([...later.state.table(Locks).byKey.keys()]).toEqual(['staging']);
+  const renew = (claim: string) => ({ type: 'renew', name: 'staging', claim }) as const;
+  const next = { ...lock('staging', 'next'), wait: false };
+  const unlock = { type: 'unlock', name: 'staging', claim: 'holder', nick: '' } as const;
+  const done = later.does(id(5), renew('holder'), renew('waiter'), lock('staging', 'holder'), next, unlock, next);
+  expect(verdicts(done)).toEqual(['no-claim', 'no-claim', 'locked', 'locked', 'ok', 'ok']);
+});
+
+test("after a restore, lock fencing tokens continue above the operator's number, whatever the clock says", async () => {
+  const backup = await backupOf(talked());
+  const [plain, raised] = [await restore(backup), await restore(backup, newFolder(), 4, 5e12)];
+  // Hosts that were given different numbers must not form one cluster.
+  expect(raised.chat.logId).not.toBe(plain.chat.logId);
+  const later = worldOf(raised);
+  later.does(id(5), lock('staging'));
+  expect(later.state.table(Locks).byKey.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
+});
+
+test('restoring one backup gives all hosts the same files, and a different backup gives a different log ID', async () => {
+  const world = talked();
+  const backup = await backupOf(world);
+  const [one, other] = [newFolder(), newFolder()];
+  const { chat } = await restore(backup, one);
+  await restore(backup, other, 5);
+  expect(snapshotsIn(other)).toEqual(snapshotsIn(one));
+  world.say(BOB, 'lobby', 'later');
+  expect((await restore(await backupOf(world))).chat.logId).not.toBe(chat.logId);
+});
+
+test('any damaged file of a backup is noticed before anything is written', async () => {
+  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const { file, segments } = await load(backup);
+  for (const { name } of [{ name: 'backup.json' }, file, ...segments]) {
+    damage(backup, name);
+    await expect(restore(backup, folder)).rejects.toMatchObject({ status: 65, message: expect.stringContaining(name) });
+    // Applying the damage again reverts it.
+    damage(backup, name);
+  }
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test('a server refuses what an interrupted restore left, and the next restore replaces it', async () => {
+  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const interrupted = createStorage(folder, identityOf(4), async (storage) => {
+    await storage.keep('snapshots', 1e6, [Buffer.from('half')]);
+    throw new Error('killed');
+  });
+  await expect(interrupted).rejects.toThrow();
+  await expect(openStorage(folder, identityOf(4))).rejects.toThrow('left from a restore that did not finish');
+  const fresh = newFolder();
+  for (const to of [folder, fresh]) await restore(backup, to);
+  expect(snapshotsIn(folder)).toEqual([snapshotsIn(fresh)[0]]);
+});
+
+test('a restore overwrites a data folder only if no server has written a log to it', async () => {
+  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  await (await openStorage(folder, identityOf(4))).close();
+  await restore(backup, folder);
+  const { round } = await restore(backup, folder);
+  await expect(restore(backup, folder, 5)).rejects.toThrow('is not empty');
+  const storage = await openStorage(folder, identityOf(4));
+  await expect(restore(backup, folder)).rejects.toThrow('stop its server');
+  await storage.load();
+  await storage.write([{ accepted: [{ round, ballot: { counter: 0, server: 0 }, value: Buffer.from('log-id') }] }]);
+  await storage.close();
+  await expect(restore(backup, folder)).rejects.toThrow('is not empty');
+  await expect(restore(folder)).rejects.toThrow('to back it up, run synod backup FOLDER --id');
+});
+
+test('a restore refuses a configuration that still records membership changes', async () => {
+  const config = path.join(newFolder(), 'cluster.json');
+  const written = JSON.parse(readFileSync(path.join(__dirname, '../../../../config/cluster-1.json'), 'utf8'));
+  const servers = [{ ...written.servers[0], dataDir: 'data' }];
+  writeFileSync(config, JSON.stringify({ ...written, servers, founders: [1], generation: 2 }));
+  await expect(restoreCommand(await backupOf(talked()), { config })).rejects.toThrow('remove "founders"');
+});
+
+test("restore picks the host's server by its key, and lists the changes that are undone", async () => {
+  const [out, from] = [newFolder(), await backupOf(talked())];
+  await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });
+  const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
+  expect(told.match(/^server \d/gm)).toEqual(['server 2']);
+  expect(told).toContain('all that happened after 1970-01-01T00:00:00.007Z is undone');
+  for (const expected of [
+    'removed since',
+    'used an invitation',
+    'all open invitations have ended',
+    'all locks have ended',
+    '--fence-above',
+  ])
+    expect(told).toContain(expected);
+  await expect(restoreCommand(from, { config: out })).rejects.toThrow('no server is on this host');
+});

@@ -1,0 +1,127 @@
+import { Alerts } from '../../../../src/chat/features/programs/alerts';
+import { randomInt, seededRandom } from '../../../../src/lib/prng';
+import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
+import type { ClusterReport } from '../../../../src/tools/monitor/checks';
+import { ALICE, World } from '../../chat/world';
+import {
+  checked,
+  DAY_MS,
+  expiringIn,
+  GIB,
+  report,
+  server,
+  WITHOUT_GATEWAY_3,
+  WITHOUT_NODE_3,
+  withAll,
+  withThird,
+} from './reports';
+
+const MINUTE_MS = 60_000;
+const WELL = report();
+const withFree = (gib: number) => withThird({ disk: { freeBytes: gib * GIB, sizeBytes: 100 * GIB } });
+
+/** A leader's announcer, and the chat that applies what it says. */
+class Watch {
+  readonly world = new World({ textBytes: 1000 }).governedBy(ALICE);
+  announcer = new Announcer();
+
+  constructor() {
+    this.world.open(ALICE, 'alice');
+  }
+
+  /** @returns the messages that the admin gets while the cluster is like this */
+  during(ms: number, found: ClusterReport): readonly string[] {
+    const { world } = this;
+    const [checks, before] = [checked(found), world.history.length];
+    for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
+      const due = this.announcer.onChecks(checks, world.state.table(Alerts).rows(), '2 of 3 servers are up');
+      if (due.length > 0) world.apply(...due);
+    }
+    return world.history.slice(before).map(({ text }) => text);
+  }
+}
+
+test('a dead host causes one alert for all its processes within two minutes, and one notice when it is back', () => {
+  const watch = new Watch();
+  const servers = [server(1), server(2), { id: 3, state: 'unreachable' } as const];
+  expect(watch.during(20_000, report({ servers }))).toEqual([]);
+  expect(watch.during(100_000, WITHOUT_NODE_3)).toEqual([
+    'Alert: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
+  ]);
+  expect(watch.during(60 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
+  expect(watch.during(30_000, WITHOUT_GATEWAY_3)).toEqual([]);
+  expect(watch.during(MINUTE_MS, WELL)).toEqual([
+    'Resolved: server 3 on node3 is up; balancer 3 on node3 is up; https://node3/ is ready.',
+  ]);
+  expect(watch.during(60 * MINUTE_MS, WELL)).toEqual([]);
+});
+
+test.each<[string, ClusterReport]>([
+  ['balancer 3 on node3 does not answer', withAll({ balancers: [1, 2] })],
+  ['https://node3/ does not answer', WITHOUT_GATEWAY_3],
+  ['server 1 on node1 has only 5 GB', withAll({ disk: { freeBytes: 5 * GIB, sizeBytes: 100 * GIB } })],
+  ['Renewal can fail while a dead host is still in DNS', withAll({}, () => ({ certificate: expiringIn(9) }))],
+  ['the last backup is 3 days old', withAll({ backup: { round: 1, ageMs: 3 * DAY_MS } })],
+])('the problem "%s" causes one alert, and one "Resolved" message when it ends', (text, found) => {
+  const watch = new Watch();
+  expect(watch.during(10 * MINUTE_MS, found)).toEqual([expect.stringContaining(text)]);
+  expect(watch.during(10 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
+});
+
+test('a one-minute restart, or a server that is joining, causes no alert', () => {
+  const watch = new Watch();
+  for (let restart = 0; restart < 3; restart += 1)
+    expect([...watch.during(MINUTE_MS, WITHOUT_NODE_3), ...watch.during(5 * MINUTE_MS, WELL)]).toEqual([]);
+  expect(watch.during(10 * MINUTE_MS, { ...withThird({ state: 'restoring' }), members: [1] })).toEqual([]);
+});
+
+test('a host that keeps crashing causes an alert, although it is never down for long', () => {
+  const watch = new Watch();
+  const crash = () => [...watch.during(20_000, WITHOUT_NODE_3), ...watch.during(20_000, WELL)];
+  expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('Alert: server 3')]);
+});
+
+test('a new leader does not repeat an open alert, and can resolve it', () => {
+  const watch = new Watch();
+  watch.during(2 * MINUTE_MS, WITHOUT_NODE_3);
+  watch.announcer = new Announcer();
+  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
+  watch.announcer = new Announcer();
+  expect(watch.during(2 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
+});
+
+test.each([
+  ['the server of a host whose gateway is down dies', WITHOUT_GATEWAY_3, WITHOUT_NODE_3],
+  ['a nearly full disk gets below 1 GB', withFree(5), withFree(0.5)],
+])('an alert is escalated when %s', (_, bad, worse) => {
+  const watch = new Watch();
+  const counts = [bad, worse, bad, worse].map((found) => watch.during(10 * MINUTE_MS, found).length);
+  expect(counts).toEqual([1, 1, 0, 0]);
+});
+
+test('a full-disk alert stays open when its server dies, and is resolved when the server is removed', () => {
+  const watch = new Watch();
+  watch.during(2 * MINUTE_MS, withFree(5));
+  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('Alert: server 3')]);
+  const shrunk = report({ members: [1], servers: [server(1)] });
+  expect(watch.during(2 * MINUTE_MS, shrunk)).toContain('Resolved: disk 3 is no longer in use.');
+});
+
+test.each([1, 2, 5, 30, 200])(
+  'a host that flaps about every %i minutes causes at most 16 messages a day',
+  (minutes) => {
+    const watch = new Watch();
+    const random = seededRandom(minutes);
+    const texts: string[] = [];
+    for (let turn = 0; watch.world.timeMs < DAY_MS; turn += 1)
+      texts.push(...watch.during(randomInt(random, 1, 12 * minutes) * CHECK_MS, turn % 2 ? WELL : WITHOUT_GATEWAY_3));
+    expect(texts.length).toBeGreaterThan(0);
+    expect(texts.length).toBeLessThanOrEqual(16);
+  },
+);
+
+test('a restart soon after an incident is over raises no second alert', () => {
+  const watch = new Watch();
+  expect([...watch.during(2 * MINUTE_MS, WITHOUT_NODE_3), ...watch.during(MINUTE_MS, WELL)]).toHaveLength(2);
+  expect(watch.during(CHECK_MS, WITHOUT_NODE_3)).toEqual([]);
+});

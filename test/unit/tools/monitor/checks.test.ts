@@ -1,0 +1,153 @@
+import { checkLine } from '../../../../src/cli/maintain/status';
+import type { BalancerReport, ClusterReport } from '../../../../src/tools/monitor/checks';
+import { fails } from '../../../../src/tools/monitor/findings';
+import { checkMetrics } from '../../../../src/tools/monitor/metrics';
+import {
+  CHAT,
+  CONFIG,
+  checked,
+  DAY_MS,
+  expiringIn,
+  GIB,
+  NO_ANSWER,
+  NOW_MS,
+  report,
+  server,
+  WITHOUT_GATEWAY_3,
+  WITHOUT_NODE_3,
+  withAll,
+  withThird,
+} from './reports';
+
+function failing(...of: Parameters<typeof checked>): readonly string[] {
+  return checked(...of)
+    .filter(fails)
+    .map(({ level, text }) => `${level}: ${text}`);
+}
+
+const SERVING = { cluster: 'ours', pid: 7, phase: 'serving', clients: 0, uptimeMs: 1, connected: [1, 2, 3] } as const;
+
+function withBalancer(second: BalancerReport, rest = report()): ClusterReport {
+  return {
+    ...rest,
+    balancers: [
+      { id: 1, ...SERVING },
+      { id: 2, ...second },
+    ],
+  };
+}
+
+test('a healthy cluster passes all health checks, whose names are unique', () => {
+  expect(failing(report())).toEqual([]);
+  // Servers are not asked at exactly the same moment, so a few rounds of difference are normal.
+  expect(failing(withThird({ committed: 500 - CONFIG.limits.server.servingLagRounds }))).toEqual([]);
+  const names = checked(report()).map(({ name }) => name);
+  expect([names.length, new Set(names).size]).toEqual([19, 19]);
+});
+
+test.each<[string, ClusterReport]>([
+  ['server 3 on node3 is getting its data from the others', withThird({ state: 'restoring' })],
+  ['server 3 on node3 lost its data and is asking the others', withThird({ state: 'recovering' })],
+  ['server 3 on node3 is catching up and has no clients meanwhile', withThird({ state: 'catching-up' })],
+  ['server 3 on node3 has no leader', withThird({ state: 'candidate', leader: 0 })],
+  ['server 3 on node3 is 500 rounds behind', withThird({ committed: 0 })],
+  ['server 3 on node3 has another log than server 1', withThird({ logId: 'c' })],
+  ['server 3 on node3 has a different history than server 1 and server 2', withThird({ differs: [1, 2] })],
+  ['server 3 has a clock that is 60 days ahead of the others', withThird({ clockAheadMs: 60 * DAY_MS })],
+  ['server 3 has a clock that is 11 s behind the others', withThird({ clockAheadMs: -11_000 })],
+  ['server 3 on node3 follows server 2', withThird({ leader: 2 })],
+  [
+    'server 3 on node3 has only 512 MB of 100 GB free',
+    withThird({ disk: { freeBytes: GIB / 2, sizeBytes: 100 * GIB } }),
+  ],
+  ['no leader has a majority', report({ leader: 0 })],
+  ['balancer 2 on node2 does not answer', withBalancer({ phase: 'unreachable' })],
+  ['balancer 2 on node2 does not answer', withAll({ balancers: [1, 3] })],
+  ['balancer 2 on node2 belongs to another cluster, x', withBalancer({ phase: 'other-cluster', cluster: 'x' })],
+  ['balancer 2 on node2 is waiting', withBalancer({ ...SERVING, phase: 'waiting' })],
+  ['balancer 2 on node2 has no connection to server 2', withBalancer({ ...SERVING, connected: [1, 3] })],
+  [
+    'the certificate of https://node2/ expired 3 days ago',
+    withAll({}, ({ url }) => url === 'https://node2/' && { certificate: expiringIn(-3) }),
+  ],
+])('the health checks detect the problem "%s"', (text, found) => {
+  expect(failing(found)).toEqual([`problem: ${text}`]);
+  expect(checkLine(found, checked(found))).toBe(`SYNOD PROBLEM - ours: ${text}`);
+});
+
+test.each<[string, ClusterReport]>([
+  ['https://node3/ does not answer (timeout)', WITHOUT_GATEWAY_3],
+  ['https://node3/ answers with 503', withAll({}, ({ url }) => url === 'https://node3/' && { status: 503 })],
+  [
+    'https://node3/ does not answer (timeout)',
+    withAll({}, ({ url, isLocal }) => url === 'https://node3/' && !isLocal && NO_ANSWER),
+  ],
+  ['server 3 on node3 has only 5 GB of 100 GB free', withThird({ disk: { freeBytes: 5 * GIB, sizeBytes: 100 * GIB } })],
+  [
+    `the certificate of ${CHAT} on node2 expires in 10 days`,
+    withAll(
+      {},
+      ({ url, isLocal }, from) => url === CHAT && (from === 2 || !isLocal) && { certificate: expiringIn(10) },
+    ),
+  ],
+  [
+    `the certificate of ${CHAT} expires in 10 days`,
+    withAll({}, ({ url, isLocal }) => url === CHAT && !isLocal && { certificate: expiringIn(10) }),
+  ],
+  ['the last backup is 3 days old', withAll({ backup: { round: 400, ageMs: 3 * DAY_MS } })],
+  ['the chat has never been backed up', withAll({ backup: { round: 0, ageMs: 2 * DAY_MS } })],
+])('the health warning "%s" does not fail status --check', (text, found) => {
+  expect(failing(found)).toEqual([`warning: ${text}`]);
+  const line = `SYNOD OK - ours: all 3 servers are up and in step, server 1 leads; warning: ${text}`;
+  expect(checkLine(found, checked(found))).toBe(line);
+});
+
+test.each<[string, ClusterReport]>([
+  [
+    'only the leader cannot reach the gateways',
+    withAll({}, ({ isLocal }, from) => from === 1 && !isLocal && NO_ANSWER),
+  ],
+  ['no host reaches a public address', withAll({}, ({ isLocal }) => !isLocal && NO_ANSWER)],
+  [
+    'the router answers in place of the public addresses',
+    withAll({}, ({ isLocal }) => !isLocal && { status: 404, certificate: expiringIn(-9) }),
+  ],
+  ['only one server does not hear a balancer', withThird({ balancers: [2, 3] })],
+  [
+    'a certificate of twelve hours is due for renewal',
+    withAll({}, () => ({ certificate: { fromMs: NOW_MS - DAY_MS / 3, untilMs: NOW_MS + DAY_MS / 6 } })),
+  ],
+  ['a cluster of one day has no backup', withAll({ backup: { round: 0, ageMs: DAY_MS } })],
+])('the health checks raise no alarm if %s', (_, found) => expect(failing(found)).toEqual([]));
+
+test('if hosts cannot reach their public URLs, a dead gateway is still detected by a probe from its own host', () => {
+  const found = withAll({}, ({ isLocal }, from) => (!isLocal || from === 2) && NO_ANSWER);
+  expect(failing(found)).toEqual(['warning: https://node2/ does not answer (timeout)']);
+});
+
+test.each([{ storage: 'memory' }, { maxBackupAgeHours: 0 }] as const)('backups are not checked with %j', (config) => {
+  expect(failing(withAll({ backup: { round: 0, ageMs: 9 * DAY_MS } }), config)).toEqual([]);
+});
+
+test('a dead server is not listed again for each balancer that misses it', () => {
+  const found = withBalancer({ ...SERVING, connected: [1, 2] }, WITHOUT_NODE_3);
+  expect(failing(found).filter((text) => text.includes('server 3'))).toEqual([
+    'problem: server 3 on node3 does not answer',
+  ]);
+});
+
+test("the health checks report a configured server list that differs from the cluster's actual members", () => {
+  const servers = [server(1), server(2), server(3, { state: 'new', leader: 0 })];
+  expect(failing(report({ members: [1, 2, 4], servers }))).toEqual([
+    'problem: server 4 is a member, but not in this configuration',
+    'problem: server 3 on node3 is not a member: finish the change with synod members, or remove it',
+  ]);
+});
+
+test('each failing health check is exported as a metric whose value is its severity', () => {
+  expect(checkMetrics(checked(WITHOUT_NODE_3))[0]?.values.filter(({ value }) => value > 0)).toEqual([
+    { labels: { subject: 'servers', name: 'server 3' }, value: 2 },
+    { labels: { subject: 'balancers', name: 'balancer 3' }, value: 2 },
+    { labels: { subject: 'gateways', name: 'gateway node3' }, value: 1 },
+  ]);
+});

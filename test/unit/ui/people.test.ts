@@ -1,0 +1,59 @@
+/** The model tells people apart by number, whatever happens to their nicks. Alice has the number 1, and Bob 2. */
+
+import { MAX_LOADED_MEMBERS } from '../../../src/chat/values/limits';
+import { addOutsiders, formatTyping } from '../../../src/ui/attention';
+import { menuFor } from '../../../src/ui/completion';
+import { members, message, roomEvent } from '../client/events';
+import { personRow } from '../client/rows';
+import { TestClient } from './driver';
+
+test("a room stays open when an earlier holder of the user's nick leaves it", () => {
+  const client = TestClient.online().hear(roomEvent({ event: 'leave', nick: 'alice', author: 9, position: 5 }));
+  expect(client.current).toBe('lobby');
+});
+
+test.each([
+  ['the user under another nick', { nick: 'ally', person: 1, author: 2 }, true],
+  ['a namesake by the user', { nick: 'alice', person: 9, author: 1 }, false],
+])('a kick of %s is recognized by the number', (_, who, isKicked) => {
+  const client = TestClient.online().hear(roomEvent({ event: 'kick', by: 'mod', position: 5, ...who }));
+  expect(client.chat.current.isKicked).toBe(isKicked);
+});
+
+test('the typing indicator ends when the typist posts under a new nick', () => {
+  const client = TestClient.online().hear({ type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true });
+  expect(formatTyping(client.chat)).toBe('bob is typing');
+  expect(formatTyping(client.hear(message({ nick: 'rob', author: 2, index: 2 })).chat)).toBe('');
+});
+
+test('a mentioned outsider is added to the room by number', () => {
+  const rows = [{ name: 'bob', person: 2, room: 'lobby', why: 'outside', away: '', private: false }] as const;
+  const client = TestClient.online().hear({
+    type: 'answer',
+    what: 'absent',
+    args: { room: 'lobby', nicks: ['bob'] },
+    rows,
+  });
+  expect(client.act(addOutsiders).effects()).toMatchObject([{ command: { type: 'add-to-room', nick: 2 } }]);
+});
+
+describe('in a room with more members than are loaded', () => {
+  const crowd = Array.from({ length: MAX_LOADED_MEMBERS }, (_, at) => personRow(`u${at}`, { person: 100 + at }));
+
+  test('a nick that the servers have found is completed', () => {
+    const profiles = {
+      of: () => undefined,
+      search: () => new Map([['zed', { nick: 'zed', person: 9, name: '' } as never]]),
+    };
+    const client = TestClient.online().change({ profiles }).type('@ze');
+    expect(menuFor(client.chat)).toBeUndefined();
+    expect(menuFor(client.hear(members(crowd)).chat)?.candidates).toMatchObject([{ text: '@zed' }]);
+  });
+
+  test("a partner's presence is loaded while their conversation is shown", () => {
+    const client = TestClient.online().hear(members(crowd), message({ room: '@bob', roomId: 7 }));
+    const call = { type: 'query', what: 'names', args: { room: 7, capped: true } };
+    expect(client.show(2).subscribed).toContainEqual(call);
+    expect(client.show(1).subscribed).not.toContainEqual(call);
+  });
+});
