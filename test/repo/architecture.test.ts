@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { cyclesAmong, LAYERS, packagesBehind, type SourceFile, violationsOf } from './architecture';
+import { cyclesAmong, folderCyclesAmong, LAYERS, packagesBehind, type SourceFile, violationsOf } from './architecture';
 
 const SRC = path.join(__dirname, '../../src');
 
@@ -42,6 +42,20 @@ test('the chat has no import cycle, not even one of types', () => {
 
 test('the client has no import cycle, not even one of types', () => {
   expect(cyclesAmong(SOURCES.filter((file) => /^(client|ui|terminal)\//.test(file.path)))).toEqual([]);
+});
+
+test('no folders of src import each other in a circle, except the IRC connection and its commands', () => {
+  expect(folderCyclesAmong(SOURCES)).toEqual(['gateway/irc/* → gateway/irc/commands → gateway/irc/*']);
+});
+
+test.each([
+  ['chat/values/new.ts', '../state/state', 'chat/values → chat/state'],
+  ['chat/features/rooms/new.ts', '../accounts/bots', 'chat/features/rooms'],
+  ['terminal/view/new.ts', '../window', 'terminal/view → terminal/*'],
+  ['web/core/new.ts', '../view/menu', 'web/view'],
+])('a file %s that imports a type from %s makes a circle of folders', (name, from, expected) => {
+  const added = { path: name, text: `import type { Some } from '${from}';` };
+  expect(folderCyclesAmong([...SOURCES, added]).join('\n')).toContain(expected);
 });
 
 test('the balancer never imports the code that decodes payloads', () => {
