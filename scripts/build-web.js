@@ -89,13 +89,13 @@ const withoutGatewayMessages = {
 /** The properties of declarations that the web app does not read. */
 const SERVER_ONLY = new Map([
   ['query', ['summary', 'advice', 'answer', 'scans', 'scope', 'abridged']],
-  ['feature', ['tables', 'triggers']],
+  ['feature', ['tables', 'triggers', 'access', 'timedWork']],
 ]);
 
 /** Only servers check rights and make refusals. The web app gets their codes and words. */
 const SERVER_CONSTANTS = [
   ...['REFUSAL_TEXTS', 'CODES', 'Refusal'],
-  ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
+  ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
 ];
 
 /** The fields of a command must stay an object, also if a constant has them. */

@@ -2,6 +2,7 @@
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
+import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS, GUEST_COMMANDS, WEBHOOK_COMMANDS } from './api/access';
 import {
   type Batch,
   carriedBy,
@@ -16,15 +17,12 @@ import {
   type Unassign,
   unbatched,
 } from './api/commands';
-import { removeEndedGuests } from './features/accounts/guests';
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue } from './features/accounts/people';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
+import { applyAnnounce, recordBackup } from './features/notifications/health-notices';
 import { applyActive } from './features/notifications/push';
-import { fireReminders } from './features/notifications/reminders';
-import { withEndedStatus } from './features/profiles/status';
-import { applyAnnounce, recordBackup } from './features/programs/alerts';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
 import { applyExpire } from './features/programs/locks';
 import { notify, withParent } from './notify';
@@ -32,21 +30,18 @@ import { applyAccess, applyOpen } from './open-session';
 import type { Application, Request } from './rules/application';
 import { isExempt, sessionsInPool } from './rules/budgets';
 import { type CommandDescription, isGatewaySession, type Result } from './rules/feature';
-import { GUEST_COMMANDS } from './rules/guest-rights';
 import { cancelRescueLinks, forgetOverdue } from './rules/temporary-accounts';
 import type { Credential } from './state/credentials';
 import { pushOutcome } from './state/outcomes';
 import { isBot } from './state/people';
-import { dueFloor } from './state/retention';
-import { isAbandoned } from './state/rooms';
 import { type EditableSession, type Session, serverOf } from './state/sessions';
 import type { ChatState } from './state/state';
+import { applySweep } from './sweep';
 import { withChange, withVersion } from './values/cluster';
 import type { Outcome } from './values/events';
 import { HOST_ADMIN } from './values/ids';
 import { hasLogId } from './values/log-id';
 import { type Refusal, refuse, withoutNote } from './values/refusals';
-import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from './values/scopes';
 import { Texts } from './values/text';
 
 /** What the server that received a group has added to it. */
@@ -321,9 +316,6 @@ function applyCommand(
   return command.type === 'advance' ? applyAdvance(request, command, run) : run(command);
 }
 
-/** Besides posting text, a webhook may end its session, and post files in its room. */
-const WEBHOOK_COMMANDS = new Set(['upload', 'share', 'cancel-upload', 'close']);
-
 function applyTouch(application: Application, { server, sessions }: Touch): void {
   const { state, monotonicTime } = application;
   for (const id of sessions) {
@@ -337,28 +329,4 @@ function applyTouch(application: Application, { server, sessions }: Touch): void
 function applyUnassign(application: Application, { session: id, assignment }: Unassign): void {
   const { state } = application;
   if (state.sessions.get(id)?.assignment === assignment) application.goOffline(state.edit(id));
-}
-
-/** Scans every session, person and room for expired data. At the size limits this takes milliseconds, a few times a minute. */
-function applySweep(application: Application): void {
-  const { state, monotonicTime } = application;
-  for (const session of [...state.sessions.values()]) {
-    if (state.isExpired(session, monotonicTime)) application.end(state.edit(session.id));
-  }
-  removeEndedGuests(application);
-  forgetOverdue(application);
-  for (const { key } of withEndedStatus(state, monotonicTime))
-    application.onChanged(Object.assign(state.editPerson(key), { away: '', awayUntil: undefined }));
-  fireReminders(application);
-  for (const table of state.tables) table.deleteAll(table.expired(monotonicTime));
-  for (const room of state.roomsByKey.values()) {
-    if (isAbandoned(room, monotonicTime)) {
-      state.removeRoom(room.key);
-      continue;
-    }
-    const floor = dueFloor(room, monotonicTime);
-    if (!floor) continue;
-    state.moveFloor(state.editRoom(room.key), floor);
-    for (const member of room.members) application.onAttentionChanged(member, room.key);
-  }
 }

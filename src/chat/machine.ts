@@ -8,15 +8,12 @@ import type { Batch } from './api/commands';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './api/event-kinds';
 import { FEATURES } from './api/features';
 import { applyBatch } from './apply';
-import { endedGuests } from './features/accounts/guest-end-dates';
-import { withEndedStatus } from './features/profiles/status';
 import { Application } from './rules/application';
-import { isOverdue } from './rules/temporary-accounts';
 import { ChatFacts, type ChatImage, SnapshotWalk, TABLES } from './snapshot';
 import type { Applied } from './state/applied';
 import type { Person } from './state/people';
-import { dueFloor, packMarks } from './state/retention';
-import { type EditableRoom, isAbandoned, Rooms } from './state/rooms';
+import { packMarks } from './state/retention';
+import { type EditableRoom, Rooms } from './state/rooms';
 import { ChatState } from './state/state';
 import { cascadeOf } from './state/triggers';
 import { Digest, hasherOf } from './values/digest';
@@ -124,23 +121,6 @@ export class ChatMachine extends ChatState {
   /** Whether the event still exists, that is, the room's retention limit has not deleted it. */
   keeps({ room, position }: Pick<ChatEvent, 'room' | 'position'>): boolean {
     return this.roomsByKey.has(room) && position > this.floorOf(room);
-  }
-
-  /**
-   * Whether the periodic clean-up (a `sweep` log entry) would find anything expired.
-   * @param monotonicTime the time of the sweep on the log's monotonic clock
-   */
-  sweepDue(monotonicTime: number): boolean {
-    for (const session of this.sessions.values()) if (this.isExpired(session, monotonicTime)) return true;
-    for (const room of this.roomsByKey.values())
-      if (dueFloor(room, monotonicTime) || isAbandoned(room, monotonicTime)) return true;
-    for (const person of this.people.values()) if (isOverdue(this, person, monotonicTime)) return true;
-    for (const table of this.tables) {
-      const { expiresAt, sweepDelayMs } = table.declaration;
-      for (const row of table.expired(monotonicTime))
-        if ((expiresAt?.(row) ?? 0) + (sweepDelayMs?.(row, this) ?? 0) < monotonicTime) return true;
-    }
-    return endedGuests(this, monotonicTime).length + withEndedStatus(this, monotonicTime).length > 0;
   }
 
   /** A digest of the whole state, for comparing servers. Equal on all that applied the same rounds. */

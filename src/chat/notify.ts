@@ -9,11 +9,11 @@ import { mayRead } from './rules/visibility';
 import { isBot, type Person, wasMember } from './state/people';
 import { listenersOf, type Room } from './state/rooms';
 import type { ChatState } from './state/state';
+import { type Actor, asPerson } from './values/actor';
 import type { EventRun } from './values/events';
 import type { PersonKey } from './values/ids';
 import { isConversation } from './values/names';
 import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDetails } from './values/notified';
-import { type Actor, asPerson } from './values/scopes';
 
 /** Whether a person is in a room or conversation and may read it. */
 export function isReachable(state: ChatState, person: Person | undefined, room: string): person is Person {

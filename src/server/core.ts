@@ -11,7 +11,7 @@
 import type { Entry } from '../chat/api/commands';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/accounts/people';
 import { Files } from '../chat/features/files/uploads';
-import { Alerts, LastBackup } from '../chat/features/programs/alerts';
+import { HealthNotices, LastBackup } from '../chat/features/notifications/health-notices';
 import { ChatMachine } from '../chat/machine';
 import { isExempt, payerOf } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';
@@ -484,7 +484,7 @@ export class ServerCore {
       servers: serverSummaries(this.context),
       people: nicks.size,
       admins: admins.size,
-      alerts: this.context.chat.table(Alerts).rows(),
+      healthNotices: this.context.chat.table(HealthNotices).rows(),
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };

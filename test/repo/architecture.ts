@@ -201,7 +201,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'protocol/wire': ['client', 'frames'],
     'config/keys': ['holders', 'public-keys'],
     client: ['text/cluster'],
-    chat: ['values/log-id', 'features/programs/alerts'],
+    chat: ['values/log-id', 'features/notifications/health-notices'],
     config: ['schema'],
     'protocol/transport': ['lookup', 'names', 'security', 'transport'],
     server: 'types',

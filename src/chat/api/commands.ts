@@ -23,8 +23,8 @@ import {
 import { Rescue } from '../features/accounts/people';
 import { UploadedChunk } from '../features/files/uploads';
 import { type Messages, Say } from '../features/messages/messages';
+import { Announce, BackedUp } from '../features/notifications/health-notices';
 import { Active } from '../features/notifications/push';
-import { Announce, BackedUp } from '../features/programs/alerts';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';
 import { numbered } from '../rules/feature';

@@ -17,6 +17,7 @@ import { messageChanges } from '../features/messages/message-changes';
 import { messages } from '../features/messages/messages';
 import { pins } from '../features/messages/pins';
 import { reactions } from '../features/messages/reactions';
+import { healthNotices } from '../features/notifications/health-notices';
 import { inbox } from '../features/notifications/inbox';
 import { notifications } from '../features/notifications/levels';
 import { push } from '../features/notifications/push';
@@ -27,7 +28,6 @@ import { lookups } from '../features/profiles/lookups';
 import { nicks } from '../features/profiles/nicks';
 import { profiles } from '../features/profiles/profiles';
 import { away } from '../features/profiles/status';
-import { alerts } from '../features/programs/alerts';
 import { consumers } from '../features/programs/consumers';
 import { locks } from '../features/programs/locks';
 import { membership } from '../features/rooms/membership';
@@ -72,7 +72,7 @@ export const FEATURES = [
   terminals,
   pictures,
   lookups,
-  alerts,
+  healthNotices,
   confirmations,
   signOnSetup,
   reminders,

@@ -16,10 +16,10 @@ import {
 } from '../../lib/schema';
 import { countScan, countSteps, measureSteps } from '../../lib/steps';
 import { type DateOf, numbered, type QueryContext, type QueryDescription } from '../rules/feature';
-import { GUEST_QUERIES } from '../rules/guest-rights';
 import { MAX_RESULT_BYTES } from '../values/limits';
 import { explain, refuse } from '../values/refusals';
 import { utf8Length } from '../values/text';
+import { GUEST_QUERIES } from './access';
 import { FEATURES } from './features';
 
 type Described = (typeof FEATURES)[number]['queries'][number];

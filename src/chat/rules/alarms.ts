@@ -5,9 +5,9 @@ import { type Credential, Credentials, MAX_DEVICES, MAX_DEVICES_EVER } from '../
 import { conversationKey } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type MessageId, table } from '../state/table';
+import type { Actor } from '../values/actor';
 import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
-import type { Actor } from '../values/scopes';
 import type { Request } from './application';
 
 const Alarm = record({

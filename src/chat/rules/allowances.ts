@@ -6,8 +6,8 @@
 import type { Person } from '../state/people';
 import { Permissions } from '../state/permissions';
 import type { ChatState } from '../state/state';
+import { asPerson } from '../values/actor';
 import { MAX_INVITATIONS } from '../values/limits';
-import { asPerson } from '../values/scopes';
 import { mayRead } from './visibility';
 
 /** How many accounts wait for an invitation link of this person to be used. */

@@ -1,4 +1,4 @@
-/** The dates at which a guest's account or a status ends, or a reminder is due. */
+/** Checks a date that a person has chosen, such as the end of a guest's account or of a status. */
 
 import { refuse } from '../values/refusals';
 import type { Application } from './application';

@@ -9,11 +9,11 @@ import type { EditableRoom, Room } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import type { TableDeclaration } from '../state/table';
 import type { Triggers } from '../state/triggers';
+import type { Actor } from '../values/actor';
 import type { PersonKey, SessionId } from '../values/ids';
 import { isConversation } from '../values/names';
 import { type Refusal, refuse } from '../values/refusals';
 import type { WhichRoom } from '../values/room-address';
-import type { Actor } from '../values/scopes';
 import type { Application, Request } from './application';
 import { notInRoom, roomOrConversation } from './preconditions';
 
@@ -29,9 +29,48 @@ export function feature<const Commands = never, const Events = never, const Quer
   readonly queries?: readonly Queries[];
   readonly tables?: readonly TableDeclaration[];
   readonly triggers?: Triggers<ChatState>;
+  readonly access?: Access<NoInfer<NameOf<Commands | Queries>>>;
+  readonly timedWork?: TimedWork | undefined;
 }): Required<typeof parts> {
-  return { commands: [], events: [], queries: [], tables: [], triggers: {}, ...parts };
+  return {
+    commands: [],
+    events: [],
+    queries: [],
+    tables: [],
+    triggers: {},
+    access: {},
+    timedWork: undefined,
+    ...parts,
+  };
 }
+
+type NameOf<Item> = Item extends { readonly what: infer Name } | { readonly type: infer Name } ? Name : never;
+
+/** Who may use which of a feature's commands and queries. This is checked before a handler runs, which checks all other rights. */
+export interface Access<Name> {
+  /**
+   * What is open to guests, besides posting. It must check rooms with `mayRead` and people with `maySee`, and treat hidden ones
+   * exactly like those that do not exist.
+   */
+  readonly guests?: readonly Name[];
+  /** The commands that are open to webhooks, besides posting. */
+  readonly webhooks?: readonly Name[];
+  /** Commands that manage accounts, and so need the scope `full`. An operator with a server's key may send only these. */
+  readonly accounts?: readonly Name[];
+  /** Commands with which people manage their own credentials. They need the scope `full` too. */
+  readonly credentials?: readonly Name[];
+}
+
+/** What a feature does when a time has come. It runs in a sweep (sweep.ts), and so once, whichever server leads. */
+export interface TimedWork {
+  /** A sweep runs the lowest first. All servers must agree on this, so new work takes the next number. */
+  readonly order: number;
+  isDue(state: ChatState, now: Now): boolean;
+  run(application: Application): void;
+}
+
+/** The log's two clocks, in milliseconds. */
+export type Now = Pick<Application, 'time' | 'monotonicTime'>;
 
 /** Numbers the commands, events or queries of all features. One feature can grow without changing the numbers of another. */
 export function numbered<Item>(features: readonly (readonly Item[])[]): ReadonlyMap<number, Item> {

@@ -3,10 +3,10 @@
 import { isKeyText } from '../../lib/signer';
 import type { Person } from '../state/people';
 import type { ChatState } from '../state/state';
+import type { Actor } from '../values/actor';
 import { HOST_ADMIN, type PersonKey, type PersonRef } from '../values/ids';
 import { badNick, fold, nickName } from '../values/names';
 import { type Refusal, refuse } from '../values/refusals';
-import type { Actor } from '../values/scopes';
 import { visibleNumbered } from './visibility';
 
 /**

@@ -1,8 +1,8 @@
 /** What the servers write to people about their accounts. */
 
 import { conversationKey } from '../state/rooms';
-import { ALERT_SENDER, HOST_ADMIN, type PersonKey, withoutCommand } from '../values/ids';
-import { ALERT_SENDER_NICK } from '../values/names';
+import { HOST_ADMIN, NOTICE_SENDER, type PersonKey, withoutCommand } from '../values/ids';
+import { NOTICE_SENDER_NICK } from '../values/names';
 import type { StoredDetails } from '../values/notified';
 import { shorten } from '../values/text';
 import { type Application, roomOfKey } from './application';
@@ -29,7 +29,7 @@ export function tellAdmins(application: Application, text: string): void {
   const { state } = application;
   const message = { kind: 'message', text: shorten(text, state.limits.textBytes), bot: true } as const;
   for (const admin of [...state.admins].sort()) {
-    const room = conversationKey(admin, ALERT_SENDER);
-    application.addEvent(roomOfKey(state, room, room), withoutCommand(ALERT_SENDER_NICK), message);
+    const room = conversationKey(admin, NOTICE_SENDER);
+    application.addEvent(roomOfKey(state, room, room), withoutCommand(NOTICE_SENDER_NICK), message);
   }
 }

@@ -6,9 +6,10 @@
 import type { EditablePerson, Person } from '../state/people';
 import { partnersIn } from '../state/rooms';
 import type { ChatState } from '../state/state';
-import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../values/ids';
+import { HOST_ADMIN, NOTICE_SENDER, type PersonKey } from '../values/ids';
 import type { Refusal } from '../values/refusals';
 import type { Application } from './application';
+import type { Now } from './feature';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
 import { EmailAddresses } from './identity-state';
 
@@ -20,11 +21,15 @@ const MAX_FORGOTTEN = 200;
 const MAX_COPIED_MEMBERS = 500_000;
 
 /** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
-export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
+function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
   if (hasLostGateway(state, person)) return true;
   if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
   return (state.codeOf(person.key)?.expiry?.monotonicTime ?? monotonicTime) < monotonicTime;
+}
+
+export function hasOverdueAccounts(state: ChatState, { monotonicTime }: Now): boolean {
+  return [...state.people.values()].some((person) => isOverdue(state, person, monotonicTime));
 }
 
 /** Only their gateway's process had the key of such an anonymous user, so they cannot return. */
@@ -111,6 +116,6 @@ function endOrphaned(state: ChatState, room: string, partners: readonly PersonKe
   if (partner === undefined) return state.removeRoom(room);
   const all = state.conversations(partner);
   if (third !== undefined || all.length <= MAX_ORPHANED) return;
-  const orphaned = all.filter((one) => !partnersIn(one, partner).some((key) => key === ALERT_SENDER || isKnown(key)));
+  const orphaned = all.filter((one) => !partnersIn(one, partner).some((key) => key === NOTICE_SENDER || isKnown(key)));
   for (const oldest of orphaned.slice(0, -MAX_ORPHANED)) state.removeRoom(oldest);
 }

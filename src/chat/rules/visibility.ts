@@ -8,11 +8,11 @@
 import { isBot, type Membership, type Person } from '../state/people';
 import { conversationOf, type Room } from '../state/rooms';
 import type { ChatState } from '../state/state';
+import type { Actor } from '../values/actor';
 import type { ChatEvent, EventRun } from '../values/events';
-import { ALERT_SENDER, type PersonKey, type PersonRef } from '../values/ids';
+import { NOTICE_SENDER, type PersonKey, type PersonRef } from '../values/ids';
 import { AUDIT_ROOM, isConversation } from '../values/names';
 import { type Refusal, refuse } from '../values/refusals';
-import type { Actor } from '../values/scopes';
 import { isSuspended } from './identity-state';
 
 /**
@@ -23,7 +23,7 @@ import { isSuspended } from './identity-state';
  * | public        | everybody; a bot or a guest only if they were added                      |
  * | private       | its members; a bot only if its owner is one too, or is an admin          |
  * | conversation  | its participants                                                         |
- * | alerts        | the conversation's participant, while they are an admin                  |
+ * | `_synod`      | the conversation's participant, while they are an admin                  |
  * | the audit log | admins                                                                   |
  *
  * A webhook reads nothing, and neither does somebody who was removed or is suspended.
@@ -37,7 +37,7 @@ export function mayRead(state: ChatState, actor: Actor, room: string): boolean {
   if (reader?.role === 'webhook' || (reader && refuseAccess(state, reader))) return false;
   if (room === AUDIT_ROOM) return state.actsAsAdmin(actor);
   if (isConversation(room))
-    return conversationOf(room).includes(key) && (state.actsAsAdmin(actor) || !room.includes(ALERT_SENDER));
+    return conversationOf(room).includes(key) && (state.actsAsAdmin(actor) || !room.includes(NOTICE_SENDER));
   const found = state.roomsByKey.get(room);
   if (!found || found.isDeleted) return false;
   if (reader && isBot(reader)) return reader.rooms.has(room) && mayOwnerRead(state, reader, found);

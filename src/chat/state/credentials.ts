@@ -20,7 +20,7 @@ export const LASTING_KINDS = ['device', 'token', 'password', 'passkey', 'recover
 /** Links expire, and their rows do not stay. So a device that a link adds gets the parent of that link. */
 const LINK_KINDS = ['device code', 'invitation', 'join link'] as const;
 export const CredentialKind = oneOf([...LASTING_KINDS, ...LINK_KINDS]);
-/** A `full` credential may do all that its owner may. A `chat` one has fewer rights (scopes.ts). */
+/** A `full` credential may do all that its owner may. A `chat` one has fewer rights (values/actor.ts). */
 export const SCOPES = ['chat', 'full'] as const;
 
 /** `origin`: that of the web app where the passkey was created. `publicKey`: SPKI, in base64url. */

@@ -1,13 +1,13 @@
 /** The base class of `ChatState` that holds people, their credentials and sessions. */
 
 import { type AccessRules, OPEN_TO_ALL } from '../values/access-rules';
+import type { Actor } from '../values/actor';
 import { VERSION_0_5 } from '../values/cluster';
 import { Digest } from '../values/digest';
 import { cleanProfileText } from '../values/display-names';
 import type { ChatEvent } from '../values/events';
-import { ALERT_SENDER, HOST_ADMIN, type PersonKey, type SessionId } from '../values/ids';
-import { ALERT_SENDER_NICK, fold } from '../values/names';
-import type { Actor } from '../values/scopes';
+import { HOST_ADMIN, NOTICE_SENDER, type PersonKey, type SessionId } from '../values/ids';
+import { fold, NOTICE_SENDER_NICK } from '../values/names';
 import { clipped } from '../values/text';
 import {
   BLANK_CREDENTIAL,
@@ -347,7 +347,7 @@ export abstract class PeopleState extends LogState {
   }
 }
 
-/** The nick that is shown for a key without an account: a forgotten person, or the sender of alerts. */
+/** The nick that is shown for a key without an account: a forgotten person, or the sender of health notices. */
 export function placeholderOf(key: PersonKey): string {
-  return key === ALERT_SENDER ? ALERT_SENDER_NICK : `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
+  return key === NOTICE_SENDER ? NOTICE_SENDER_NICK : `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
 }

@@ -39,8 +39,8 @@ export const DEFAULT_ROOM = 'lobby';
 
 /** The nick of the host admin (host-admin.ts). No person can take it, because it begins with `_`. */
 export const HOST_ADMIN_NICK = '_server-key';
-/** The nick from which admins get alerts. */
-export const ALERT_SENDER_NICK = '_synod';
+/** The nick from which admins get health notices. */
+export const NOTICE_SENDER_NICK = '_synod';
 
 /** The key and name of the room that records the actions of admins. It has no members. */
 export const AUDIT_ROOM = '!audit';

@@ -307,7 +307,8 @@ export const REFUSAL_TEXTS = {
     'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
     'no-such-nick': (who: PersonRef) => nobodyIs(who),
     'recipient-gone': (nick: string) => `${nick} is no longer in this chat`,
-    'recipient-sends-alerts': (nick: string) => `${nick} only sends alerts to admins, and cannot receive messages`,
+    'recipient-sends-alerts': (nick: string) =>
+      `${nick} only sends health notices to admins, and cannot receive messages`,
     'recipient-is-webhook': (nick: string) => `${nick} is a webhook, and cannot receive messages`,
     'unknown-to-guest': (nick: string) => `none of your rooms has ${nick}; guests can write only to the people there`,
   },

@@ -42,12 +42,12 @@ export class ClusterWatch {
     this.checks = checksOf(report, config, systemClock.wallMs());
     // Without a leader nothing can be said, and this server may be the one that is cut off.
     if (report.leader === 0) return;
-    const { alerts, admins, status } = server.figures();
+    const { healthNotices, admins, status } = server.figures();
     const health = healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ');
-    const due = this.announcer.onChecks(this.checks, alerts, health);
+    const due = this.announcer.onChecks(this.checks, healthNotices, health);
     if (report.leader !== this.id) return;
     if (!status.backup) server.propose({ type: 'backed-up', round: 0 });
-    // Alerts wait for the first admin.
+    // Health notices wait for the first admin.
     for (const entry of admins > 0 ? due : []) {
       this.log.warn(`telling the admins: ${entry.text}`);
       server.propose(entry);

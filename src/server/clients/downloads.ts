@@ -3,9 +3,9 @@
 import { contentChunks, type StoredFile } from '../../chat/features/files/uploads';
 import { hasAccess, mayRead, maySee } from '../../chat/rules/visibility';
 import type { ChatState } from '../../chat/state/state';
+import type { Actor } from '../../chat/values/actor';
 import { typeOf } from '../../chat/values/attachments';
 import type { PersonKey } from '../../chat/values/ids';
-import type { Actor } from '../../chat/values/scopes';
 import { isSignature } from '../../lib/signer';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import { TICKET, ticketBytes } from '../../protocol/wire/ticket';

@@ -3,11 +3,11 @@
  * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
  */
 
-import { remindersToFire } from '../../chat/features/notifications/reminders';
 import { isGatewaySession } from '../../chat/rules/feature';
 import { signInRules } from '../../chat/rules/identity-state';
 import type { Applied } from '../../chat/state/applied';
 import { serverOf } from '../../chat/state/sessions';
+import { isSweepDue } from '../../chat/sweep';
 import { AccessRules, NO_SIGN_IN, SignInRules } from '../../chat/values/access-rules';
 import { differingLimits } from '../../chat/values/limits';
 import { hasLogId } from '../../chat/values/log-id';
@@ -146,9 +146,7 @@ export class Housekeeping {
     const leads = this.context.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
     this.unassignMissed(now, leads);
     if (leads) this.proposeConfigured();
-    const { time, monotonicTime } = logClock.now;
-    if (leads && (chat.sweepDue(monotonicTime) || remindersToFire(chat, time).length > 0))
-      propose([encodeEntry({ type: 'sweep' })]);
+    if (leads && isSweepDue(chat, logClock.now)) propose([encodeEntry({ type: 'sweep' })]);
   }
 
   /**

@@ -16,8 +16,8 @@ import { mayRead } from '../../chat/rules/visibility';
 import type { Person } from '../../chat/state/people';
 import type { ChatState } from '../../chat/state/state';
 import { personalKey } from '../../chat/state/table';
+import { type Actor, asPerson } from '../../chat/values/actor';
 import { levelOf } from '../../chat/values/notification-levels';
-import { type Actor, asPerson } from '../../chat/values/scopes';
 import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
 

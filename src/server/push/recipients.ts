@@ -8,11 +8,11 @@ import { mayRead } from '../../chat/rules/visibility';
 import { type Person, wasMember } from '../../chat/state/people';
 import { listenersOf, type Room } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
+import type { Actor } from '../../chat/values/actor';
 import type { ChatEvent } from '../../chat/values/events';
 import { isConversation } from '../../chat/values/names';
 import { levelOf } from '../../chat/values/notification-levels';
 import { reasonsOf, storedDetails } from '../../chat/values/notified';
-import type { Actor } from '../../chat/values/scopes';
 import type { PushesAnswer } from '../../protocol/wire/pushes';
 import type { Interval, Missed } from '../../store/history/reading';
 

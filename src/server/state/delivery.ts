@@ -11,7 +11,7 @@ import { hasAccess, mayRead, maySee, visibleAuthor } from '../../chat/rules/visi
 import type { Applied } from '../../chat/state/applied';
 import type { ChatState } from '../../chat/state/state';
 import type { EventRun, Outcome } from '../../chat/values/events';
-import { ALERT_SENDER, type PersonKey } from '../../chat/values/ids';
+import { NOTICE_SENDER, type PersonKey } from '../../chat/values/ids';
 import { isConversation } from '../../chat/values/names';
 import { hasNotified, storedDetails } from '../../chat/values/notified';
 import { wordsOf } from '../../chat/values/refusals';
@@ -192,7 +192,7 @@ function readersOf(
     clients.size < audience.length && audience === chat.roomsByKey.get(room)?.members
       ? [...clients.all()].filter(({ live, person }) => live && chat.people.get(person)?.rooms.has(room))
       : liveOf(audience, clients);
-  if (room.includes(ALERT_SENDER)) return listeners.filter((client) => mayRead(chat, client, room));
+  if (room.includes(NOTICE_SENDER)) return listeners.filter((client) => mayRead(chat, client, room));
   return listeners.filter(({ person }) => hasAccess(chat, person) || !chat.people.has(person));
 }
 

@@ -1,5 +1,5 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
-import type { Alert } from '../../chat/features/programs/alerts';
+import type { HealthNotice } from '../../chat/features/notifications/health-notices';
 import { Durations } from '../../lib/durations';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
@@ -25,7 +25,7 @@ export interface ServerFigures {
   readonly servers: readonly ServerSummary[];
   readonly people: number;
   readonly admins: number;
-  readonly alerts: readonly Alert[];
+  readonly healthNotices: readonly HealthNotice[];
   readonly rooms: number;
   /** How many events the search index lags behind. */
   readonly unindexed: number;

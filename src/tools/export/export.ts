@@ -17,7 +17,7 @@ import { Permissions } from '../../chat/state/permissions';
 import { conversationOf } from '../../chat/state/rooms';
 import { type Attachment, isOfFile } from '../../chat/values/attachments';
 import { type EventRun, eventsOf } from '../../chat/values/events';
-import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../../chat/values/ids';
+import { HOST_ADMIN, NOTICE_SENDER, type PersonKey } from '../../chat/values/ids';
 import { AUDIT_ROOM, isConversation } from '../../chat/values/names';
 import { replyDetailsIn } from '../../chat/values/replies';
 import { runsOf } from '../../store/history/block';
@@ -86,10 +86,10 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield { type: 'end' };
 }
 
-/** The events of a segment's rooms, in order. Alerts are left out, because they are about this cluster's hosts. */
+/** The events of a segment's rooms, in order. Health notices are left out, because they are about this cluster's hosts. */
 async function runsIn(segment: SegmentInfo, backup: Backup): Promise<readonly EventRun[]> {
   return (await finish(readSegment(segment), backup.files))
-    .filter(({ room }) => !isIndex(room) && !isOfFile(room) && !room.includes(ALERT_SENDER))
+    .filter(({ room }) => !isIndex(room) && !isOfFile(room) && !room.includes(NOTICE_SENDER))
     .flatMap(runsOf)
     .sort((a, b) => a.position - b.position);
 }

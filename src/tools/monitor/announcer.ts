@@ -1,8 +1,8 @@
 /**
- * Decides when the admins are told that checks fail, and when that is over (ADR 63). Each host has one alert, and so have the disks,
+ * Decides when the admins are told that checks fail, and when that is over (ADR 63). Each host has one health notice, and so have the disks,
  * the certificates and the backup. Every server counts results, so that a new leader need not start again.
  */
-import { type Alert, type Announce, MAX_ANNOUNCED } from '../../chat/features/programs/alerts';
+import { type Announce, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/notifications/health-notices';
 import { formatDuration } from '../../lib/format';
 import type { Check } from './checks';
 import { fails } from './findings';
@@ -13,39 +13,39 @@ export const CHECK_MS = 10_000;
 const FAILING_MS = 90_000;
 const WINDOW_MS = 300_000;
 /**
- * How long an alert's checks must pass until it is over, for the first incident and for each repetition. A flapping check thus
- * keeps its alert open, and only the good news is delayed.
+ * How long a health notice's checks must pass until it is over, for the first incident and for each repetition. A flapping check thus
+ * keeps its health notice open, and only the good news is delayed.
  */
 const RECOVERY_MS = [1, 4, 60, 720].map((minutes) => minutes * 60_000);
 
 export class Announcer {
   /** The names of the failing checks in each of the latest runs. */
   private recent: readonly Set<string>[] = [];
-  /** For how long each open alert's checks have passed, by its key. */
+  /** For how long each open health notice's checks have passed, by its key. */
   private passingMs = new Map<string, number>();
 
   /**
    * Takes the results of one run, every `CHECK_MS` while the cluster has a leader.
-   * @param alerts what the admins were told, according to the log
+   * @param notices what the admins were told, according to the log
    * @param health says how many servers may still fail
-   * @returns the messages that are due. They are returned again until `alerts` has them
+   * @returns the messages that are due. They are returned again until `notices` has them
    */
-  onChecks(checks: readonly Check[], alerts: readonly Alert[], health: string): readonly Announce[] {
+  onChecks(checks: readonly Check[], notices: readonly HealthNotice[], health: string): readonly Announce[] {
     const failing = checks.filter(fails);
     this.recent = [...this.recent, new Set(failing.map(({ name }) => name))].slice(-WINDOW_MS / CHECK_MS);
-    const open = alerts.filter(({ announced }) => announced.length > 0);
-    const passing = open.filter((alert) => isPassing(alert, checks));
+    const open = notices.filter(({ announced }) => announced.length > 0);
+    const passing = open.filter((notice) => isPassing(notice, checks));
     this.passingMs = new Map(passing.map(({ key }) => [key, (this.passingMs.get(key) ?? 0) + CHECK_MS]));
     const over = passing.filter(({ key, incidents }) => (this.passingMs.get(key) ?? 0) >= recoveryMsOf(incidents));
     // The failures of an incident that is over must not count towards the next one.
     const ended = over.flatMap(({ announced }) => announced.map(({ name }) => name));
     for (const names of this.recent) for (const name of ended) names.delete(name);
-    const alertOf = (key: string) => alerts.find((alert) => alert.key === key);
-    const due = failing.filter((check) => this.isLasting(check) && isNews(check, alertOf(keyOf(check))));
+    const noticeOf = (key: string) => notices.find((notice) => notice.key === key);
+    const due = failing.filter((check) => this.isLasting(check) && isNews(check, noticeOf(keyOf(check))));
     const keys = [...new Set(due.map(keyOf))].filter((key) => key !== 'cluster');
     return [
-      ...keys.map((key) => alarm(key, ofAlert(key, failing), alertOf(key), health)),
-      ...over.map((alert) => allClear(alert, checks)),
+      ...keys.map((key) => announceFailure(key, ofNotice(key, failing), noticeOf(key), health)),
+      ...over.map((notice) => announceRecovery(notice, checks)),
     ];
   }
 
@@ -54,13 +54,13 @@ export class Announcer {
   }
 }
 
-/** The key of a check's alert. Checks under `cluster` have none, because they take no redundancy away. */
+/** The key of a check's health notice. Checks under `cluster` have none, because they take no redundancy away. */
 function keyOf({ host, subject }: Check): string {
   if (host !== undefined) return `host ${host}`;
   return subject === 'servers' ? 'cluster' : subject;
 }
 
-function ofAlert(key: string, checks: readonly Check[]): readonly Check[] {
+function ofNotice(key: string, checks: readonly Check[]): readonly Check[] {
   return checks.filter((check) => keyOf(check) === key);
 }
 
@@ -69,27 +69,32 @@ function recoveryMsOf(incidents: number): number {
 }
 
 /** Whether the admins do not know that the check fails, or know of it only as a warning. */
-function isNews({ name, level }: Check, alert: Alert | undefined): boolean {
-  return !alert?.announced.some((one) => one.name === name && (one.isProblem || level === 'warning'));
+function isNews({ name, level }: Check, notice: HealthNotice | undefined): boolean {
+  return !notice?.announced.some((one) => one.name === name && (one.isProblem || level === 'warning'));
 }
 
 /** While a host is missing, a check that is not in the list may be one of that host's, so it does not count as passed. */
-function isPassing({ key, announced }: Alert, checks: readonly Check[]): boolean {
+function isPassing({ key, announced }: HealthNotice, checks: readonly Check[]): boolean {
   const isUnknown = announced.some(({ name }) => !checks.some((check) => check.name === name));
   const isHostMissing = checks.some((check) => check.subject === 'servers' && check.host && fails(check));
-  return !ofAlert(key, checks).some(fails) && !(isUnknown && isHostMissing);
+  return !ofNotice(key, checks).some(fails) && !(isUnknown && isHostMissing);
 }
 
-/** Lists all failing checks of the alert, also those that began a little later, so that a dead host is one message. */
-function alarm(key: string, failing: readonly Check[], alert: Alert | undefined, health: string): Announce {
-  const { announced: before = [], incidents = 0, changedAt: after = 0 } = alert ?? {};
+/** Lists all failing checks of the health notice, also those that began a little later, so that a dead host is one message. */
+function announceFailure(
+  key: string,
+  failing: readonly Check[],
+  notice: HealthNotice | undefined,
+  health: string,
+): Announce {
+  const { announced: before = [], incidents = 0, changedAt: after = 0 } = notice ?? {};
   const added = failing
-    .filter((check) => isNews(check, alert))
+    .filter((check) => isNews(check, notice))
     .map(({ name, level }) => ({ name, isProblem: level === 'problem' }));
   const { subject, advice = 'run synod doctor to see why' } = failing[0] as Check;
   const delay = formatDuration(recoveryMsOf(incidents + 1));
   const sentences = [
-    `Alert: ${failing.map(({ text }) => text).join('; ')}`,
+    `Health notice: ${failing.map(({ text }) => text).join('; ')}`,
     ...(subject === 'servers' ? [`Now ${health}`] : []),
     `What to do: ${advice}`,
     ...(incidents > 0 && before.length === 0
@@ -100,7 +105,7 @@ function alarm(key: string, failing: readonly Check[], alert: Alert | undefined,
   return { type: 'announce', key, after, announced, text: `${sentences.join('. ')}.` };
 }
 
-function allClear({ key, announced, changedAt }: Alert, checks: readonly Check[]): Announce {
+function announceRecovery({ key, announced, changedAt }: HealthNotice, checks: readonly Check[]): Announce {
   const names = new Set(announced.map(({ name }) => name));
   const textOf = (name: string) => checks.find((check) => check.name === name)?.text ?? `${name} is no longer in use`;
   const text = `Resolved: ${Array.from(names, textOf).join('; ')}.`;

@@ -1,6 +1,6 @@
 /**
  * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
- * and the alerts to the admins all show its results.
+ * and the health notices to the admins all show its results.
  */
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
 import { type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../../config/schema';

@@ -16,16 +16,16 @@ const AUDIT_MESSAGES = 50;
 /** The state of the servers is not replicated, so it cannot be subscribed to. */
 const POLL_MS = 3000;
 
-/** The servers, the open alerts, and an entry that sums them up. The entry is missing until all is known. */
+/** The servers, the open health notices, and an entry that sums them up. The entry is missing until all is known. */
 export function useHealth() {
   const { chat } = useDialogContext();
   const cluster = useAnswer(chat, { type: 'cluster' }, POLL_MS);
   const { rows: [row] = [], refusal } = useRows('health', {});
   // While disconnected, the last response is stale and is not shown.
   if (!row || cluster?.type !== 'cluster' || chat.model.connection.server === 0) return { refusal };
-  const [{ servers, leader }, { lastBackup, alerts }] = [cluster, row];
+  const [{ servers, leader }, { lastBackup, alerts: notices }] = [cluster, row];
   const up = servers.filter(votes).length;
-  const isDegraded = up < servers.length || leader === 0 || alerts.length > 0 || lastBackup === 0;
+  const isDegraded = up < servers.length || leader === 0 || notices.length > 0 || lastBackup === 0;
   const health = up <= servers.length / 2 ? 'down' : isDegraded ? 'degraded' : 'healthy';
   const backup = lastBackup ? `${relative(lastBackup, chat.model.time)} (${dateTimeOf(lastBackup)})` : 'never';
   const summary = {
@@ -33,13 +33,13 @@ export function useHealth() {
     title: healthFacts(up, servers.length, leader)
       .join('; ')
       .replace(/^./, (letter) => letter.toUpperCase()),
-    detail: facts(`Last backup: ${backup}`, alerts.length > 0 && counted(alerts.length, 'open alert')),
+    detail: facts(`Last backup: ${backup}`, notices.length > 0 && counted(notices.length, 'open health notice')),
   };
-  return { cluster, alerts, summary, hasBackup: lastBackup > 0 };
+  return { cluster, notices, summary, hasBackup: lastBackup > 0 };
 }
 
 export function Servers() {
-  const { cluster, alerts, summary, refusal, hasBackup } = useHealth();
+  const { cluster, notices, summary, refusal, hasBackup } = useHealth();
   if (!summary) return <Placeholder refusal={refusal} />;
   const { servers, server: connectedTo } = cluster;
   return (
@@ -47,8 +47,8 @@ export function Servers() {
       <DialogHeader {...summary} />
       <Group hint="Whoever runs the servers makes backups, with the command “synod backup”.">
         {!hasBackup && <Entry picture={<Tile icon="alert" health="degraded" />} title="No backup has been made yet" />}
-        {alerts.length === 0 && <p class="nothing">No alerts about hosts, disks or certificates.</p>}
-        {alerts.map((text) => (
+        {notices.length === 0 && <p class="nothing">No health notices about hosts, disks or certificates.</p>}
+        {notices.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
         ))}
       </Group>

@@ -12,7 +12,7 @@ import { keyFor } from '../../support/people';
 import { backupOf, messagesIn } from '../tools/backup/folders';
 import { fullDigest } from './full-digest';
 import { runQuery } from './queries';
-import { ALICE, BOB, code, fromChunks, id, say, verdicts, World } from './world';
+import { ALICE, BOB, code, fromChunks, id, say, sweepDue, verdicts, World } from './world';
 
 const ANONYMOUS = id(1);
 const room = 'lobby';
@@ -140,5 +140,5 @@ test('a periodic cleanup removes at most 200 departed anonymous users, and later
     world.sweep(ms);
     return world.state.people.size - 2;
   });
-  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[250, 50, 0], false]);
+  expect([left, sweepDue(world.state, world.timeMs)]).toEqual([[250, 50, 0], false]);
 });

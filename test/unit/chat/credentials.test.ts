@@ -1,3 +1,4 @@
+import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from '../../../src/chat/api/access';
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
 import { updateProfile } from '../../../src/chat/features/profiles/profiles';
@@ -5,7 +6,6 @@ import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS } from '../../../src/chat/values/limits';
-import { ACCOUNT_COMMANDS, CREDENTIAL_COMMANDS } from '../../../src/chat/values/scopes';
 import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { addPasskey } from '../../support/passkey';
 import { keyFor } from '../../support/people';

@@ -6,7 +6,7 @@ import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import type { SessionId } from '../../../src/chat/values/ids';
 import { keyFor } from '../../support/people';
 import { listDevices, listMembers } from './queries';
-import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';
+import { ALICE, BOB, code, id, restored, say, sweepDue, told, verdicts, World } from './world';
 
 const PHONE = id(0xa2);
 const TABLET = id(0xa3);
@@ -298,7 +298,7 @@ test('after years away a member has the same nick, rooms and rights, and a remov
   for (const { id, assignment } of world.state.sessions.values())
     world.apply({ type: 'unassign', session: id, assignment });
   for (const years of [0, 1, 30]) world.sweep(years * 365 * 24 * 60 * MINUTE);
-  expect([world.state.sessions.size, world.state.sweepDue(1e13)]).toEqual([0, false]);
+  expect([world.state.sessions.size, sweepDue(world.state, 1e13)]).toEqual([0, false]);
   expect([refused(world, ALICE), refused(world, PHONE)]).toEqual(['device-removed', undefined]);
   expect(verdicts(world.does(PHONE, say('lobby', 'back'), FOR_ADMINS))).toEqual(['ok', 'ok']);
   expect(world.state.nicks.holderOf('ann')).toBe(keyFor(ALICE));

@@ -11,7 +11,7 @@ import { decodeBatch, encodeBatch, encodeEntry } from '../../../src/protocol/wir
 import { BlockWriter, runsOf } from '../../../src/store/history/block';
 import { keyFor } from '../../support/people';
 import { runQuery } from './queries';
-import { ALICE, BOB, groupOf, id, restored, told, verdicts, World } from './world';
+import { ALICE, BOB, groupOf, id, restored, sweepDue, told, verdicts, World } from './world';
 
 /** Another session of Bob's device. */
 const COPY = id(0xb2);
@@ -66,7 +66,7 @@ describe('an idempotency key', () => {
       return world.does(BOB, once(say('x'))).events.length;
     };
     expect([0, KEEP_MS, 1, 0].map(postsAfter)).toEqual([1, 0, 1, 0]);
-    expect([1, 100].map((times) => world.state.sweepDue(world.timeMs + times * KEEP_MS))).toEqual([false, true]);
+    expect([1, 100].map((times) => sweepDue(world.state, world.timeMs + times * KEEP_MS))).toEqual([false, true]);
     world.sweep(100 * KEEP_MS);
     expect(world.state.table(UsedKeys).size).toBe(0);
   });
@@ -84,9 +84,9 @@ describe('an idempotency key', () => {
       keys.put({ person: 'a', owner: 'a', key, request: '', position: 0, until });
     use('long', 1e9);
     use('short', 1);
-    expect([2, 1e8].map((monotonicTime) => world.state.sweepDue(monotonicTime))).toEqual([false, true]);
+    expect([2, 1e8].map((monotonicTime) => sweepDue(world.state, monotonicTime))).toEqual([false, true]);
     for (let at = 0; at < MAX_KEYS_OF_PERSON / 2; at += 1) use(`${at}`, 1);
-    expect([1, 2].map((monotonicTime) => world.state.sweepDue(monotonicTime))).toEqual([false, true]);
+    expect([1, 2].map((monotonicTime) => sweepDue(world.state, monotonicTime))).toEqual([false, true]);
     world.sweep(2);
     expect(keys.rows()).toMatchObject([{ key: 'long' }]);
   });

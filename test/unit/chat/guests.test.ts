@@ -1,16 +1,16 @@
 import fc from 'fast-check';
+import { GUEST_COMMANDS, GUEST_QUERIES } from '../../../src/chat/api/access';
 import { type Command, GroupCommand } from '../../../src/chat/api/commands';
 import { answerQuery, QUERIES, type QueryKind } from '../../../src/chat/api/queries';
 import { invitationsLeft } from '../../../src/chat/rules/allowances';
-import { GUEST_COMMANDS, GUEST_QUERIES } from '../../../src/chat/rules/guest-rights';
 import { mayRead, maySee } from '../../../src/chat/rules/visibility';
+import { asPerson } from '../../../src/chat/values/actor';
 import { type ChatLimits, FIRST_LIMITS } from '../../../src/chat/values/limits';
-import { asPerson } from '../../../src/chat/values/scopes';
 import { resolveText } from '../../../src/server/clients/resolve';
 import { keyFor, sender } from '../../support/people';
 import { valuesOf } from '../lib/values';
 import { queriesWith, runQuery } from './queries';
-import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
+import { ALICE, audited, BOB, code, id, restored, say, sweepDue, told, verdicts, World } from './world';
 
 const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
 const add = (nick: string, room = 'project'): Command => ({ type: 'add-to-room', room, nick });
@@ -173,10 +173,10 @@ describe('a guest', () => {
 
   test('is removed after the end date, and is still a guest when recovered', () => {
     const { world, state, gus } = withGuest({ until: 500 });
-    expect([500, 501].map((time) => restored(state).sweepDue(time))).toEqual([false, true]);
+    expect([500, 501].map((time) => sweepDue(restored(state), time))).toEqual([false, true]);
     expect(world.sweep(500).closed).toEqual([]);
     expect(world.sweep(1).closed).toMatchObject([{ session: GUS, refusal: { code: 'removed' } }]);
-    expect([world.knock(GUS, 'gus'), mayRead(state, asPerson(gus), 'project'), state.sweepDue(501)]).toEqual([
+    expect([world.knock(GUS, 'gus'), mayRead(state, asPerson(gus), 'project'), sweepDue(state, 501)]).toEqual([
       'removed',
       false,
       false,

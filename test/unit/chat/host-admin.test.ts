@@ -9,7 +9,7 @@ import { HOST_ADMIN } from '../../../src/chat/values/ids';
 import { HOST_ADMIN_NICK } from '../../../src/chat/values/names';
 import { keyFor, sender } from '../../support/people';
 import { queriesWith } from './queries';
-import { ALICE, audited, BOB, code, id, restored, say, verdicts, World } from './world';
+import { ALICE, audited, BOB, code, id, restored, say, sweepDue, verdicts, World } from './world';
 
 const [HOST, OTHER, NEW] = [id(1), id(2), id(3)];
 
@@ -74,7 +74,7 @@ test('each host admin token admits one device, and expires even while it is in u
   world.apply(late);
   expect(world.knock(NEW, '', { code: code('token') })).toBe('bad-code');
   expect(world.knock(OTHER, '', { code: code('second') })).toBe('in');
-  expect(world.state.sweepDue(HOST_TOKEN_MS + 1)).toBe(true);
+  expect(sweepDue(world.state, HOST_TOKEN_MS + 1)).toBe(true);
   expect(world.sweep(HOST_TOKEN_MS + 1).closed.map(({ session }) => session)).toEqual([HOST, OTHER]);
   world.apply(late);
   expect([world.knock(HOST, ''), world.knock(NEW, '', { code: code('second') })]).toEqual([

@@ -3,7 +3,7 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { answerQuery, formatQueryResult, queryOf } from '../../../src/chat/api/queries';
 import { mayRead } from '../../../src/chat/rules/visibility';
-import { asPerson } from '../../../src/chat/values/scopes';
+import { asPerson } from '../../../src/chat/values/actor';
 import { keyFor, sender } from '../../support/people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, restored, verdicts, World } from './world';

@@ -5,7 +5,7 @@ import { LINK_MS } from '../../../src/chat/features/accounts/invitations';
 import { ChatMachine } from '../../../src/chat/machine';
 import { mayRead } from '../../../src/chat/rules/visibility';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
-import { asPerson } from '../../../src/chat/values/scopes';
+import { asPerson } from '../../../src/chat/values/actor';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { keyFor } from '../../support/people';
 import { formattedQuery, listMembers, listRooms, runQuery } from './queries';

@@ -9,15 +9,15 @@ import { refuseNick } from '../../../src/chat/rules/nicks';
 import { freeUsername } from '../../../src/chat/rules/usernames';
 import type { Person } from '../../../src/chat/state/people';
 import type { ChatState } from '../../../src/chat/state/state';
+import { asPerson } from '../../../src/chat/values/actor';
 import { eventsOf } from '../../../src/chat/values/events';
-import { asPerson } from '../../../src/chat/values/scopes';
 import { ANYTHING, parseQuery } from '../../../src/chat/values/search-query';
 import { eventOf } from '../../../src/client/session/log-events';
 import { keyFor } from '../../support/people';
 import { ServerHarness, say } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { runQuery } from './queries';
-import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
+import { ALICE, audited, BOB, code, id, restored, sweepDue, verdicts, World } from './world';
 
 const set = (fields: object): Command => ({ type: 'set-profile', who: '', ...fields });
 const rowOf = (state: ChatState, nick: string) => profileRow(state, state.personNamed(nick) as Person);
@@ -200,7 +200,7 @@ test('a status stays while its person is offline, until its end', () => {
   world.does(BOB, { type: 'away', text: 'Off', until: world.state.time + 120_000 }, { type: 'close' });
   world.sweep(60_000);
   expect(status()).toBe('Off');
-  expect([1000, 61_000].map((ms) => world.state.sweepDue(world.state.monotonicTime + ms))).toEqual([false, true]);
+  expect([1000, 61_000].map((ms) => sweepDue(world.state, world.state.monotonicTime + ms))).toEqual([false, true]);
   world.sweep(61_000);
   expect(status()).toBeUndefined();
 });

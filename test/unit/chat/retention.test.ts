@@ -6,7 +6,7 @@ import { conversationKey } from '../../../src/chat/state/rooms';
 import type { ChatEvent } from '../../../src/chat/values/events';
 import { keyFor } from '../../support/people';
 import { wasIn } from './queries';
-import { ALICE, BOB, id, say, told, verdicts, World } from './world';
+import { ALICE, BOB, id, say, sweepDue, told, verdicts, World } from './world';
 
 const LIMITS = { offlineAfterMs: 1e12, sessionTtlMs: 1e12, textBytes: 2000 };
 const HOUR = 3_600_000;
@@ -130,9 +130,9 @@ describe("setting a room's retention", () => {
     world.does(ALICE, ...Array.from({ length: 20 }, () => say('garden', 'x')));
     world.does(ALICE, retain('lobby', 10_000));
     talk(world, 20);
-    expect([messagesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([40, true]);
+    expect([messagesOf(kept(world)), sweepDue(world.state, world.timeMs)]).toEqual([40, true]);
     expect(world.sweep(0).events).toEqual([]);
-    expect([messagesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([10, false]);
+    expect([messagesOf(kept(world)), sweepDue(world.state, world.timeMs)]).toEqual([10, false]);
     expect(roomOf(world).floor.index).toBe(30);
     expect(messagesOf(kept(world, 'garden'))).toBe(20);
   });
@@ -218,7 +218,7 @@ describe('the warning about messages to be deleted', () => {
 test('without a retention limit nothing is deleted, and the retention bookkeeping stays bounded', () => {
   const world = governed(LIMITS);
   talk(world, 6000, 60_000);
-  expect(world.state.sweepDue(world.timeMs + 1e11)).toBe(false);
+  expect(sweepDue(world.state, world.timeMs + 1e11)).toBe(false);
   world.sweep(1e11);
   expect(roomOf(world).floor.position).toBe(0);
   expect(unpackMarks(roomOf(world).marks)).toHaveLength(MAX_MARKS);

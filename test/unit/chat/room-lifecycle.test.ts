@@ -5,7 +5,7 @@ import { answerQuery, queryOf } from '../../../src/chat/api/queries';
 import { mayRead, missedRanges } from '../../../src/chat/rules/visibility';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../../src/chat/state/rooms';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
-import { asPerson } from '../../../src/chat/values/scopes';
+import { asPerson } from '../../../src/chat/values/actor';
 import { keyFor, sender } from '../../support/people';
 import { listRooms, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';

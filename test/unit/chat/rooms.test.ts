@@ -1,6 +1,6 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { mayRead } from '../../../src/chat/rules/visibility';
-import { asPerson } from '../../../src/chat/values/scopes';
+import { asPerson } from '../../../src/chat/values/actor';
 import { keyFor } from '../../support/people';
 import { formattedQuery, listMembers, listRooms, runQuery, wasIn } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';

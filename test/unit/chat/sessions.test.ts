@@ -2,7 +2,7 @@ import { toGroupCommands } from '../../../src/chat/api/commands';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { keyFor } from '../../support/people';
 import { listMembers } from './queries';
-import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, told, verdicts, World } from './world';
+import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, sweepDue, told, verdicts, World } from './world';
 
 /** Which of Alice and Bob went online or offline. */
 function goers({ changed }: Done): readonly string[] {
@@ -355,7 +355,7 @@ describe('as time passes,', () => {
   ])('an offline session is due for cleanup only after its TTL (%d ms past the TTL, due: %s)', (ms, due) => {
     const world = World.withTwo();
     unassign(world, ALICE);
-    expect(world.state.sweepDue(world.state.monotonicTime + LIMITS.sessionTtlMs + ms)).toBe(due);
+    expect(sweepDue(world.state, world.state.monotonicTime + LIMITS.sessionTtlMs + ms)).toBe(due);
   });
 });
 

@@ -6,7 +6,7 @@ import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { syntheticKey } from '../../../src/chat/values/ids';
 import type { ChatLimits } from '../../../src/chat/values/limits';
 import { keyFor, NOTHING_SEEN } from '../../support/people';
-import { ALICE, BOB, code, groupOf, id, say, told, verdicts, World } from './world';
+import { ALICE, BOB, code, groupOf, id, say, sweepDue, told, verdicts, World } from './world';
 
 const join = (room: string): Command => ({ type: 'join', room });
 const leave = (room: string): Command => ({ type: 'leave', room, text: '' });
@@ -83,7 +83,7 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'more'))).toEqual(['too-many-rooms']);
     world.sweep(TEN_MINUTES);
     expect(world.state.roomsByKey.size).toBe(4);
-    expect(world.state.sweepDue(world.timeMs + 1)).toBe(true);
+    expect(sweepDue(world.state, world.timeMs + 1)).toBe(true);
     world.sweep(1);
     expect([[...world.state.roomsByKey.keys()], world.state.conversations(keyFor(BOB))]).toEqual([
       ['lobby', 'used'],

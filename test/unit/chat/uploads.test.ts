@@ -8,7 +8,7 @@ import type { SessionId } from '../../../src/chat/values/ids';
 import { MIN_FILE_BYTES } from '../../../src/chat/values/limits';
 import { utf8Length } from '../../../src/chat/values/text';
 import { fullDigest } from './full-digest';
-import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
+import { ALICE, BOB, code, id, restored, sweepDue, verdicts, World } from './world';
 
 const PNG = Buffer.concat([Buffer.from('\x89PNG\r\n', 'latin1'), Buffer.alloc(94, 0xff)]);
 const secretOf = (number: number) => number.toString(16).padStart(32, '0');
@@ -143,7 +143,7 @@ test('an unfinished upload is dropped after an hour, and a chunk that arrives la
   world.does(ALICE, upload(2));
   chunk(world, 2, 1);
   world.sweep(UPLOAD_MS - 1);
-  expect(world.state.sweepDue(world.state.monotonicTime + 2)).toBe(true);
+  expect(sweepDue(world.state, world.state.monotonicTime + 2)).toBe(true);
   expect(world.state.table(Files).size).toBe(2);
   world.sweep(2);
   expect(

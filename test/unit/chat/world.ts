@@ -6,6 +6,7 @@ import { ChatMachine } from '../../../src/chat/machine';
 import { SnapshotReader } from '../../../src/chat/snapshot';
 import type { Applied, Closed, Opened } from '../../../src/chat/state/applied';
 import { retentionText } from '../../../src/chat/state/retention';
+import { isSweepDue } from '../../../src/chat/sweep';
 import { type AccessRules, OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import type { Seen } from '../../../src/chat/values/epochs';
 import { type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../../src/chat/values/events';
@@ -251,4 +252,9 @@ export function told({ events }: Pick<Done, 'events'>): readonly string[] {
     );
     return [`${kind} ${room} ${nick}`, ...values, ...(text ? [text] : [])].join(': ');
   });
+}
+
+/** Whether the leader would propose a sweep at this time on the log's monotonic clock. */
+export function sweepDue(state: ChatMachine, monotonicTime: number): boolean {
+  return isSweepDue(state, { time: state.time + monotonicTime - state.monotonicTime, monotonicTime });
 }

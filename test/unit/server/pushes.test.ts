@@ -269,7 +269,7 @@ describe('to keep push notifications cheap,', () => {
   });
 });
 
-test('an alert is pushed to an admin like a direct message', () => {
+test('a health notice is pushed to an admin like a direct message', () => {
   const story = new Story({}, personKey(BOB));
   const { server } = story;
   server.perform(server.core.proposeEntry({ type: 'announce', key: 'disks', after: 0, announced: [], text: 'full' }));

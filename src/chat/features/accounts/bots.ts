@@ -24,10 +24,10 @@ import { hasAccess, mayRead } from '../../rules/visibility';
 import { type EditablePerson, isBot, newPerson, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
+import type { Actor } from '../../values/actor';
 import { HOST_ADMIN, type PersonRef, syntheticKey } from '../../values/ids';
 import { formatRooms, nickName } from '../../values/names';
 import { explain, type Refusal, refuse } from '../../values/refusals';
-import type { Actor } from '../../values/scopes';
 import { issue } from '../credentials/sign-in';
 import { type AdminResult, adminCommand, anyRoom } from '../rooms/moderation';
 import { lockOut, remove } from './people';
@@ -247,4 +247,5 @@ export const bots = feature({
   commands: [add('add-bot', 'bot'), add('add-webhook', 'webhook'), removeBot, takeOver, setBudget],
   queries: [list('bots', 'bot'), list('webhooks', 'webhook'), owned],
   tables: [OwnBudgets],
+  access: { accounts: ['add-bot', 'add-webhook', 'remove-bot', 'take-over-bot', 'set-bot-budget'] },
 });

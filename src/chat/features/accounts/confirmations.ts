@@ -152,4 +152,9 @@ const waiting = query('waiting-accounts', {
     ),
 });
 
-export const confirmations = feature({ commands: [confirm], queries: [waiting], tables: [AccountRequests] });
+export const confirmations = feature({
+  commands: [confirm],
+  queries: [waiting],
+  tables: [AccountRequests],
+  access: { accounts: ['confirm-accounts'] },
+});

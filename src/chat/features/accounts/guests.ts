@@ -1,6 +1,6 @@
 /**
  * Guests: invited people who see only the rooms that they were added to, and the people there. This file has how somebody becomes
- * a guest, and their end date. visibility.ts has what they see, and guest-rights.ts what they may do.
+ * a guest, and their end date. visibility.ts has what they see, and each feature's `access` what they may do.
  */
 
 import { toDate } from '../../../lib/format';
@@ -84,7 +84,7 @@ function formatEndDate(until: number): string {
 }
 
 /** Removes the guests whose end date has passed, as an admin would. Recovering such an account gives it its rooms back. */
-export function removeEndedGuests(application: Application): void {
+function removeEndedGuests(application: Application): void {
   const { state, monotonicTime, work } = application;
   const author = withoutCommand('end-date');
   for (const key of endedGuests(state, monotonicTime)) {
@@ -123,4 +123,10 @@ export const guests = feature({
   commands: [inviteGuest, makeGuest],
   queries: [list],
   tables: [GuestEndDates],
+  access: { accounts: ['invite-guest', 'make-guest'] },
+  timedWork: {
+    order: 1,
+    isDue: (state, now) => endedGuests(state, now.monotonicTime).length > 0,
+    run: removeEndedGuests,
+  },
 });

@@ -405,4 +405,5 @@ export const identities = feature({
   queries: [signOn, mayVouch, claimedChecks],
   tables: [IdentityProvider, Identities, EmailAddresses, DeviceLinks],
   triggers: { personRemoved: stopChecks, personErased: eraseAddress },
+  access: { guests: ['sign-on'], accounts: ['set-email', 'unlink-identity'] },
 });

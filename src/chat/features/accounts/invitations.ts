@@ -24,11 +24,11 @@ import { mayRead } from '../../rules/visibility';
 import { isBot, newPerson, type Person, Role } from '../../state/people';
 import { type Room, Rooms } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
+import type { Actor } from '../../values/actor';
 import { syntheticKey } from '../../values/ids';
 import { JOIN_LINKS, MAX_INVITATIONS } from '../../values/limits';
 import { nickName } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
-import type { Actor } from '../../values/scopes';
 import { issue } from '../credentials/sign-in';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 
@@ -161,6 +161,7 @@ function formatEffect({ role, privateRooms }: { role: Role; privateRooms: readon
 export const invitations = feature({
   commands: [invitePerson, uninvite, setInvitations],
   queries: [openLinks, effect],
+  access: { accounts: ['invite-person', 'uninvite', 'set-invitations'] },
 });
 
 function refuseInviter({ state, person, actor }: Request): Refusal | undefined {

@@ -96,4 +96,5 @@ export const joinLinks = feature({
   queries: [list],
   tables: [JoinLinks],
   triggers: { roomDeleted: dropRoom, roomRemoved: dropRoom },
+  access: { accounts: ['add-join-link', 'revoke-join-link'] },
 });

@@ -33,7 +33,7 @@ import { addHostToken } from '../../rules/host-admin';
 import { exemptFromChecks, Identities, recoverIdentity } from '../../rules/identity-state';
 import { findPerson, findPresent, refuseNick } from '../../rules/nicks';
 import { onlyAdminsMay, refuseCode } from '../../rules/preconditions';
-import { forget } from '../../rules/temporary-accounts';
+import { forget, forgetOverdue, hasOverdueAccounts } from '../../rules/temporary-accounts';
 import { hasAccess } from '../../rules/visibility';
 import { type Credential, isOriginalSignOn } from '../../state/credentials';
 import { ErasedAuthors } from '../../state/erasure';
@@ -464,4 +464,9 @@ export const people = feature({
   events: [erased],
   queries: [accounts, account, erasures],
   tables: [ErasedPeople],
+  access: {
+    guests: ['erasures'],
+    accounts: ['role', 'recover', 'remove-person', 'erase-person', 'remove-keeping-links'],
+  },
+  timedWork: { order: 2, isDue: hasOverdueAccounts, run: forgetOverdue },
 });

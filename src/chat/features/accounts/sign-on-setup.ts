@@ -38,4 +38,8 @@ const health = query('sign-on-health', {
   format: () => [],
 });
 
-export const signOnSetup = feature({ commands: [reportRefusal, acceptIssuer], queries: [health] });
+export const signOnSetup = feature({
+  commands: [reportRefusal, acceptIssuer],
+  queries: [health],
+  access: { accounts: ['accept-issuer'] },
+});

@@ -266,4 +266,17 @@ const additions = query('additions', {
 export const devices = feature({
   commands: [invite, remove, addSecret('password', 'IRC password'), addSecret('token', 'token'), resume],
   queries: [ownDevices, madeWithDevice, additions],
+  access: {
+    guests: [
+      'invite',
+      'remove-device',
+      'add-password',
+      'add-token',
+      'resume-device',
+      'devices',
+      'made-with',
+      'additions',
+    ],
+    credentials: ['invite', 'remove-device', 'add-password', 'add-token', 'resume-device'],
+  },
 });

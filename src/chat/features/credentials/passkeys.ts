@@ -82,4 +82,8 @@ const signInMethods = query('sign-in-methods', {
 export const passkeys = feature({
   commands: [addPasskey, addRecoveryCode],
   queries: [signInMethods],
+  access: {
+    guests: ['add-passkey', 'add-recovery-code', 'sign-in-methods'],
+    credentials: ['add-passkey', 'add-recovery-code'],
+  },
 });

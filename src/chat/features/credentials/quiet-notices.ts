@@ -5,7 +5,7 @@ import { tell } from '../../rules/notices';
 import { conversationKey } from '../../state/rooms';
 import type { MessageId } from '../../state/table';
 import type { PersonKey } from '../../values/ids';
-import { ALERT_SENDER_NICK } from '../../values/names';
+import { NOTICE_SENDER_NICK } from '../../values/names';
 import { markerOf, setMarker } from '../notifications/read-markers';
 
 /**
@@ -20,7 +20,7 @@ export function tellQuietly(
 ): MessageId {
   const [{ state }, room] = [application, conversationKey(person, person)];
   const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
-  tell(application, person, text, ALERT_SENDER_NICK, { knownTo });
+  tell(application, person, text, NOTICE_SENDER_NICK, { knownTo });
   if ((markerOf(state, person, room) ?? 0) === index - 1) setMarker(state, person, room, index);
   application.onAttentionChanged(person, room);
   return { room, index };

@@ -90,4 +90,5 @@ export const terminals = feature({
     codeChanged: (state, { key }) => state.table(Terminals).delete(key),
     deviceLockedOut: (state, person) => state.table(Terminals).delete(person),
   },
+  access: { guests: ['expect-terminal', 'terminal'], credentials: ['expect-terminal'] },
 });

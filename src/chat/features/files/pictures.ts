@@ -106,4 +106,5 @@ export const pictures = feature({
   commands: [setPicture, removePhoto, setChatName, removeChatIcon],
   queries: [branding],
   tables: [Branding],
+  access: { guests: ['set-picture', 'remove-photo', 'branding'] },
 });

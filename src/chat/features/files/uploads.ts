@@ -187,6 +187,7 @@ export const uploads = feature({
   events: [{ ...messageKind('chunk', 'written', {}), isBinary: true }],
   tables: [Files],
   triggers: { release: releaseUploads },
+  access: { guests: ['upload', 'cancel-upload', 'share'], webhooks: ['upload', 'cancel-upload', 'share'] },
 });
 
 /** Adds a file that has no chunks yet. @param sender undefined for an imported file whose sender has no account */

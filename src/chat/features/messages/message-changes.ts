@@ -185,4 +185,5 @@ export const messageChanges = feature({
       outlivesTarget: true,
     }),
   ],
+  access: { guests: ['edit', 'delete', 'revisions'] },
 });

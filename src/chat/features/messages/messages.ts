@@ -20,16 +20,16 @@ import { isBot, type Person } from '../../state/people';
 import { conversationOf, partnersIn, type Room } from '../../state/rooms';
 import type { EditableSession } from '../../state/sessions';
 import type { ChatState } from '../../state/state';
+import type { Actor } from '../../values/actor';
 import { Attachment } from '../../values/attachments';
 import { FULL_NAME } from '../../values/display-names';
-import { ALERT_SENDER, Name, PersonKey } from '../../values/ids';
+import { Name, NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../../values/limits';
 import { isConversation, nicksIn } from '../../values/names';
 import { MENTION_DETAILS } from '../../values/notified';
 import { type Refusal, refuse } from '../../values/refusals';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../../values/replies';
 import { nameIn, Recipients, type WhichRoom } from '../../values/room-address';
-import type { Actor } from '../../values/scopes';
 import { refuseText, textsTo } from '../../values/text';
 
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
@@ -98,6 +98,7 @@ export const messages = feature({
     event('tags', { format: ({ nick, text }) => `${nick} marked a message: ${text}` }),
   ],
   queries: [conversations],
+  access: { guests: ['tags', 'conversations'] },
 });
 
 /** Refuses IRC tags that are too long or are not valid text. */
@@ -159,7 +160,7 @@ function conversationFor(state: ChatState, { key, role, rooms }: Person, which: 
   if (typeof which === 'number' && found === undefined) return notInRoom(which);
   const nicks = typeof which === 'string' ? nicksIn(which) : [];
   const people = found === undefined ? [] : conversationOf(found);
-  if (people.includes(ALERT_SENDER)) return refuse('recipient-sends-alerts', state.nickOf(ALERT_SENDER));
+  if (people.includes(NOTICE_SENDER)) return refuse('recipient-sends-alerts', state.nickOf(NOTICE_SENDER));
   // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
   const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
   if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))

@@ -112,4 +112,5 @@ export const pins = feature({
       if (kind === 'unpin') table.delete(messageKey(message));
     },
   },
+  access: { guests: ['pin', 'unpin', 'pins'] },
 });

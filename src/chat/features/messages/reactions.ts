@@ -75,7 +75,11 @@ const incomplete = event('incomplete', {
 /** In a page of the history, this event stands for those that did not fit between the messages. Never stored. */
 const omitted = event('omitted', { format: () => 'some earlier joins and other events are not shown' });
 
-export const reactions = feature({ commands: [react], events: [reaction, incomplete, omitted] });
+export const reactions = feature({
+  commands: [react],
+  events: [reaction, incomplete, omitted],
+  access: { guests: ['react'] },
+});
 
 function withReaction(all: readonly Reaction[], emoji: string, who: Who): readonly Reaction[] {
   const own = all.filter(({ by }) => by.some((one) => isSamePerson(one, who)));

@@ -329,4 +329,5 @@ export const inbox = feature({
         if (item.room === room && item.index <= index) clearLate(state, item, number);
     },
   },
+  access: { guests: ['settle', 'mark-unread', 'notifications'] },
 });

@@ -102,4 +102,8 @@ const absent = query('absent', {
     }),
 });
 
-export const notifications = feature({ commands: [setLevel], queries: [levels, absent] });
+export const notifications = feature({
+  commands: [setLevel],
+  queries: [levels, absent],
+  access: { guests: ['level', 'levels', 'absent'] },
+});

@@ -3,10 +3,10 @@
 import { visibleNumbered, visiblePerson } from '../../rules/visibility';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
+import type { Actor } from '../../values/actor';
 import { MAX_PROFILE_UNITS, simplify } from '../../values/display-names';
 import type { PersonKey } from '../../values/ids';
 import { findMentions, isWordEnd } from '../../values/mentions';
-import type { Actor } from '../../values/scopes';
 import { Profiles } from '../profiles/profiles';
 
 /** How many names and namesakes are looked up for one text. After that, only usernames count. */

@@ -256,6 +256,7 @@ export const push = feature({
     deviceLockedOut: (state, key, device) =>
       updateSubscriptions(state, key, (one) => (one.device === device ? undefined : one)),
   },
+  access: { guests: ['subscribe', 'unsubscribe', 'push'] },
 });
 
 // ---- The sender ---------------------------------------------------------------------------------------------------

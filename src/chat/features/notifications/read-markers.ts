@@ -10,11 +10,11 @@ import { mayRead } from '../../rules/visibility';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type MessageId, table } from '../../state/table';
+import type { Actor } from '../../values/actor';
 import { PersonKey } from '../../values/ids';
 import { MAX_IN_CONVERSATION } from '../../values/limits';
 import { isConversation } from '../../values/names';
 import { refuse } from '../../values/refusals';
-import type { Actor } from '../../values/scopes';
 
 /** `delivered`: an IRC client has received the messages, perhaps with nobody there to read them. The gateway does not replay those. */
 type MarkerKind = 'read' | 'delivered';
@@ -161,6 +161,7 @@ export const readMarkers = feature({
       setMarker(state, key, room, undefined, 'delivered');
     },
   },
+  access: { guests: ['read', 'close-conversation', 'markers'] },
 });
 
 /** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages, preferring undelivered ones. */

@@ -12,11 +12,11 @@ import { mayRead } from '../../rules/visibility';
 import { isBot } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { personalKey, table } from '../../state/table';
+import { asPerson } from '../../values/actor';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS } from '../../values/limits';
 import { roomLabel } from '../../values/names';
 import { refuse } from '../../values/refusals';
-import { asPerson } from '../../values/scopes';
 import { settleChecked } from './inbox';
 import { pushReminder } from './push';
 
@@ -75,7 +75,7 @@ const later = command(
 ).publish('keep a message in your inbox, or have it return there with a notification at a time; on: false removes it');
 
 /** @param time the log's wall-clock time */
-export function remindersToFire(state: ChatState, time: number): readonly Reminder[] {
+function remindersToFire(state: ChatState, time: number): readonly Reminder[] {
   const reminders = state.table(Reminders);
   return [...reminders.values('waitingDay')]
     .flatMap((day) => (Number(day) <= time ? reminders.find('waitingDay', day) : []))
@@ -83,7 +83,7 @@ export function remindersToFire(state: ChatState, time: number): readonly Remind
     .sort((a, b) => a.at - b.at || a.position - b.position || (a.person < b.person ? -1 : 1));
 }
 
-export function fireReminders(application: Application): void {
+function fireReminders(application: Application): void {
   const { state, time } = application;
   const waiting = remindersToFire(state, time);
   for (const reminder of waiting.slice(0, MAX_FIRED)) {
@@ -113,4 +113,10 @@ const list = query('reminders', {
     ),
 });
 
-export const reminders = feature({ commands: [aboutMessage(later)], queries: [list], tables: [Reminders] });
+export const reminders = feature({
+  commands: [aboutMessage(later)],
+  queries: [list],
+  tables: [Reminders],
+  access: { guests: ['later', 'reminders'] },
+  timedWork: { order: 4, isDue: (state, { time }) => remindersToFire(state, time).length > 0, run: fireReminders },
+});

@@ -240,4 +240,5 @@ export const threads = feature({
       keepReplies(state, state.table(Threads).find('room', room).filter(hasReply), (reply) => reply.index !== index);
     },
   },
+  access: { guests: ['follow', 'read-thread', 'threads'] },
 });

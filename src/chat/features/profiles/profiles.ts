@@ -268,4 +268,5 @@ export const profiles = feature({
   commands: [setProfile],
   queries: [list, single],
   tables: [Profiles],
+  access: { guests: ['set-profile', 'profiles', 'profile'] },
 });

@@ -2,6 +2,7 @@
 
 import { firstOf } from '../../../lib/first-of';
 import { count, listOf, nameOrId, optional, record, text } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
 import { refuseEndDate } from '../../rules/end-dates';
 import { command, feature, listed, type QueryContext, query, type Result } from '../../rules/feature';
 import { refuseMuted } from '../../rules/preconditions';
@@ -31,9 +32,15 @@ const setAway = command(
 ).publish('set your status, optionally `until` a time; an empty text clears it');
 
 /** The people whose status has ended. @param monotonicTime now, on the log's monotonic clock */
-export function withEndedStatus(state: ChatState, monotonicTime: number): readonly Person[] {
+function withEndedStatus(state: ChatState, monotonicTime: number): readonly Person[] {
   const now = state.time + monotonicTime - state.monotonicTime;
   return [...state.people.values()].filter(({ awayUntil = now }) => awayUntil < now);
+}
+
+function endStatuses(application: Application): void {
+  const { state, monotonicTime } = application;
+  for (const { key } of withEndedStatus(state, monotonicTime))
+    application.onChanged(Object.assign(state.editPerson(key), { away: '', awayUntil: undefined }));
 }
 
 const people = query('people', {
@@ -135,4 +142,10 @@ function findPeople({ state, actor }: QueryContext, name = '', only: PeopleFilte
 export const away = feature({
   commands: [setAway],
   queries: [people, whois, directory, findProfiles],
+  access: { guests: ['away', 'people', 'whois', 'directory', 'find-profiles'] },
+  timedWork: {
+    order: 3,
+    isDue: (state, now) => withEndedStatus(state, now.monotonicTime).length > 0,
+    run: endStatuses,
+  },
 });

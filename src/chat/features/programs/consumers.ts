@@ -31,4 +31,5 @@ export const consumers = feature({
   queries: [list],
   tables: [UsedKeys],
   triggers: { release: releaseKeys },
+  access: { guests: ['add-consumer', 'remove-consumer', 'consumers'] },
 });

@@ -30,11 +30,11 @@ import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
+import { asPerson } from '../../values/actor';
 import type { Happening } from '../../values/events';
 import { PersonKey, withoutCommand } from '../../values/ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
-import { asPerson } from '../../values/scopes';
 import { refuseNote, withReason } from '../../values/text';
 
 /** How many locks a person and their bots may together hold or wait for. */

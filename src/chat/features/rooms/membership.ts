@@ -269,4 +269,8 @@ export const membership = feature({
     event('quit', { format: hasLeft }),
   ],
   queries: [names, rooms, archived, roomDirectory],
+  access: {
+    guests: ['join', 'leave', 'close', 'depart', 'names', 'rooms', 'archived', 'room-directory'],
+    webhooks: ['close'],
+  },
 });

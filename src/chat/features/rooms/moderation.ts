@@ -125,6 +125,7 @@ export const moderation = feature({
     actorEvent('unmute', (nick, by) => `${nick} was unsilenced by ${by}`),
     messageKind('audit', 'written', {}),
   ],
+  access: { accounts: ['set-permissions'] },
 });
 
 /** The room with this name, whether or not the sender is a member. For admin commands. */

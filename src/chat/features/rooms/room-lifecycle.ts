@@ -108,4 +108,5 @@ export const roomLifecycle = feature({
     event('room-deleted', { format: ({ nick }) => `${nick} deleted this room` }),
   ],
   queries: [similar],
+  access: { guests: ['similar'] },
 });

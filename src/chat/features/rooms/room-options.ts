@@ -38,10 +38,10 @@ import {
   RoomOption,
 } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
+import type { Actor } from '../../values/actor';
 import type { PersonKey, PersonRef } from '../../values/ids';
-import { ALERT_SENDER_NICK, isConversation, roomLabel } from '../../values/names';
+import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
-import type { Actor } from '../../values/scopes';
 import { withReason } from '../../values/text';
 import { ignores } from '../settings/settings';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
@@ -165,7 +165,7 @@ function letIn(request: Request, { nick }: { nick: PersonRef }, room: EditableRo
     const mentions = [{ person: person.number, from: 0, to: person.nick.length + 1 }];
     // An invitee finds their rooms when they first sign in.
     if (invited.until === 0)
-      tell(application, key, `@${person.nick} added you to #${room.name}`, ALERT_SENDER_NICK, { mentions });
+      tell(application, key, `@${person.nick} added you to #${room.name}`, NOTICE_SENDER_NICK, { mentions });
   };
   if (invited.role === 'guest')
     return refuseGuestIn(state, actor, room) ?? refuseAdding(state, actor, invited, room) ?? add();
@@ -305,6 +305,7 @@ export const roomOptions = feature({
     messageKind('invitation', 'posted', {}),
   ],
   queries: [invited, settings],
+  access: { guests: ['settings'] },
 });
 
 /** Finds a person for a room's moderator, who knows the people on its lists even if they have not joined the chat yet. */

@@ -31,4 +31,4 @@ const topicSet = event('topic', {
   format: ({ nick, text }) => (text === '' ? `${nick} removed the topic` : `${nick} set the topic: ${text}`),
 });
 
-export const topic = feature({ commands: [setTopic], events: [topicSet] });
+export const topic = feature({ commands: [setTopic], events: [topicSet], access: { guests: ['topic'] } });

@@ -231,4 +231,5 @@ export const settings = feature({
       if (isConversation(room)) for (const key of conversationOf(room)) dropFavourite(state, key, room);
     },
   },
+  access: { guests: ['favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'own-settings'] },
 });

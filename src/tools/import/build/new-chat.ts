@@ -46,11 +46,11 @@ import type { EventRun, Happening } from '../../../chat/values/events';
 import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../../chat/values/ids';
 import type { ChatLimits } from '../../../chat/values/limits';
 import {
-  ALERT_SENDER_NICK,
   AUDIT_ROOM,
   conversationName,
   fold,
   HOST_ADMIN_NICK,
+  NOTICE_SENDER_NICK,
   nickName,
 } from '../../../chat/values/names';
 import { storedDetails } from '../../../chat/values/notified';
@@ -180,7 +180,7 @@ export class NewChat {
   nickOf(written: string): string {
     const entry = this.catalogue.people.add(written);
     // The chat's own notices must not get a name that a person can take.
-    const isBuiltIn = this.catalogue.isExport && [ALERT_SENDER_NICK, HOST_ADMIN_NICK].includes(written);
+    const isBuiltIn = this.catalogue.isExport && [NOTICE_SENDER_NICK, HOST_ADMIN_NICK].includes(written);
     return this.nicks.get(entry) ?? (isBuiltIn ? written : this.giveNick(entry));
   }
 

@@ -11,7 +11,7 @@ import { CONFIG } from '../../tools/monitor/reports';
 
 afterEach(() => jest.useRealTimers());
 
-test("the leader's monitor starts the backup-age clock, and alerts the first admin once to a dead balancer", async () => {
+test("the leader's monitor starts the backup-age clock, and tells the first admin once of a dead balancer", async () => {
   jest.useFakeTimers();
   const harness = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
   const proposed: string[] = [];
@@ -36,5 +36,8 @@ test("the leader's monitor starts the backup-age clock, and alerts the first adm
   expect(proposed).toEqual(['backed-up']);
   harness.enter(1, 1, 'ann');
   await run(12);
-  expect(proposed).toEqual(['backed-up', expect.stringMatching(/^Alert: the balancer on node1 does not answer/)]);
+  expect(proposed).toEqual([
+    'backed-up',
+    expect.stringMatching(/^Health notice: the balancer on node1 does not answer/),
+  ]);
 });

@@ -193,9 +193,9 @@ describe("of an admin's credentials, one that only chats", () => {
   test.each<[string, RegExp, ClientRequest]>([
     ['the audit room', /first admin/, { type: 'history', room: '!audit', ...page }],
     ['a search of the audit room', /first admin/, searchRequest('admin', { room: '!audit' })],
-    ['the history of the alerts', /disk/, { type: 'history', room: '@_synod', ...page }],
-    ['a search for an alert', /disk/, searchRequest('disk')],
-    ['a replay of the alerts', /disk/, { type: 'read', after }],
+    ['the history of the health notices', /disk/, { type: 'history', room: '@_synod', ...page }],
+    ['a search for a health notice', /disk/, searchRequest('disk')],
+    ['a replay of the health notices', /disk/, { type: 'read', after }],
   ])('does not get %s', (_, wanted, request) => {
     const isShownTo = (who: number) => {
       const before = server.told.length;
@@ -220,7 +220,7 @@ describe("of an admin's credentials, one that only chats", () => {
     expect(server.toldTo(LAPTOP, 'answer').at(-1)?.rows).toHaveLength(2);
   });
 
-  test('gets no alert live, in its sidebar or as a push', () => {
+  test('gets no health notice live, in its sidebar or as a push', () => {
     const isDelivered = (who: number) => server.toldTo(who, 'deliver').some(({ runs }) => runs[0]?.room === '@_synod');
     expect([LAPTOP, TOKEN].filter(isDelivered)).toEqual([LAPTOP]);
     expect([LAPTOP, TOKEN].filter((who) => ann.row(who, '@_synod'))).toEqual([LAPTOP]);

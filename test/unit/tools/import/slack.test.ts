@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { Pins } from '../../../../src/chat/features/messages/pins';
 import { mayRead } from '../../../../src/chat/rules/visibility';
-import { asPerson } from '../../../../src/chat/values/scopes';
+import { asPerson } from '../../../../src/chat/values/actor';
 import { inviteEverybody } from '../../../../src/tools/import/build/invitations';
 import { runQuery } from '../../chat/queries';
 import { ALICE, BOB, code, restored, verdicts, World } from '../../chat/world';

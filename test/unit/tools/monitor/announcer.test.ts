@@ -1,4 +1,4 @@
-import { Alerts } from '../../../../src/chat/features/programs/alerts';
+import { HealthNotices } from '../../../../src/chat/features/notifications/health-notices';
 import { randomInt, seededRandom } from '../../../../src/lib/prng';
 import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
 import type { ClusterReport } from '../../../../src/tools/monitor/checks';
@@ -34,19 +34,19 @@ class Watch {
     const { world } = this;
     const [checks, before] = [checked(found), world.history.length];
     for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
-      const due = this.announcer.onChecks(checks, world.state.table(Alerts).rows(), '2 of 3 servers are up');
+      const due = this.announcer.onChecks(checks, world.state.table(HealthNotices).rows(), '2 of 3 servers are up');
       if (due.length > 0) world.apply(...due);
     }
     return world.history.slice(before).map(({ text }) => text);
   }
 }
 
-test('a dead host causes one alert for all its processes within two minutes, and one notice when it is back', () => {
+test('a dead host causes one health notice for all its processes within two minutes, and one notice when it is back', () => {
   const watch = new Watch();
   const servers = [server(1), server(2), { id: 3, state: 'unreachable' } as const];
   expect(watch.during(20_000, report({ servers }))).toEqual([]);
   expect(watch.during(100_000, WITHOUT_NODE_3)).toEqual([
-    'Alert: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
+    'Health notice: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
   ]);
   expect(watch.during(60 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
   expect(watch.during(30_000, WITHOUT_GATEWAY_3)).toEqual([]);
@@ -68,20 +68,20 @@ test.each<[string, ClusterReport]>([
   expect(watch.during(10 * MINUTE_MS, WELL)).toEqual([expect.stringContaining('Resolved')]);
 });
 
-test('a one-minute restart, or a server that is joining, causes no alert', () => {
+test('a one-minute restart, or a server that is joining, causes no health notice', () => {
   const watch = new Watch();
   for (let restart = 0; restart < 3; restart += 1)
     expect([...watch.during(MINUTE_MS, WITHOUT_NODE_3), ...watch.during(5 * MINUTE_MS, WELL)]).toEqual([]);
   expect(watch.during(10 * MINUTE_MS, { ...withThird({ state: 'restoring' }), members: [1] })).toEqual([]);
 });
 
-test('a host that keeps crashing causes an alert, although it is never down for long', () => {
+test('a host that keeps crashing causes a health notice, although it is never down for long', () => {
   const watch = new Watch();
   const crash = () => [...watch.during(20_000, WITHOUT_NODE_3), ...watch.during(20_000, WELL)];
-  expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('Alert: server 3')]);
+  expect(Array.from({ length: 100 }, crash).flat()).toEqual([expect.stringContaining('Health notice: server 3')]);
 });
 
-test('a new leader does not repeat an open alert, and can resolve it', () => {
+test('a new leader does not repeat an open health notice, and can resolve it', () => {
   const watch = new Watch();
   watch.during(2 * MINUTE_MS, WITHOUT_NODE_3);
   watch.announcer = new Announcer();
@@ -99,10 +99,10 @@ test.each([
   expect(counts).toEqual([1, 1, 0, 0]);
 });
 
-test('a full-disk alert stays open when its server dies, and is resolved when the server is removed', () => {
+test('a full-disk health notice stays open when its server dies, and is resolved when the server is removed', () => {
   const watch = new Watch();
   watch.during(2 * MINUTE_MS, withFree(5));
-  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('Alert: server 3')]);
+  expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('Health notice: server 3')]);
   const shrunk = report({ members: [1], servers: [server(1)] });
   expect(watch.during(2 * MINUTE_MS, shrunk)).toContain('Resolved: disk 3 is no longer in use.');
 });
@@ -120,7 +120,7 @@ test.each([1, 2, 5, 30, 200])(
   },
 );
 
-test('a restart soon after an incident is over raises no second alert', () => {
+test('a restart soon after an incident is over raises no second health notice', () => {
   const watch = new Watch();
   expect([...watch.during(2 * MINUTE_MS, WITHOUT_NODE_3), ...watch.during(MINUTE_MS, WELL)]).toHaveLength(2);
   expect(watch.during(CHECK_MS, WITHOUT_NODE_3)).toEqual([]);

@@ -1,7 +1,12 @@
+import {
+  type Announce,
+  FORGET_MS,
+  HealthNotices,
+  LastBackup,
+} from '../../../src/chat/features/notifications/health-notices';
 import { listOwnRooms } from '../../../src/chat/features/notifications/read-markers';
-import { Alerts, type Announce, FORGET_MS, LastBackup } from '../../../src/chat/features/programs/alerts';
 import { mayRead } from '../../../src/chat/rules/visibility';
-import { asPerson } from '../../../src/chat/values/scopes';
+import { asPerson } from '../../../src/chat/values/actor';
 import { keyFor } from '../../support/people';
 import { ALICE, BOB, id, restored, World } from './world';
 
@@ -29,7 +34,7 @@ function chat(): World {
 
 const unreadOf = (world: World, session: string) => listOwnRooms(world.state, asPerson(keyFor(session)), 10);
 
-test('each admin gets an alert as an unread direct message, once, and a member gets none', () => {
+test('each admin gets a health notice as an unread direct message, once, and a member gets none', () => {
   const world = chat();
   const { events, audiences } = world.apply(ALARM, ALARM);
   expect(events).toMatchObject(new Array(2).fill({ kind: 'message', nick: '_synod', text: 'nearly full' }));
@@ -37,10 +42,10 @@ test('each admin gets an alert as an unread direct message, once, and a member g
   for (const admin of [ALICE, BOB])
     expect(unreadOf(world, admin)).toEqual([{ id: expect.any(Number), name: '@_synod', messages: 1, read: 0 }]);
   expect(world.state.resolveRoom(keyFor(CAROL), '@_synod')).toBeUndefined();
-  expect(restored(world.state).table(Alerts).rows()).toEqual(world.state.table(Alerts).rows());
+  expect(restored(world.state).table(HealthNotices).rows()).toEqual(world.state.table(HealthNotices).rows());
 });
 
-test('a former admin can no longer read the alerts', () => {
+test('a former admin can no longer read the health notices', () => {
   const world = chat();
   world.apply(ALARM);
   const room = world.state.resolveRoom(keyFor(BOB), '@_synod') as string;
@@ -50,16 +55,16 @@ test('a former admin can no longer read the alerts', () => {
   expect([readers(), unreadOf(world, BOB)]).toEqual([[], []]);
 });
 
-test('a reply to an alert is refused with the reason', () => {
+test('a reply to a health notice is refused with the reason', () => {
   const world = chat();
   world.apply(ALARM);
   const { outcomes } = world.does(ALICE, { type: 'say', room: '@_synod', text: 'thanks', kind: 'message' });
-  expect(outcomes[0]?.refusal?.message).toBe('_synod only sends alerts to admins, and cannot receive messages');
+  expect(outcomes[0]?.refusal?.message).toBe('_synod only sends health notices to admins, and cannot receive messages');
 });
 
-test('an alert that was resolved long ago is deleted, and an unresolved one is kept', () => {
+test('a health notice that was resolved long ago is deleted, and an unresolved one is kept', () => {
   const world = chat();
-  const table = world.state.table(Alerts);
+  const table = world.state.table(HealthNotices);
   world.apply(ALARM, { ...ALARM, key: 'tls' });
   world.apply({ ...ALARM, after: table.get('disks')?.changedAt ?? 0, announced: [] });
   world.timeMs += FORGET_MS + 10;

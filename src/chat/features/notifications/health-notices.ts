@@ -1,5 +1,5 @@
 /**
- * Alerts: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
+ * Health notices: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
  * what to say (tools/monitor/announcer.ts). The log records it, so that no later leader says it again.
  */
 
@@ -12,7 +12,7 @@ import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
 import { shorten } from '../../values/text';
 
-/** An alert that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
+/** A health notice that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
 export const FORGET_MS = 12 * 3_600_000;
 export const MAX_ANNOUNCED = 64;
 
@@ -21,10 +21,10 @@ const Label = textTo(1024);
 const Announced = listOf(record({ name: Label, isProblem: flag }), MAX_ANNOUNCED);
 
 /** `key`: a host, or a subject such as the disks. `changedAt`: the time of the last message (`text`), on the log's monotonic clock. */
-const Alert = record({ key: Label, announced: Announced, incidents: count, changedAt: count, text });
-export type Alert = Of<typeof Alert>;
+const HealthNotice = record({ key: Label, announced: Announced, incidents: count, changedAt: count, text });
+export type HealthNotice = Of<typeof HealthNotice>;
 
-/** Sends `text` to all admins. It is ignored unless `after` is the alert's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
+/** Sends `text` to all admins. It is ignored unless `after` is the health notice's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
 export const Announce = typed('announce', { key: Label, after: count, announced: Announced, text });
 export type Announce = Of<typeof Announce>;
 
@@ -40,8 +40,8 @@ export const LastBackup = singleRow('lastBackup', record({ round: count, at: cou
 });
 
 /** Members can cause no rows: only servers add them, one for each host or subject. */
-export const Alerts = table('alerts', {
-  row: Alert,
+export const HealthNotices = table('alerts', {
+  row: HealthNotice,
   key: ({ key }) => key,
   bounds: (limits) => ({ rows: 0, text: limits.textBytes }),
 });
@@ -54,7 +54,7 @@ export function recordBackup(state: ChatState, round: number): void {
 export function applyAnnounce(application: Application, entry: Announce): void {
   const { state, monotonicTime: now } = application;
   const { key, after, announced, text } = entry;
-  const table = state.table(Alerts);
+  const table = state.table(HealthNotices);
   if (after !== (table.get(key)?.changedAt ?? 0)) return;
   table.deleteAll(table.rows().filter((one) => one.announced.length === 0 && now - one.changedAt >= FORGET_MS));
   const { incidents = 0, changedAt = 0, announced: before = [] } = table.get(key) ?? {};
@@ -70,15 +70,15 @@ export function applyAnnounce(application: Application, entry: Announce): void {
 }
 
 const health = query('health', {
-  summary: 'the time of the last backup, or 0, and the alerts that are not resolved; for admins',
+  summary: 'the time of the last backup, or 0, and under `alerts` the health notices that are not resolved; for admins',
   row: { lastBackup: count, alerts: listOf(text) },
   answer: ({ state, actor }) => {
-    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and alerts');
-    const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(Alerts).rows()];
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');
+    const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(HealthNotices).rows()];
     return [{ lastBackup: round && time, alerts: all.flatMap((one) => (one.announced.length > 0 ? one.text : [])) }];
   },
   format: (rows, _, dateOf) =>
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
 });
 
-export const alerts = feature({ queries: [health], tables: [Alerts, LastBackup] });
+export const healthNotices = feature({ queries: [health], tables: [HealthNotices, LastBackup] });

@@ -1,0 +1,19 @@
+/** The commands and queries that the features have listed under `access`. */
+
+import type { Access } from '../rules/feature';
+import { FEATURES } from './features';
+
+function listedFor(group: keyof Access<string>, part: 'commands' | 'queries' = 'commands'): ReadonlySet<string> {
+  return new Set(
+    FEATURES.flatMap((feature) => {
+      const names = feature[part].map((one) => ('what' in one ? one.what : one.type));
+      return names.filter((name) => feature.access[group]?.some((listed) => listed === name));
+    }),
+  );
+}
+
+export const GUEST_COMMANDS = listedFor('guests');
+export const GUEST_QUERIES = listedFor('guests', 'queries');
+export const WEBHOOK_COMMANDS = listedFor('webhooks');
+export const ACCOUNT_COMMANDS = listedFor('accounts');
+export const CREDENTIAL_COMMANDS = listedFor('credentials');
