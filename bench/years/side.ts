@@ -122,7 +122,7 @@ async function measureQueries(reader: ChatSession): Promise<void> {
       const ms = await timeOf(async () => {
         const answer = await done(reader.sendQuery(query));
         if (answer.type === 'found' && answer.indexed !== undefined) throw new Error('the search index is incomplete');
-        const { length } = answer.type === 'sidebar' ? answer.rows : answer.messages;
+        const { length } = answer.type === 'sidebar' ? answer.rows : 'items' in answer ? answer.items : answer.messages;
         if (length < expected) throw new Error(`${name} gave ${length} of ${expected} results`);
       });
       times.push(ms);

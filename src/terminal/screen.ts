@@ -7,6 +7,7 @@ import { guestMark, namedLabel, whoOf } from '../client/text/names';
 import { plainQuotation } from '../client/text/quotation';
 import type { ThemeName } from '../config/preferences';
 import { countsOf } from '../ui/attention';
+import { dueItems } from '../ui/inbox';
 import { messageAt } from '../ui/messages';
 import type { ChatModel } from '../ui/model';
 import { formatMemberCount, nicksOf } from '../ui/room';
@@ -134,10 +135,9 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   return [...kept, ...Array.from({ length: above - kept.length }, () => ''), ...last];
 }
 
-/** The room's name, and how many rooms with mentions and due reminders there are. */
+/** The room's name, and how many rooms with mentions and due inbox items there are. */
 function windowTitleOf(chat: ChatModel): string {
-  const withMentions =
-    roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length + chat.reminders.filter(({ due }) => due).length;
+  const withMentions = roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length + dueItems(chat).length;
   const where = truncate(printableLine(namedLabel(chat.profiles, chat.current.name)), MAX_TITLE_CELLS);
   return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}${printableLine(chat.branding?.name || 'synod')}`;
 }

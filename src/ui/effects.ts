@@ -40,7 +40,7 @@ type SessionEffect =
 type ViewEffect =
   /** Store a changed preference, and pass the result to `onPreferenceSet`. */
   | { readonly type: 'set-preference'; readonly key: string; readonly text: string }
-  /** Sound the bell or show a notification. `title` and `text` are single lines, and sanitized. A reminder has a `note`. */
+  /** Sound the bell or show a notification. `title` and `text` are single lines, and sanitized. An inbox item that is due has a `note`. */
   | {
       readonly type: 'notify';
       readonly how: Preferences['notify'];
@@ -74,7 +74,7 @@ export type Purpose =
   | { readonly type: 'recipient'; readonly key: number; readonly at: number }
   | { readonly type: 'inbox' | 'recipient-notes' }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
-  | { readonly type: 'reminder'; readonly at: number }
+  | { readonly type: 'due'; readonly at: number }
   | { readonly type: 'review'; readonly typed: string; readonly advice: string }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };

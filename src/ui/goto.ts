@@ -6,9 +6,9 @@
 import type { RowOf } from '../chat/api/queries';
 import { isConversation, roomLabel } from '../chat/values/names';
 import { JOIN_FIRST } from '../client/commands/actions';
-import type { ClientEvent, HistoryEvent, PlaceEvent } from '../client/session/events';
+import type { ClientEvent, HistoryEvent, MessageEvent, PlaceEvent } from '../client/session/events';
 import type { Query } from '../client/session/queries';
-import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../client/text/history-location';
+import { type HistoryLocation, linkedRoom, linkTo, parsePlace, placeProblem } from '../client/text/history-location';
 import { type Effect, noEffects, type PurposeOf, queryFor, sendCommand, sendQuery, type Updated } from './effects';
 import { addPage } from './fetch-messages';
 import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
@@ -214,4 +214,9 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
     effects.push(sendCommand({ type: 'settle', room: name, index: highlighted }));
   const remark = model.destination?.remark;
   return { model: remark ? notice(showRoom(moved, key), remark) : showRoom(moved, key), effects };
+}
+
+/** Jumps to a message that the user has selected in a list. */
+export function goToMessage(model: ChatModel, { room, position }: MessageEvent): Updated {
+  return goToPlace(model, linkTo(room, position, model.nick));
 }

@@ -8,7 +8,7 @@ import type { RowOf } from '../chat/api/queries';
 import { rootOf } from '../chat/values/replies';
 import type { RoomRef } from '../chat/values/room-address';
 import type { SidebarRow } from '../chat/values/sidebar-row';
-import type { ClientEvent, InboxEvent, ListedMessage, MessageEvent } from '../client/session/events';
+import type { ClientEvent, InboxItem, ListedMessage, MessageEvent, SearchResults } from '../client/session/events';
 import { afterLater, changesText } from '../client/session/log-events';
 import { withoutIgnored } from '../client/text/relevance';
 import { noEffects, type PurposeOf, queryFor, type Updated } from './effects';
@@ -81,17 +81,17 @@ export function changeMessages(before: ChatModel, change: Change): ChatModel {
   const whileListed = withoutDeleted(change, thread?.root);
   return {
     ...changeOpenThread(model, (same) => (!place || same.key === key ? changeTimeline(same, whileListed) : same)),
-    search: search && withMessages(search, withoutDeleted(change)),
-    inbox: inbox && {
-      ...withMessages(inbox, withoutDeleted(change)),
-      later: changeList(inbox.later, withoutDeleted(change)),
-      conversations: inbox.conversations.map((one) => ({
-        ...one,
-        last: one.last && changeList([one.last], withoutDeleted(change))[0],
-      })),
-      threads: inbox.threads.flatMap((one) => changeList([one.root], change).map((root) => ({ ...one, root }))),
-    },
+    search: search && changeResults(search, withoutDeleted(change)),
+    inbox: inbox?.flatMap((item) => changeItem(item, change)),
   };
+}
+
+/** A conversation stays in the inbox without its message, and a thread with a deleted first one. */
+function changeItem(item: InboxItem, change: Change): readonly InboxItem[] {
+  if (!item.message) return [item];
+  const [message] = changeList([item.message], item.reason === 'thread' ? change : withoutDeleted(change));
+  if (message) return [message === item.message ? item : { ...item, message }];
+  return item.reason === 'conversation' ? [{ ...item, message }] : [];
 }
 
 /** Also removes deleted messages, except the one with the index `kept`. */
@@ -121,9 +121,9 @@ function changeList(messages: readonly MessageEvent[], change: Change): readonly
   return changed.every((one, at) => one === messages[at]) ? messages : changed.filter((one) => one !== undefined);
 }
 
-function withMessages<Holder extends Pick<InboxEvent, 'messages'>>(holder: Holder, change: Change): Holder {
-  const messages = changeList(holder.messages, change);
-  return messages === holder.messages ? holder : { ...holder, messages };
+function changeResults<Results extends SearchResults>(results: Results, change: Change): Results {
+  const messages = changeList(results.messages, change);
+  return messages === results.messages ? results : { ...results, messages };
 }
 
 export function isRemovedBy(changes: readonly Change[], message: MessageEvent): boolean {

@@ -7,7 +7,7 @@ import type { RowOf, RowsOf } from '../chat/api/queries';
 import type { BrandingRow } from '../chat/features/files/pictures';
 import type { OwnSettings } from '../chat/features/settings/settings';
 import type { Level } from '../chat/values/notification-levels';
-import type { DiscontinuityEvent, InboxEvent, SearchResults, StatusEvent, UploadEvent } from '../client/session/events';
+import type { DiscontinuityEvent, InboxItem, SearchResults, StatusEvent, UploadEvent } from '../client/session/events';
 import type { ProfileLookup } from '../client/session/profiles';
 import type { Author } from '../client/text/names';
 import type { PreferenceName, Preferences } from '../config/preferences';
@@ -146,7 +146,7 @@ export interface ChatModel {
   /** Why names in the user's last message notified nobody, for a view that `hasButtons`. `room` is a key. */
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
-  readonly inbox?: Pick<InboxEvent, 'conversations' | 'messages' | 'threads' | 'later'> | undefined;
+  readonly inbox?: readonly InboxItem[] | undefined;
   /** The latest query for the open inbox, whether anything has changed since, and the last known edit in its unjoined rooms. */
   readonly inboxQuery?:
     | Readonly<{ time: number; isOutdated: boolean; isPending: boolean; lastRevision: number }>

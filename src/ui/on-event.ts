@@ -18,13 +18,14 @@ import { answerLines, auditLines, invitationLines, missingText, outageText } fro
 import { whoOf } from '../client/text/names';
 import { sanitizeLine } from '../client/text/sanitize';
 import { counted } from '../lib/format';
-import { onAbsent, onInbox, onInboxResponse, onTyping } from './attention';
+import { onAbsent, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { leaveRoom, rescueThreadDraft, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho } from './echoes';
 import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
+import { onDueMessage, onDueRows, onInbox, onInboxResponse } from './inbox';
 import { notesAbout } from './input-notes';
 import { closeStaleRooms, onWelcome } from './joining';
 import { changeMessages, changesOf, onSingleMessage } from './message-changes';
@@ -32,7 +33,6 @@ import type { ChatModel } from './model';
 import { identifyByEcho, onMessage, onMessageChanged, onRoomEvent } from './on-message';
 import { refreshPreview, showPreview } from './preview';
 import { forgetRecipients, onRecipient } from './recipients';
-import { onReminderMessage, onReminders } from './reminders';
 import { forgetLog } from './room';
 import type { RoomModel } from './room-model';
 import {
@@ -89,9 +89,8 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'recipient-changed') return noEffects(onError(forgetRecipients(model, event), event));
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
-      if (event.what === 'reminders' && event.isNews) return onReminders(model, event);
       if (event.what === 'revisions') return refreshPreview(onAnswer(model, event), event);
-      return noEffects(onAnswer(model, event));
+      return onDueRows(model, event) ?? noEffects(onAnswer(model, event));
     case 'sidebar-rows':
       return noEffects(model.drafts.reduce(rescueThreadDraft, onSidebar(event.rows.reduce(nameRoom, model), event)));
     case 'cluster':
@@ -148,8 +147,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return onJumpResponse(model, purpose, event);
     case 'inbox':
       return noEffects(onInboxResponse(model, event));
-    case 'reminder':
-      return onReminderMessage(model, purpose, event);
+    case 'due':
+      return onDueMessage(model, purpose, event);
     case 'search':
       return noEffects(onFound(model, purpose, event));
   }

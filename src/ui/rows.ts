@@ -9,6 +9,7 @@ import type { AnswerEvent, ClientEvent } from '../client/session/events';
 import { answerLines } from '../client/text/events';
 import { onLevels } from './attention';
 import { noEffects, type Updated } from './effects';
+import { INBOX_CALLS } from './inbox';
 import type { ChatModel } from './model';
 import { hasUnloadedMembers, isJoined } from './room';
 import type { RoomModel } from './room-model';
@@ -40,8 +41,7 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
     room.people.length === 0 || watchedRooms.includes(room.id) ? room : { ...room, people: [] },
   );
   const calls = [
-    queryOf('threads'),
-    queryOf('reminders'),
+    ...INBOX_CALLS,
     queryOf('erasures'),
     ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
   ];
@@ -54,9 +54,8 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
 /** What keeps the list and the preview on screen current. */
 function callsOfList(model: ChatModel): readonly QueryCall[] {
   const { list, current, search, inbox } = model;
-  // Leaving a room ends its mentions and threads, so only saved messages can be from other rooms.
-  const saved = list === 'inbox' && inbox ? unjoinedRoomsOf(model, inbox.later) : [];
-  const found = (list === 'search' && search?.unjoinedRooms) || saved;
+  const inInbox = list === 'inbox' && inbox ? inbox.flatMap(({ message }) => message ?? []) : [];
+  const found = (list === 'search' && search?.unjoinedRooms) || unjoinedRoomsOf(model, inInbox);
   const ids = current.preview && current.id ? [current.id, ...found].slice(0, MAX_QUERIED_ROOMS) : found;
   return [
     ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),

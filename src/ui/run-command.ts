@@ -40,6 +40,7 @@ import {
   type Updated,
 } from './effects';
 import { goToPlace } from './goto';
+import { laterConfirmation } from './inbox';
 import { List } from './list';
 import {
   findMessage,
@@ -55,7 +56,6 @@ import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import { identifyRecipients } from './recipients';
-import { laterConfirmation } from './reminders';
 import type { RoomModel } from './room-model';
 import {
   changeCurrent,

@@ -298,24 +298,27 @@ export interface ThreadEvent extends Reply {
   readonly moreAfter: boolean;
 }
 
-/** The user's inbox: unread direct conversations and threads, and the messages that notified them, excluding muted rooms. */
+/** The user's inbox, without muted rooms. */
 export interface InboxEvent extends Reply {
   readonly type: 'inbox';
-  /** Direct conversations with unread messages. `capped`: counting stopped early, so there may be more. */
-  readonly conversations: readonly {
-    readonly room: string;
-    readonly unread: number;
-    readonly capped?: true;
-    /** The last unread message. Only the latest conversations have it. */
-    readonly last?: MessageEvent | undefined;
-  }[];
-  /** The messages that notified the user, oldest first: the unread ones, and the latest that they have read. */
-  readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
-  /** Followed threads with unread replies, the most recently active first. */
-  readonly threads: readonly { readonly room: string; readonly root: MessageEvent; readonly unread: number }[];
-  /** The messages that the user keeps for later. Those that are due are `unread`. `remindAt` is 0 if no time was chosen. */
-  readonly later: readonly (MessageEvent & { readonly unread?: true; readonly remindAt?: number })[];
+  /** Conversations, then threads and saved messages, then the messages that notified the user, the newest first. */
+  readonly items: readonly InboxItem[];
 }
+
+/** Something that waits for the user. */
+export type InboxItem = {
+  readonly room: string;
+  /** How many messages wait. It is 0 for a mention that has been read, and for a saved message that is not due. */
+  readonly unread: number;
+  /** Set if counting stopped early, so that there may be more. */
+  readonly capped?: true;
+  /** When the reminder of a saved message is due; 0 if no time was chosen. */
+  readonly remindAt?: number;
+} & (
+  | { readonly reason: 'thread' | 'saved' | 'notified'; readonly message: MessageEvent }
+  // Only the latest conversations have their last unread message.
+  | { readonly reason: 'conversation'; readonly message?: MessageEvent | undefined }
+);
 
 /** Another person started or stopped typing in a room. The indicator expires after `TYPING_MS` unless it is refreshed. */
 export interface TypingEvent {
@@ -398,7 +401,7 @@ export interface SidebarEvent extends Reply {
 }
 
 /** A search result, a pinned message, or a message in the inbox. */
-export type ListedMessage = InboxEvent['later'][number] & Partial<FoundMessage>;
+export type ListedMessage = MessageEvent & Partial<FoundMessage>;
 export type SearchResults = Omit<FoundEvent, 'type' | 'messages'> & { readonly messages: readonly ListedMessage[] };
 
 /** New rows of a sidebar that is watched. */

@@ -33,6 +33,7 @@ import { Erasures } from './erasures';
 import { idOf, isOtherLog, NO_ORIGIN, type Origin, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
+import { fetchInbox } from './inbox';
 import { eventOf } from './log-events';
 import { MAY_MENTION, Mentions } from './mention-queries';
 import { Outages } from './outages';
@@ -173,7 +174,7 @@ export class ClientSession {
     this.gaps = new GapDetector(queries, out);
     this.outages = new Outages(this.gaps, this.outstanding, out);
     this.erasures = new Erasures(queries, out);
-    this.mentions = new Mentions(queries, out, this.sidebar);
+    this.mentions = new Mentions(queries, out);
     this.saver = outbox && new SessionSaver(identity, posts, reader, this.rooms, out);
     if (resumed) this.saver?.restore(resumed);
     this.isRestored = identity.isOpened;
@@ -333,7 +334,7 @@ export class ClientSession {
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
     else if (query.type === 'query' && query.what === 'pins') this.queries.pins(query.args.room, options);
-    else if (query.type === 'inbox') this.mentions.inbox(options);
+    else if (query.type === 'inbox') fetchInbox(this.queries, this.sidebar, this.out, options);
     else this.queries.sendQuery(query, options);
     return this.out.take();
   }

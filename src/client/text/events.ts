@@ -5,7 +5,7 @@ import { formatQueryResult } from '../../chat/api/queries';
 import type { OwnSettings } from '../../chat/features/settings/settings';
 import type { Attachment } from '../../chat/values/attachments';
 import { isConversation, roomLabel } from '../../chat/values/names';
-import { formatUnreadReplies } from '../../chat/values/replies';
+import { formatReplyCount, formatUnreadReplies, MAX_UNREAD_REPLIES } from '../../chat/values/replies';
 import { clipped } from '../../chat/values/text';
 import { counted, formatBytes } from '../../lib/format';
 import type {
@@ -16,6 +16,7 @@ import type {
   FoundMessage,
   HistoryEvent,
   InboxEvent,
+  InboxItem,
   InvitedEvent,
   ListedMessage,
   MessageEvent,
@@ -239,7 +240,7 @@ export function datedLine(message: MessageEvent): string {
   return `${dateOf(message.time)} ${messageLine(message)}`;
 }
 
-export function formatUnreadMessages({ unread, capped }: InboxEvent['conversations'][number]): string {
+export function formatUnreadMessages({ unread, capped }: InboxItem): string {
   return capped ? `${unread}+ unread messages` : counted(unread, 'unread message');
 }
 
@@ -256,28 +257,36 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
   return answerLines(answer).filter((line) => !known.includes(line));
 }
 
-export function formatReminder({ unread, remindAt = 0 }: InboxEvent['later'][number]): string {
-  return unread ? 'saved for later' : `reminder on ${dateTimeOf(remindAt)}`;
+/** What precedes the message of an item in the inbox. @param timeOf formats the time of a message */
+export function itemLabel(item: InboxItem, timeOf: (time: number) => string): string {
+  const { reason, message, unread, remindAt = 0 } = item;
+  if (reason === 'conversation') return formatUnreadMessages(item);
+  if (reason === 'thread') return `${formatReplyCount(unread, MAX_UNREAD_REPLIES)} to`;
+  if (reason === 'notified') return timeOf(message.time);
+  return unread > 0 ? 'saved for later' : `reminder on ${dateTimeOf(remindAt)}`;
 }
 
-/** Formats the inbox: unread direct conversations and threads, then the messages that notified the user. */
-export function inboxLines(
-  { conversations, messages, threads, later }: InboxEvent,
-  ignored: Ignored,
-): readonly string[] {
-  const waiting = conversations.filter(({ room }) => !ignoresAllIn(ignored, room));
-  const rows = [
-    ...waiting.map((one) => `${sanitizeLine(one.room)}: ${formatUnreadMessages(one)}`),
-    ...threads.map(
-      ({ root, unread }) =>
-        `${whereOf(root)} ${sanitizeLine(quotation(root.index, root, ignored))}: ${formatUnreadReplies(unread)} unread in the thread`,
-    ),
-    ...later.map((one) => `${formatReminder(one)}: ${whereOf(one)} ${sanitizeLine(quotation(one.index, one))}`),
-    ...withoutIgnored(ignored, messages).map(
-      (message) =>
-        `${message.unread ? 'unread: ' : ''}${dateTimeOf(message.time)} ${whereOf(message)} ${sanitizeLine(quotation(message.index, message))}`,
-    ),
-  ];
+/** Whether an item is new to the user. One that they have saved themselves is only due. */
+export function isNewItem({ reason, unread }: InboxItem): boolean {
+  return unread > 0 && reason !== 'saved';
+}
+
+function itemLine(item: InboxItem, ignored: Ignored): string | undefined {
+  const { reason, room, message, unread } = item;
+  const label = itemLabel(item, dateTimeOf);
+  if (reason === 'conversation') return ignoresAllIn(ignored, room) ? undefined : `${sanitizeLine(room)}: ${label}`;
+  const quoted = quotation(message.index, message, reason === 'thread' ? ignored : undefined);
+  const shown = `${whereOf(message)} ${sanitizeLine(quoted)}`;
+  if (reason === 'thread') return `${shown}: ${formatUnreadReplies(unread)} unread in the thread`;
+  if (reason === 'saved') return `${label}: ${shown}`;
+  return isIgnored(ignored, message) ? undefined : `${unread > 0 ? 'unread: ' : ''}${label} ${shown}`;
+}
+
+/** Formats the inbox for a client that only prints lines, so the newest mention comes last. */
+export function inboxLines({ items }: InboxEvent, ignored: Ignored): readonly string[] {
+  const mentions = items.filter(({ reason }) => reason === 'notified').reverse();
+  const ordered = [...items.filter(({ reason }) => reason !== 'notified'), ...mentions];
+  const rows = ordered.flatMap((item) => itemLine(item, ignored) ?? []);
   return rows.length === 0
     ? ['no mentions or unread direct messages']
     : ['mentions and unread direct messages', ...rows.map((row) => `  ${row}`)];

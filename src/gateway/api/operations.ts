@@ -10,6 +10,7 @@ import { MAX_ANSWERS } from '../../chat/values/limits';
 import { type Action, invite } from '../../client/commands/actions';
 import { type JsonForm, jsonForm } from '../../client/commands/entry';
 import { JSON_FORMS } from '../../client/commands/input';
+import { listsOf } from '../../client/session/inbox';
 import { refusalOf } from '../../client/session/sendable';
 import { setBounded } from '../../lib/bounded-map';
 import {
@@ -272,7 +273,7 @@ function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fie
       const action = actionOf(form, values);
       if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
       const { type: _, id, ...result } = orThrow(await session.sendQuery(action.query));
-      return result;
+      return 'items' in result ? listsOf(result) : result;
     },
   };
 }

@@ -9,6 +9,7 @@ import { MENTION_DETAILS } from '../../chat/values/notified';
 import { THREAD_SUMMARY } from '../../chat/values/replies';
 import { SIDEBAR_FIELDS } from '../../chat/values/sidebar-row';
 import type * as events from '../../client/session/events';
+import type { listsOf } from '../../client/session/inbox';
 import { count, type Fields, flag, listOf, oneOf, optional, record, text } from '../../lib/schema';
 import { BalancerSummary, ServerSummary } from '../../protocol/wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from '../http/json-schema';
@@ -37,7 +38,9 @@ const COMMON = {
   displayName: optional(text),
 };
 
-const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['later'][number], never> = {
+type InboxLists = ReturnType<typeof listsOf>;
+
+const MESSAGE: Describes<events.FoundMessage & InboxLists['later'][number], never> = {
   type: oneOf(['message']),
   ...COMMON,
   fullName: optional(text),
@@ -132,7 +135,7 @@ export const RESULTS = {
     later: MESSAGES,
     messages: MESSAGES,
     threads: listOf(record({ room: text, root: record(MESSAGE as Fields), unread: count })),
-  } satisfies Describes<events.InboxEvent>,
+  } satisfies Describes<InboxLists>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
   sidebar: {
     rows: listOf(record({ ...SIDEBAR_FIELDS, ...UNREAD_COUNTS, ...MENTION_COUNTS })),

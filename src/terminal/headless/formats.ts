@@ -6,6 +6,7 @@ import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/values/names';
 import type { Action } from '../../client/commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../../client/commands/input';
 import type { AnswerEvent, ClientEvent } from '../../client/session/events';
+import { listsOf } from '../../client/session/inbox';
 import { clusterLines } from '../../client/text/cluster';
 import { formatDay, isSameDay } from '../../client/text/dates';
 import {
@@ -46,7 +47,10 @@ const PROGRESS_EVENTS: ReadonlySet<ClientEvent['type']> = new Set(['sent', 'canc
 export const jsonFormat: LineFormat = {
   errorsAreEvents: true,
   parse: parseJsonInput,
-  show: (event) => (PROGRESS_EVENTS.has(event.type) ? '' : `${JSON.stringify(event)}\n`),
+  show(event) {
+    const printed = event.type === 'inbox' ? { type: event.type, ...listsOf(event), id: event.id } : event;
+    return PROGRESS_EVENTS.has(event.type) ? '' : `${JSON.stringify(printed)}\n`;
+  },
   switched: () => '',
   help: (about) => `${JSON.stringify({ type: 'help', lines: helpLines(about, 'json') })}\n`,
 };

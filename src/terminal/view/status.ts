@@ -2,7 +2,8 @@
 
 import { missingText } from '../../client/text/events';
 import { counted } from '../../lib/format';
-import { countsOf, formatTyping, formatUnread, inboxCount } from '../../ui/attention';
+import { countsOf, formatTyping, formatUnread } from '../../ui/attention';
+import { inboxCount } from '../../ui/inbox';
 import type { List } from '../../ui/list';
 import { isLoggedEntry, messagesBefore } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';

@@ -1,14 +1,15 @@
 /** Rendering and key handling for the panes that cover the messages: help, inbox, pins, search results and switcher. Pure. */
 
-import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../chat/values/replies';
 import { isCommand } from '../../client/commands/input';
+import type { InboxItem } from '../../client/session/events';
 import { clockOrDateOf } from '../../client/text/dates';
-import { botMark, formatFound, formatReminder, formatUnreadMessages, foundParts } from '../../client/text/events';
+import { botMark, formatFound, foundParts, isNewItem, itemLabel } from '../../client/text/events';
 import { namedLabel, nameOf, withMentionNames } from '../../client/text/names';
 import { plainQuotation } from '../../client/text/quotation';
 import { counted } from '../../lib/format';
-import { type InboxItem, inboxItems, markDone, openItem } from '../../ui/attention';
 import { noEffects } from '../../ui/effects';
+import { goToMessage } from '../../ui/goto';
+import { inboxItems, markDone, openItem } from '../../ui/inbox';
 import { pinnedMessages } from '../../ui/message-changes';
 import { continueSearch, foundItems } from '../../ui/search';
 import { closeThread } from '../../ui/thread';
@@ -77,12 +78,12 @@ export function openListed(before: WindowState, overlay: Overlay, at: number): W
   const chat = closeThread(state.chat);
   const item = 'at' in overlay ? ITEMS[overlay.type](chat)[at] : undefined;
   const noted = overlay.type === 'search' && { foundAt: at };
-  return item && withChat({ ...state, ...noted }, openItem(chat, item));
+  return item && withChat({ ...state, ...noted }, 'reason' in item ? openItem(chat, item) : goToMessage(chat, item));
 }
 
 /** Shows the inbox with its first new item selected, so that F4 and Enter visit one after the other. */
 export function openInbox(state: WindowState): WindowState {
-  const first = inboxItems(state.chat).findIndex((item) => item.unread && !('remindAt' in item));
+  const first = inboxItems(state.chat).findIndex(isNewItem);
   return scrollOverlay(state, { type: 'inbox', at: 0, top: 0 }, first).model;
 }
 
@@ -91,7 +92,7 @@ export function keepSelection(before: WindowState, state: WindowState): WindowSt
   const { overlay } = state;
   if (!overlay || overlay !== before.overlay || !('at' in overlay) || overlay.type === 'switcher') return state;
   const positionsIn = ({ chat }: WindowState) =>
-    ITEMS[overlay.type](chat).map((item) => 'position' in item && item.position);
+    ITEMS[overlay.type](chat).map((item) => ('reason' in item ? item.message : item)?.position);
   const selected = positionsIn(before)[overlay.at];
   const at = selected ? positionsIn(state).indexOf(selected) : -1;
   if (at < 0 || at === overlay.at) return state;
@@ -161,7 +162,7 @@ function switcherRows({ chat }: WindowState, switcher: Switcher, width: number):
 /** Renders the inbox with one row per item. New items are bold. */
 function inboxRows(state: WindowState, chosen: number, width: number): readonly string[] {
   const rows = inboxItems(state.chat).map((item, at) => {
-    const [style, mark] = item.unread ? [SGR.bold, 'remindAt' in item ? 'due' : 'new'] : ['', '   '];
+    const [style, mark] = item.unread ? [SGR.bold, isNewItem(item) ? 'new' : 'due'] : ['', '   '];
     const room = padTo(printableLine(namedLabel(state.chat.profiles, item.room)), NAME_CELLS);
     const row = `${at === chosen ? '>' : ' '} ${mark} ${room} ${printableLine(formatItem(item, state))}`;
     return `${style}${truncate(row, width)}${SGR.reset}`;
@@ -170,11 +171,11 @@ function inboxRows(state: WindowState, chosen: number, width: number): readonly 
 }
 
 function formatItem(item: InboxItem, { chat }: WindowState): string {
-  if ('remindAt' in item) return `${formatReminder(item)}  ${plainQuotation(chat, item.index, item)}`;
-  if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(chat, item.index, item)}`;
-  if ('root' in item)
-    return `${formatReplyCount(item.unread, MAX_UNREAD_REPLIES)} to ${plainQuotation({ profiles: chat.profiles, ...chat.settings }, item.root.index, item.root)}`;
-  return `${formatUnreadMessages(item)}${item.last ? `  ${plainQuotation(chat, item.last.index, item.last)}` : ''}`;
+  const { reason, message } = item;
+  const label = itemLabel(item, (time) => clockOrDateOf(time, chat.time));
+  if (reason === 'thread')
+    return `${label} ${plainQuotation({ profiles: chat.profiles, ...chat.settings }, message.index, message)}`;
+  return message ? `${label}  ${plainQuotation(chat, message.index, message)}` : label;
 }
 
 /** Renders one row for each search result or pin, with its matches highlighted, and their number below them. */

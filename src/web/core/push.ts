@@ -7,6 +7,7 @@ import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
 import { isSafariEndpoint, type Note } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';
+import { dueItems } from '../../ui/inbox';
 import { errorNotice, findRoom, roomsOf } from '../../ui/rooms';
 import type { Chat } from './chat';
 import { INPUTS } from './screen';
@@ -54,8 +55,8 @@ export function start(chat: Chat): void {
 }
 
 function isDealtWith({ model }: Chat, { room, index }: Note): boolean {
-  const isReminder = model.reminders.some((one) => one.due && one.room === room && one.index === index);
-  return !isReminder && index <= (findRoom(model, room)?.readThrough ?? 0);
+  const isDue = dueItems(model).some((one) => one.room === room && one.index === index);
+  return !isDue && index <= (findRoom(model, room)?.readThrough ?? 0);
 }
 
 /** Subscribes to push unless the servers already have the subscription. A failure is shown only if the user asked for push. */

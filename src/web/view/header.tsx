@@ -1,7 +1,8 @@
 /** The room's header: its name, topic and buttons. */
 
 import { isConversation, isGroup } from '../../chat/values/names';
-import { countsOf, inboxCount } from '../../ui/attention';
+import { countsOf } from '../../ui/attention';
+import { inboxCount } from '../../ui/inbox';
 import { formatMemberCount } from '../../ui/room';
 import { NO_ROOM, roomsOf } from '../../ui/rooms';
 import { chatName } from '../core/branding';

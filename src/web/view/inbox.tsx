@@ -1,14 +1,15 @@
 /** The inbox panel: unread direct conversations and threads, and messages that notify the user. */
 
-import type { VNode } from 'preact';
+import type { ComponentChild } from 'preact';
 import { isConversation } from '../../chat/values/names';
 import { rootOf } from '../../chat/values/replies';
-import type { InboxEvent, ListedMessage, MessageEvent } from '../../client/session/events';
+import type { InboxItem, MessageEvent } from '../../client/session/events';
 import { formatUnreadMessages } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import { withMentionNames } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { countsOf, markDone } from '../../ui/attention';
+import { countsOf } from '../../ui/attention';
+import { markDone } from '../../ui/inbox';
 import { markEverythingRead } from '../../ui/read-markers';
 import type { Chat } from '../core/chat';
 import type { Choice } from '../core/choice';
@@ -25,10 +26,16 @@ export function Inbox({ chat }: { chat: Chat }) {
   const unreadRooms = rooms.filter(
     (room) => !isConversation(room.name) && countsOf(room).unread > countsOf(room).replies,
   );
-  const { conversations = [], threads = [], later = [], messages: all = [] } = model.inbox ?? {};
-  const messages = all.toReversed();
-  const unread = messages.filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
-  const taskOf = (message: ListedMessage) => <Task key={message.position} chat={chat} message={message} />;
+  const having = (wanted: InboxItem['reason']) => model.inbox?.filter(({ reason }) => reason === wanted) ?? [];
+  const [conversations, threads, saved] = [having('conversation'), having('thread'), having('saved')];
+  const unread = having('notified').filter((one) => one.unread && !threads.some((thread) => standsFor(thread, one)));
+  const read = having('notified').filter((one) => !one.unread);
+  const cardOf = (item: InboxItem) =>
+    item.message && (
+      <MessageCard key={item.message.position} chat={chat} message={item.message} item={item}>
+        {item.reason !== 'thread' && <TaskActions chat={chat} item={item} message={item.message} />}
+      </MessageCard>
+    );
   const open = (room: string) => {
     chat.navigation.beforeJump(model.current.name);
     goTo(chat, room);
@@ -47,7 +54,7 @@ export function Inbox({ chat }: { chat: Chat }) {
     <Panel chat={chat} title="Inbox" action={markAll}>
       <div class="cards">
         {model.inbox &&
-          conversations.length + threads.length + unread.length + later.length + unreadRooms.length === 0 && (
+          conversations.length + threads.length + unread.length + saved.length + unreadRooms.length === 0 && (
             <Empty icon="check" title="You are all caught up">
               Mentions, direct messages, replies in your threads, and messages that you save for later appear here.
             </Empty>
@@ -58,10 +65,10 @@ export function Inbox({ chat }: { chat: Chat }) {
               <button type="button" class="card item" onClick={() => open(item.room)}>
                 <RoomName name={item.room} />
                 <small>{formatUnreadMessages(item)}</small>
-                {item.last && (
+                {item.message && (
                   <bdi class="truncated">
                     {sanitizeLine(
-                      plainOf(withMentionNames(model.profiles, item.last).text) || item.last.file?.name || '',
+                      plainOf(withMentionNames(model.profiles, item.message).text) || item.message.file?.name || '',
                     )}
                   </bdi>
                 )}
@@ -69,13 +76,9 @@ export function Inbox({ chat }: { chat: Chat }) {
             </li>
           ))}
         </Section>
-        <Section title="Mentions">{unread.map(taskOf)}</Section>
-        <Section title="Saved for later">{later.map(taskOf)}</Section>
-        <Section title="Threads">
-          {threads.map(({ root, unread }) => (
-            <MessageCard key={root.position} chat={chat} message={root} newReplies={unread} />
-          ))}
-        </Section>
+        <Section title="Mentions">{unread.map(cardOf)}</Section>
+        <Section title="Saved for later">{saved.map(cardOf)}</Section>
+        <Section title="Threads">{threads.map(cardOf)}</Section>
         <Section title="Unread rooms">
           {unreadRooms.map((room) => (
             <li key={room.key}>
@@ -86,38 +89,36 @@ export function Inbox({ chat }: { chat: Chat }) {
             </li>
           ))}
         </Section>
-        <Section title="Read">{messages.filter((one) => !one.unread).map(taskOf)}</Section>
+        <Section title="Read">{read.map(cardOf)}</Section>
       </div>
     </Panel>
   );
 }
 
-/** A message of the inbox, with the buttons that postpone or finish it. */
-function Task({ chat, message }: { chat: Chat; message: ListedMessage }) {
-  const { unread, remindAt } = message;
+/** The buttons that postpone or finish an item. */
+function TaskActions({ chat, item, message }: { chat: Chat; item: InboxItem; message: MessageEvent }) {
+  const { reason, unread, remindAt } = item;
   return (
-    <MessageCard chat={chat} message={message}>
-      <div class="task-actions">
-        <button type="button" class="action" onClick={() => chat.navigation.open({ type: 'later', message })}>
-          <Icon name="clock" /> {unread || !remindAt ? 'Remind me' : momentOf(remindAt, chat.model.time)}
+    <div class="task-actions">
+      <button type="button" class="action" onClick={() => chat.navigation.open({ type: 'later', message })}>
+        <Icon name="clock" /> {unread || !remindAt ? 'Remind me' : momentOf(remindAt, chat.model.time)}
+      </button>
+      {(unread > 0 || reason === 'saved') && (
+        <button type="button" class="action" onClick={() => chat.act((model) => markDone(model, item))}>
+          <Icon name="check" /> Done
         </button>
-        {(unread || remindAt !== undefined) && (
-          <button type="button" class="action" onClick={() => chat.act((model) => markDone(model, message))}>
-            <Icon name="check" /> Done
-          </button>
-        )}
-      </div>
-    </MessageCard>
+      )}
+    </div>
   );
 }
 
 /** Whether a thread's card stands for a message, so that a busy thread does not fill the inbox. A mention has its own card. */
-function standsFor({ room, root }: InboxEvent['threads'][number], message: MessageEvent): boolean {
-  const isPlainReply = message.threadOnly === true && message.notifies === 'reply';
-  return isPlainReply && message.room === room && rootOf(message) === root.index;
+function standsFor(thread: InboxItem, { room, message }: InboxItem): boolean {
+  const isPlainReply = message?.threadOnly === true && message.notifies === 'reply';
+  return isPlainReply && room === thread.room && rootOf(message) === thread.message?.index;
 }
 
-function Section({ title, children }: { title: string; children: VNode[] }) {
+function Section({ title, children }: { title: string; children: readonly ComponentChild[] }) {
   if (children.length === 0) return null;
   return (
     <>

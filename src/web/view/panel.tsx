@@ -3,11 +3,12 @@
 import type { ComponentChildren, RenderableProps } from 'preact';
 import { useContext } from 'preact/hooks';
 import { formatUnreadReplies } from '../../chat/values/replies';
-import type { ListedMessage } from '../../client/session/events';
-import { foundParts } from '../../client/text/events';
+import type { InboxItem, ListedMessage } from '../../client/session/events';
+import { foundParts, isNewItem } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import { withMentionNames } from '../../client/text/names';
-import { openItem, settleItem } from '../../ui/attention';
+import { goToMessage } from '../../ui/goto';
+import { settleItem } from '../../ui/inbox';
 import { findRoom } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 import { focusRoom, focusSoon, onArrows } from '../core/focus';
@@ -77,28 +78,28 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
 
 /**
  * A message in a list, such as the search results. A click shows it in its room or thread.
- * @param props.newReplies set if the card stands for the message's thread
+ * @param props.item set if the list is the inbox
  */
-export function MessageCard(props: RenderableProps<{ chat: Chat; message: ListedMessage; newReplies?: number }>) {
-  const { chat, message, newReplies, children } = props;
+export function MessageCard(props: RenderableProps<{ chat: Chat; message: ListedMessage; item?: InboxItem }>) {
+  const { chat, message, item, children } = props;
+  const newReplies = item?.reason === 'thread' && item.unread;
+  const isUnread = item !== undefined && item.unread > 0 && !newReplies;
   const { model, navigation } = chat;
   const room = findRoom(model, message.room);
   const named = withMentionNames(useContext(Profiles), message);
   const parts = plainOf(foundParts(named).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
-    if (room && (newReplies || message.threadOnly)) {
-      chat.act((now) => settleItem(now, message));
-      return showThread(chat, message, room.name);
-    }
+    if (item) chat.act((now) => settleItem(now, item));
+    if (room && (newReplies || message.threadOnly)) return showThread(chat, message, room.name);
     if (navigation.coversRoom) focusRoom();
     navigation.beforeJump(model.current.name);
-    chat.act((now) => openItem(now, message));
+    chat.act((now) => goToMessage(now, message));
   };
   return (
     <li>
       <button
         type="button"
-        class={message.unread ? 'card unread' : 'card'}
+        class={isUnread ? 'card unread' : 'card'}
         aria-current={room?.key === model.current.key && room.highlighted === message.index}
         onClick={open}
       >
@@ -109,7 +110,7 @@ export function MessageCard(props: RenderableProps<{ chat: Chat; message: Listed
               {formatUnreadReplies(newReplies)} new {newReplies === 1 ? 'reply' : 'replies'}
             </b>
           )}
-          {message.unread && message.remindAt === undefined && <b class="count notifying">new</b>}
+          {isUnread && isNewItem(item) && <b class="count notifying">new</b>}
           {momentOf(message.time, model.time)}
         </small>
         <Avatar of={message} bot={message.bot} />

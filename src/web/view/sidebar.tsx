@@ -3,7 +3,8 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isConversation } from '../../chat/values/names';
-import { countsOf, inboxCount } from '../../ui/attention';
+import { countsOf } from '../../ui/attention';
+import { inboxCount } from '../../ui/inbox';
 import { firstLoggedEntry } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';

@@ -4,8 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import type { Command } from '../../../src/chat/api/commands';
 import type { ChatSession } from '../../../src/client/session/chat-session';
-import { inboxCount } from '../../../src/ui/attention';
+import { listsOf } from '../../../src/client/session/inbox';
 import { noEffects } from '../../../src/ui/effects';
+import { inboxCount } from '../../../src/ui/inbox';
 import { scrollToEnd } from '../../../src/ui/messages';
 import { flushReadMarkers, jumpToLatest, markEverythingRead } from '../../../src/ui/read-markers';
 import { changeCurrent, findRoom, showRoom } from '../../../src/ui/rooms';
@@ -263,16 +264,17 @@ class Scenario {
     const sidebar = await run.settled(reader.sendQuery({ type: 'sidebar', room: '' }));
     const inbox = await run.settled(reader.sendQuery({ type: 'inbox' }));
     if (sidebar?.type !== 'sidebar' || inbox?.type !== 'inbox') throw new Error(JSON.stringify([sidebar, inbox]));
+    const lists = listsOf(inbox);
     const server = rooms.map((_, at) => {
       const isHere = ({ room }: { room: string }) => room === this.nameOf(at);
       const { unread = 0, mentions = 0 } = sidebar.rows.find((row) => isHere(row) && row.level !== 'muted') ?? {};
-      const threads = Object.fromEntries(inbox.threads.filter(isHere).map((one) => [one.root.index, one.unread]));
+      const threads = Object.fromEntries(lists.threads.filter(isHere).map((one) => [one.root?.index, one.unread]));
       return {
         unread,
         mentions,
         threads,
-        later: inbox.later.filter(isHere).map(({ index }) => index),
-        inbox: inbox.messages.filter((one) => isHere(one) && one.unread).map(({ index }) => index),
+        later: lists.later.filter(isHere).map(({ index }) => index),
+        inbox: lists.messages.filter((one) => isHere(one) && one.unread).map(({ index }) => index),
       };
     });
     expect({ server, windows: shown(), pushes: this.pushed() }).toEqual({

@@ -2,8 +2,9 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import type { ListedMessage } from '../../../src/client/session/events';
-import { inboxItems, openItem } from '../../../src/ui/attention';
 import { setDraft } from '../../../src/ui/drafts';
+import { goToMessage } from '../../../src/ui/goto';
+import { inboxItems } from '../../../src/ui/inbox';
 import { messageAt } from '../../../src/ui/messages';
 import { isJoined } from '../../../src/ui/room';
 import { findRoom } from '../../../src/ui/rooms';
@@ -36,7 +37,7 @@ test('a search result opens a preview, which stays current, closes when it is le
     bea.show('dev');
     bea.search('needle');
     await until(() => bea.model.search?.messages.length);
-    bea.act((model) => openItem(model, model.search?.messages[0] as ListedMessage));
+    bea.act((model) => goToMessage(model, model.search?.messages[0] as ListedMessage));
     await until(() => bea.model.current.highlighted === 1 && textAt(221));
 
     await annDoes(say('lab', 'news'));
@@ -85,7 +86,7 @@ test('an open inbox follows edits and deletions of saved messages in rooms that 
       await sim.until(() => false, 1000);
       bea.tick();
     }
-    return inboxItems(bea.model).map((one) => ('text' in one ? one.text : ''));
+    return inboxItems(bea.model).map(({ message }) => message?.text);
   };
   try {
     await sim.until(() => bea.isIdle);

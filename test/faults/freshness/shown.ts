@@ -50,13 +50,7 @@ export function shownOfSearch(model: ChatModel, hits: readonly number[]) {
 }
 
 export function shownOfInbox(model: ChatModel) {
-  const { conversations, messages, threads, later } = model.inbox ?? {};
-  return {
-    'conversations in the inbox': conversations?.map(({ last, ...one }) => [one, last && shownCard(model, last)]),
-    'saved for later': later?.map((one) => [...shownCard(model, one), one.unread]),
-    'messages in the inbox': messages?.map((one) => [...shownCard(model, one), one.unread]),
-    'threads in the inbox': threads?.map(({ room, root, unread }) => [room, ...shownCard(model, root), unread]),
-  };
+  return { inbox: model.inbox?.map(({ message, ...item }) => [item, message && shownCard(model, message)]) };
 }
 
 export function shownOfRoom(model: ChatModel) {

@@ -5,7 +5,7 @@ import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/s
 import { findMentions } from '../../../src/chat/values/mentions';
 import { usualLevel } from '../../../src/chat/values/notification-levels';
 import type { SidebarRow, UnreadSet } from '../../../src/chat/values/sidebar-row';
-import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
+import type { ClientEvent, InboxEvent, InboxItem, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { withRange } from '../../../src/lib/range-set';
 import { idOfRoom, numberOf, personRow } from './rows';
 
@@ -81,4 +81,26 @@ export function sidebar(
       return { ...facts, room, roomId: idOfRoom(room), level: usualLevel(room), read, messages, unreadSet, ...fields };
     }),
   };
+}
+
+type Marked = MessageEvent & { readonly unread?: boolean; readonly remindAt?: number };
+
+/** An inbox, given as the lists that `--json` prints. */
+export function inboxEvent(lists: {
+  readonly conversations?: readonly { room: string; unread: number; capped?: true; last?: MessageEvent }[];
+  readonly threads?: readonly { room: string; root: MessageEvent; unread: number }[];
+  readonly later?: readonly Marked[];
+  readonly messages?: readonly Marked[];
+}): InboxEvent {
+  const { conversations = [], threads = [], later = [], messages = [] } = lists;
+  const itemOf = (reason: 'saved' | 'notified', { unread, remindAt, ...message }: Marked): InboxItem => {
+    return { reason, room: message.room, message, unread: unread ? 1 : 0, ...(remindAt !== undefined && { remindAt }) };
+  };
+  const items: InboxItem[] = [
+    ...conversations.map(({ last, ...one }) => ({ ...one, reason: 'conversation', message: last }) as const),
+    ...threads.map(({ root, ...one }) => ({ ...one, reason: 'thread', message: root }) as const),
+    ...later.map((one) => itemOf('saved', one)),
+    ...messages.toReversed().map((one) => itemOf('notified', one)),
+  ];
+  return { type: 'inbox', items };
 }

@@ -5,7 +5,7 @@ import { view } from '../../../src/terminal/screen';
 import { needsTick } from '../../../src/terminal/update';
 import { SGR, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { formatTyping } from '../../../src/ui/attention';
-import { message, roomEvent, sidebar, TIME } from '../client/events';
+import { inboxEvent, message, roomEvent, sidebar, TIME } from '../client/events';
 import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles and links
@@ -84,13 +84,12 @@ describe('notifications, the inbox and typing indicators', () => {
 
   test('the inbox lists unread items, drops deleted ones, and Enter jumps to the message', () => {
     const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
-    story.hear({
-      type: 'inbox',
-      later: [],
-      conversations: [{ room: '@carol', unread: 2 }],
-      messages: [said('@here lunch'), said('alice: a secret', 3)].map((one) => ({ ...one, unread: true })),
-      threads: [],
-    });
+    story.hear(
+      inboxEvent({
+        conversations: [{ room: '@carol', unread: 2 }],
+        messages: [said('@here lunch'), said('alice: a secret', 3)].map((one) => ({ ...one, unread: true })),
+      }),
+    );
     expect(rows(story).slice(1)).toEqual([
       '> new @carol           2 unread messages',
       '  new #lobby           09:10  bob: alice: a secret',

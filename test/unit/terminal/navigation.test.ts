@@ -7,7 +7,7 @@ import { cellsOf } from '../../../src/terminal/state/cells';
 import { needsTick } from '../../../src/terminal/update';
 import { CODES } from '../../../src/terminal/view/links';
 import { ACCENT_STYLES, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
-import { message, OWN, sidebar, TIME } from '../client/events';
+import { inboxEvent, message, OWN, sidebar, TIME } from '../client/events';
 import { personRow } from '../client/rows';
 import { Story } from './window-model';
 
@@ -125,9 +125,7 @@ describe('a thread', () => {
       rooms: ['lobby', 'dev'],
     });
     const threads = [{ room: 'dev', root: ROOT, unread: 1 }];
-    story
-      .hear(sidebar({ room: 'dev', read: 2 }), { type: 'inbox', later: [], conversations: [], messages: [], threads })
-      .effects();
+    story.hear(sidebar({ room: 'dev', read: 2 }), inboxEvent({ threads })).effects();
     expect(story.press('return').effects()).toMatchObject([
       { query: { type: 'thread' } },
       { query: { type: 'history' } },
@@ -175,16 +173,18 @@ test('the inbox lists a thread once, and Enter advances to the next unread item 
   const mentions = [3, 4].map((index) => message({ index, text: `@alice ${index}` }));
   const replies = [5, 6].map((index) => reply(index, { notifies: 'reply' }));
   const messages = [...mentions, ...replies].map((one) => ({ ...one, unread: true as const }));
-  const inbox = { type: 'inbox', later: [], conversations: [], messages, threads: [] } as const;
+  const inbox = inboxEvent({ messages });
   const story = Story.online()
     .happen({ type: 'focus', focused: false })
     .hear(ROOT, ...mentions)
     .type('draft');
-  expect(text(story.hear({ ...inbox, threads: [{ room: 'lobby', root: ROOT, unread: 2 }] }))).not.toContain('reply ');
+  expect(text(story.hear(inboxEvent({ messages, threads: [{ room: 'lobby', root: ROOT, unread: 2 }] })))).not.toContain(
+    'reply ',
+  );
   expect(text(story.hear(inbox)).match(/reply \d/g)).toEqual(['reply 6']);
   story.effects();
   expect(posted(story.press('return'))).toEqual([{ type: 'settle', room: 'lobby', index: 6 }]);
-  story.hear({ ...inbox, messages: [...messages.slice(0, 2), ...replies] });
+  story.hear(inboxEvent({ messages: [...messages.slice(0, 2), ...replies] }));
   expect(text(story)).toMatch(/^> new .*@alice 4$/m);
 });
 
@@ -237,7 +237,7 @@ describe('a message that is saved for later', () => {
 
   test('rings when it becomes due, but not in a window that is opened afterwards', () => {
     const queries = (story: Story) =>
-      story.effects().flatMap((one) => (one.type === 'query' && one.purpose?.type === 'reminder' ? one : []));
+      story.effects().flatMap((one) => (one.type === 'query' && one.purpose?.type === 'due' ? one : []));
     expect(queries(Story.online().hear(reminders(true)))).toEqual([]);
     const story = Story.online().hear(reminders(false), reminders(true), reminders(true));
     for (const query of queries(story))
@@ -249,7 +249,7 @@ describe('a message that is saved for later', () => {
 
   test('stays in the inbox when it is opened, and leaves it with Delete', () => {
     const later = [{ ...ROOT, unread: true, remindAt: 0 }] as const;
-    const inbox = { type: 'inbox', later, conversations: [], messages: [], threads: [] } as const;
+    const inbox = inboxEvent({ later });
     const story = Story.online().hear(ROOT, inbox);
     story.effects();
     expect(posted(story.press('return').hear(inbox).press('delete'))).toEqual([

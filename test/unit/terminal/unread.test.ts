@@ -6,7 +6,7 @@ import { view } from '../../../src/terminal/screen';
 import { UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import type { Purpose } from '../../../src/ui/effects';
 import type { RoomModel } from '../../../src/ui/room-model';
-import { message, OTHER, OWN, roomEvent, sidebar } from '../client/events';
+import { inboxEvent, message, OTHER, OWN, roomEvent, sidebar } from '../client/events';
 import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
@@ -429,6 +429,6 @@ test('the inbox shows capped unread counts with a plus sign', () => {
   const story = Story.online({ columns: 80, rows: 14 }).press('f4');
   const conversations = [{ room: '@bob', unread: 999, capped: true }] as const;
   const threads = [{ room: 'lobby', root: message({ index: 1 }), unread: 1000 }];
-  story.hear({ type: 'inbox', later: [], conversations, messages: [], threads });
+  story.hear(inboxEvent({ conversations, threads }));
   expect(rows(story).join()).toMatch(/999\+ unread messages.*1000\+ replies/);
 });

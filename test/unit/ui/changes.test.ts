@@ -4,7 +4,7 @@ import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/s
 import { List } from '../../../src/ui/list';
 import { messageAt } from '../../../src/ui/messages';
 import { foundItems } from '../../../src/ui/search';
-import { message, roomEvent, sidebar } from '../client/events';
+import { inboxEvent, message, roomEvent, sidebar } from '../client/events';
 import { TestClient } from './driver';
 
 test('an s/old/new/ correction that matches no message is not sent, and stays in the input', () => {
@@ -37,13 +37,12 @@ function withSecretEverywhere(): TestClient {
     .hear(page(SECRET))
     .enter('/search s')
     .answer('search', { type: 'found', room: '', text: 's', before: 0, messages: [{ ...SECRET, matches: [] }] })
-    .hear({
-      type: 'inbox',
-      later: [],
-      conversations: [],
-      messages: [SECRET],
-      threads: [{ room: 'lobby', root: SECRET, unread: 1 }],
-    })
+    .hear(
+      inboxEvent({
+        messages: [SECRET],
+        threads: [{ room: 'lobby', root: SECRET, unread: 1 }],
+      }),
+    )
     .enter('/thread #2');
 }
 

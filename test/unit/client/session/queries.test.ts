@@ -40,9 +40,9 @@ describe('in a client session,', () => {
   test('the inbox fails, instead of looking empty, if one of its messages cannot be fetched', () => {
     const script = new Script().online().sendQuery({ type: 'inbox' });
     script.says({ type: 'sidebar', id: 1, rows: [], next: 0 });
-    script.says({ type: 'answer', id: 2, what: 'notifications', rows: [{ room: 'lobby', index: 1, unread: true }] });
-    script.says({ type: 'answer', id: 3, what: 'threads', rows: [] });
-    script.says({ type: 'answer', id: 4, what: 'reminders', rows: [] });
+    script.says({ type: 'answer', id: 2, what: 'threads', rows: [] });
+    script.says({ type: 'answer', id: 3, what: 'reminders', rows: [] });
+    script.says({ type: 'answer', id: 4, what: 'notifications', rows: [{ room: 'lobby', index: 1, unread: true }] });
     const effects = script.says({ type: 'place', id: 5, index: 0, position: 0 }).look();
     expect([eventsIn(effects, 'error'), eventsIn(effects, 'inbox')]).toMatchObject([[{ code: 'bad-answer' }], []]);
   });

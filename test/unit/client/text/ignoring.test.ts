@@ -1,7 +1,7 @@
 import type { MessageEvent } from '../../../../src/client/session/events';
 import { inboxLines } from '../../../../src/client/text/events';
 import { ignoresAllIn, isIgnored } from '../../../../src/client/text/relevance';
-import { message } from '../events';
+import { inboxEvent, message } from '../events';
 
 const ignored = ['Troll', 'Ωμέγα', 'Strauß'].map((nick, at) => ({ nick, person: at + 1 }));
 
@@ -26,7 +26,5 @@ test('the inbox does not quote an ignored person who began a thread', () => {
     time: 0,
   } as MessageEvent;
   const threads = [{ room: 'lobby', root, unread: 2 }];
-  expect(inboxLines({ type: 'inbox', later: [], conversations: [], messages: [], threads }, ignored).join()).toContain(
-    'message 7: 2 unread',
-  );
+  expect(inboxLines(inboxEvent({ threads }), ignored).join()).toContain('message 7: 2 unread');
 });

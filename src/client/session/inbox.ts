@@ -1,0 +1,86 @@
+/** Fetches the user's inbox: the rows of several queries, as one list of items with their messages. */
+
+import { type QueryKind, queryOf, type RowsOf } from '../../chat/api/queries';
+import { type SidebarRow, withCounts } from '../../chat/values/sidebar-row';
+import type { EffectQueue } from './effects';
+import { type InboxItem, idOf } from './events';
+import type { Queries, QueryOptions } from './queries';
+import type { Sidebar } from './sidebar';
+
+/** How many direct conversations show a message. Each takes a query. */
+const MAX_EXCERPTS = 20;
+
+/** An item before its message is fetched. `index` is 0 if it shows none. */
+type Entry = Omit<InboxItem, 'message'> & { readonly index: number };
+
+function source<What extends QueryKind>(what: What, entriesOf: (rows: RowsOf<What>) => readonly Entry[]) {
+  return { query: queryOf(what), entriesOf: (rows: unknown) => entriesOf(rows as RowsOf<What>) };
+}
+
+/** The queries whose rows follow the conversations, in the order of the list. */
+const SOURCES = [
+  source('threads', (rows) =>
+    rows
+      .filter(({ unread, muted }) => unread > 0 && !muted)
+      .map(({ room, root, unread }) => ({ reason: 'thread', room, index: root, unread })),
+  ),
+  source('reminders', (rows) =>
+    rows.map(({ room, index, at, due }) => ({ reason: 'saved', room, index, unread: Number(due), remindAt: at })),
+  ),
+  source('notifications', (rows) =>
+    rows.toReversed().map(({ room, index, unread }) => ({ reason: 'notified', room, index, unread: Number(unread) })),
+  ),
+];
+
+/** Emits an `inbox` event. */
+export function fetchInbox(queries: Queries, sidebar: Sidebar, out: EffectQueue, options: QueryOptions): void {
+  const { origin } = options;
+  const collect = (entries: readonly Entry[], [next, ...rest]: typeof SOURCES): void => {
+    if (next)
+      return void queries.sendQuery(next.query, { origin }, ({ rows }) =>
+        collect([...entries, ...next.entriesOf(rows)], rest),
+      );
+    const wanted = entries.filter(({ index }) => index > 0);
+    queries.fetchMessages(wanted, options, (find) => {
+      const items = entries.flatMap(({ index, reason, ...entry }): InboxItem[] => {
+        const message = find({ room: entry.room, index });
+        if (reason === 'conversation') return [{ ...entry, reason, message }];
+        // A thread goes on after its first message is deleted.
+        return message && (reason === 'thread' || !message.deleted) ? [{ ...entry, reason, message }] : [];
+      });
+      out.emit({ type: 'inbox', items, ...idOf(origin) });
+    });
+  };
+  sidebar.fetch({ onlyConversations: true }, options, (rows) => collect(conversationsOf(rows), SOURCES));
+}
+
+function conversationsOf(rows: readonly SidebarRow[]): readonly Entry[] {
+  // Replies are listed with their threads.
+  const waiting = rows
+    .map((row) => ({ ...withCounts(row), last: (row.unreadSet.ranges.at(-1) ?? 1) - 1 }))
+    .filter(({ unread, replies, level }) => unread > replies && level !== 'muted');
+  const latest = waiting.toSorted((a, b) => b.latest - a.latest).slice(0, MAX_EXCERPTS);
+  return waiting.map((row) => {
+    const { room, last, unread, replies, capped } = row;
+    const index = latest.includes(row) && !capped ? last : 0;
+    return { reason: 'conversation', room, index, unread: unread - replies, ...(capped && { capped }) };
+  });
+}
+
+/** The inbox as `--json` and the HTTP API have it: one list for each reason. */
+export function listsOf({ items }: { readonly items: readonly InboxItem[] }) {
+  const having = (wanted: InboxItem['reason']) => items.filter(({ reason }) => reason === wanted);
+  const marked = ({ message, unread, remindAt }: InboxItem) =>
+    message ? [{ ...message, ...(unread > 0 && { unread: true }), ...(remindAt !== undefined && { remindAt }) }] : [];
+  return {
+    conversations: having('conversation').map(({ room, unread, capped, message }) => ({
+      room,
+      unread,
+      capped,
+      last: message,
+    })),
+    messages: having('notified').flatMap(marked).reverse(),
+    threads: having('thread').map(({ room, message, unread }) => ({ room, root: message, unread })),
+    later: having('saved').flatMap(marked),
+  };
+}
