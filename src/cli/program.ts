@@ -98,7 +98,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
   userCommand(program, 'post', 'post a message from arguments, standard input or a file')
     .argument('[text...]', 'the message (default: standard input; if that is too long, only its end is posted)')
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
-    .option('-n, --nick <name>', NICK)
+    .option('-n, --nick <username>', NICK)
     .option('--file <path>', 'attach this file; standard input is then not read')
     .option('--keep-location', 'do not remove the location from a photo')
     .option('--code', 'show it as code, with its tabs and spaces')
@@ -112,7 +112,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--to <index>', 'the number of the last message', wholeNumber(1, MAX_INDEX))
     .option(
       '--search <text>',
-      'words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
+      'words, "a phrase", from:USERNAME, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
     )
     .action(async (flags) => (await import('./chat/history')).history(flags));
   sessionCommand(program, 'lock', 'run a command while you hold a lock that the room can see')
@@ -123,7 +123,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
       '-r, --room <room>',
       'the room that shows the lock (default: where the lock is already, else your first room)',
     )
-    .option('-n, --nick <name>', NICK)
+    .option('-n, --nick <username>', NICK)
     .option('--why <text>', 'the reason, which is shown in the room')
     .option('--lease <seconds>', 'how long the lock stays taken if this host dies (default: 30)', wholeNumber(1, 3600))
     .option('--no-wait', 'fail if somebody else holds it')
@@ -183,10 +183,10 @@ function botCommands(program: Command): void {
     bot: program.command('bot').description('manage bots and their tokens'),
   };
   userCommand(groups.webhook, 'add <room>', 'join the room, and print an address that posts into it')
-    .option('--name <nick>', 'the name shown on its messages (default: ROOM-webhook)')
+    .option('--name <username>', 'the name shown on its messages (default: ROOM-webhook)')
     .option('--url <address>', URL)
     .action(async (room, flags) => (await load()).addWebhook(room, flags));
-  userCommand(groups.bot, 'add <nick>', 'print the token of a new bot')
+  userCommand(groups.bot, 'add <username>', 'print the token of a new bot')
     .option('-r, --room <room>', 'a room that you and the bot join')
     .option('--slack', slack)
     .option('--url <address>', URL)
@@ -195,17 +195,17 @@ function botCommands(program: Command): void {
     const add = (usage: string, description: string) => userCommand(groups[kind], usage, description);
     const secret = kind === 'bot' ? 'token' : 'address';
     add('list', `list your ${kind}s; for admins, all`).action(async (flags) => (await load()).list(kind, flags));
-    const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
+    const renew = add('renew <username>', `print a new ${secret}; the old one stops working`);
     if (kind === 'bot') renew.option('--slack', slack);
     renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
-    add('remove <nick>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
+    add('remove <username>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );
-    add('take-over <nick>', `for admins: become its owner and keep its ${secret}`).action(async (nick, flags) =>
+    add('take-over <username>', `for admins: become its owner and keep its ${secret}`).action(async (nick, flags) =>
       (await load()).takeOver(nick, flags),
     );
-    add('budget <nick>', "for admins: give it rates and quotas of its own, or let it share its owner's")
+    add('budget <username>', "for admins: give it rates and quotas of its own, or let it share its owner's")
       .addArgument(new Argument('<budget>').choices(['own', 'owner']))
       .action(async (nick, budget, flags) => (await load()).setBudget(nick, budget, flags));
   }
@@ -216,7 +216,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .command('init')
     .description('create the configuration and keys of a new cluster')
     .option('--url <address>', 'where browsers will reach it: https://chat.example.org. Enough for one host')
-    .option('-n, --nick <name>', 'with --url: the first admin, who gets a link (default on one host: your login name)')
+    .option('-n, --nick <username>', 'with --url: the first admin, who gets a link (default on one host: your login name)')
     .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
     .option('--hosts <names>', 'the DNS names of 3, 5 or 7 hosts: a.example.org,b.example.org,c.example.org')
     .option('--balancers <n>', 'the number of balancers on this host (default: 1)', wholeNumber(1, 7))
@@ -296,45 +296,45 @@ function peopleCommands(people: Command): void {
       .choices(['take-over', 'rotate', 'remove'])
       .conflicts(conflicts);
   add('list', 'list everybody, with role and last visit').action(async (flags) => (await load()).list(flags));
-  add('show <nick>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
+  add('show <username>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
     (await load()).show(nick, flags),
   );
-  add('role <nick>', 'make somebody an admin, a member, or a guest of the rooms that they are in')
+  add('role <username>', 'make somebody an admin, a member, or a guest of the rooms that they are in')
     .addArgument(new Argument('<role>').choices(['admin', 'member', 'guest']))
     .option('--until <day>', LAST_DAY)
     .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
-  add('invitations <nick>', 'set how many more people or guests a member may invite')
+  add('invitations <username>', 'set how many more people or guests a member may invite')
     .addArgument(new Argument('<count>').choices(Array.from({ length: MAX_INVITATIONS + 1 }, (_, count) => `${count}`)))
     .action(async (nick, count, flags) => (await load()).invitations(nick, Number(count), flags));
   add(
-    'recover <nick>',
+    'recover <username>',
     'after a lost device: revoke all their devices and passwords, and print a new link; undoes remove',
   )
     .option('--url <address>', URL)
     .option('--server-key', 'if no admin can get in: use the key of a server on this host, and make them an admin')
     .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
-  add('remove <nick> [why...]', 'remove somebody from the chat at once; their messages and their username stay')
+  add('remove <username> [why...]', 'remove somebody from the chat at once; their messages and their username stay')
     .addOption(bots())
     .option('--keep-links', 'leave the join links open, although the person could return with one')
     .option('--url <address>', `with --bots rotate: ${URL}`)
     .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
-  add('erase <nick>', 'remove somebody, and erase all that they wrote from all servers; asks first')
+  add('erase <username>', 'remove somebody, and erase all that they wrote from all servers; asks first')
     .addOption(bots())
     .option('--yes', 'do not ask')
     .action(async (nick, flags) => (await load()).erase(nick, flags));
   add(
-    'email <nick> <address>',
+    'email <username> <address>',
     "set the address by which single sign-on claims an unused account; '' deletes it",
   ).action(async (nick, address, flags) => (await load()).email(nick, address, flags));
-  add('sign-on [nick]', 'list who is suspended, must sign in again or lacks single sign-on; or show one person').action(
+  add('sign-on [username]', 'list who is suspended, must sign in again or lacks single sign-on; or show one person').action(
     async (nick, flags) => (await load()).signOn(nick ?? '*', flags),
   );
   add(
     'same-as <issuer>',
     'after a change of issuer: name the former one if people kept their subjects, or none',
   ).action(async (issuer, flags) => (await load()).sameAs(issuer, flags));
-  add('unlink <nick>', 'detach an account from single sign-on').action(async (nick, flags) =>
+  add('unlink <username>', 'detach an account from single sign-on').action(async (nick, flags) =>
     (await load()).unlink(nick, flags),
   );
 }
@@ -418,7 +418,7 @@ function dataCommands(program: Command): void {
     .action(async (folder) => (await import('./data/export')).exportChat(folder));
   clusterCommand(program, 'import', 'fill a new cluster from a Slack export or JSON Lines')
     .argument('<path>', 'the zip file or folder of a Slack export, or a file of JSON Lines')
-    .option('--me <nick>', 'your username or e-mail address in the export; you become an admin')
+    .option('--me <username>', 'your username or e-mail address in the export; you become an admin')
     .option('--dry-run', 'only report what would be imported')
     .option('--replace', 'if the cluster was started before, move its data aside')
     .option('--no-download', 'skip the photos and files that would have to be downloaded from Slack')
@@ -460,7 +460,7 @@ function printLine(text: string): void {
 
 function chatOptions(command: Command): Command {
   return command
-    .option('-n, --nick <name>', 'your username (default: your login name)')
+    .option('-n, --nick <username>', 'your username (default: your login name)')
     .option('--join <code>', 'add this device to your account, with a code from /devices add on another device')
     .option('--anonymous', 'chat without an account; your username is released a minute after you leave')
     .option(

@@ -372,7 +372,7 @@ export const REFUSAL_TEXTS = {
     'not-bot-owner': (owner: string, bot: string) => `only its owner, ${owner}, can let ${bot} into a room`,
     'not-for-guests': () => 'guests cannot do that; ask a member',
     'not-for-server-key': () =>
-      hinted('a server key can only manage accounts', 'to chat, get a link with synod invite NICK'),
+      hinted('a server key can only manage accounts', 'to chat, get a link with synod invite USERNAME'),
     'not-push-sender': () => 'only one gateway sends push notifications at a time, and it is not this one',
     'only-gateways': () => 'only a gateway may do that',
     'only-members-get-pushes': () => 'only members can get push notifications',

@@ -19,7 +19,7 @@ const ANSWER_S = 10;
 const CLOSE_MS = 2000;
 /** The error for a user who has no account but is on a server's host, where they can create their own invitation. */
 const NO_ACCOUNT =
-  'this device has no account; get a link with synod invite NICK on this host, and run synod chat LINK';
+  'this device has no account; get a link with synod invite USERNAME on this host, and run synod chat LINK';
 
 export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
   readonly nick?: string;

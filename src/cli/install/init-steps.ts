@@ -81,6 +81,6 @@ function firstCommands({ file }: ClusterConfig): readonly string[] {
     'Chat, check the servers, and invite somebody:',
     `  ${ownName()} chat ${config} --nick YOU`,
     `  ${ownName()} status ${config}`,
-    `  ${ownName()} invite NICK ${config}`,
+    `  ${ownName()} invite USERNAME ${config}`,
   ];
 }

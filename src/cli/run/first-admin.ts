@@ -17,6 +17,6 @@ export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json
   } catch (error) {
     if (error instanceof RescueRefused && error.refusal.reason === 'has-admin') return;
     const { message } = error as Error;
-    log.warn(`no link for the first admin: ${message}. Get one with synod people recover NICK --server-key`);
+    log.warn(`no link for the first admin: ${message}. Get one with synod people recover USERNAME --server-key`);
   }
 }

@@ -62,7 +62,7 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
   const connections = new Connections(protocols, thisMachine.timers);
   const listeners = await listen(flags, tls, (socket) => connections.accept(socket), http, log);
   if (flags.webPort && !isChildOfRun())
-    log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
+    log.info(`the web app is at ${url} (${ownName()} invite USERNAME lets a browser in)`);
   watch({
     health: () => gatewayHealth(upstream.problem),
     metrics: async () => gatewayMetrics(connections.size),

@@ -109,7 +109,7 @@ export function bareNick(nick: string): string {
 export function onOrOff(name: string, typed: string, action: (on: boolean) => Action): Action {
   return typed === '' || typed === 'off'
     ? action(typed === '')
-    : problem(`/${name} takes NICK, or NICK off to undo it`);
+    : problem(`/${name} takes USERNAME, or USERNAME off to undo it`);
 }
 
 /** A room without the `#` that people may write before it. */

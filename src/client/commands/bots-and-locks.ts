@@ -15,8 +15,8 @@ export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
   },
   {
     name: 'unlock',
-    usage: 'NAME [NICK]',
-    help: 'release a lock or leave its queue; with NICK, release theirs; * means all locks',
+    usage: 'NAME [USERNAME]',
+    help: 'release a lock or leave its queue; with USERNAME, release theirs; * means all locks',
     action: (name, nick) => post({ type: 'unlock', name, claim: '', nick: bareNick(nick) }),
   },
   {

@@ -14,7 +14,7 @@ import { HISTORY_JSON } from './queries';
 import { ADMINS, COMMANDS, expandAlias, findCommand, helpOf, unknown } from './table';
 
 /** The placeholders in a command's usage whose value may contain spaces. */
-const MANY_WORDS = /^(TEXT|NICKS|WHY|VALUE|PLACE|PATH)$/;
+const MANY_WORDS = /^(TEXT|USERNAMES|WHY|VALUE|PLACE|PATH)$/;
 
 /** Matches a word after a leading slash that suggests a path, a regex or a code comment. Such input is posted as text. */
 const NO_COMMAND = /[^a-z?-]|^(bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)$/i;
@@ -162,7 +162,7 @@ export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly H
   return {
     rows: [...(admins ? PEOPLE_FOR_ADMINS : []), ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const)],
     last: admins
-      ? 'Admins can also /silence NICK everywhere, and do what moderators can in any room that they join.'
+      ? 'Admins can also /silence USERNAME everywhere, and do what moderators can in any room that they join.'
       : 'Anything else is posted in the current room, also a /path/to/a/file; //text posts "/text".',
   };
 }

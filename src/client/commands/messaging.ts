@@ -44,7 +44,7 @@ export const MESSAGING: readonly CommandEntry[] = [
   },
   {
     name: 'msg',
-    usage: 'NICK[,NICK…] [TEXT]',
+    usage: 'USERNAME[,USERNAME…] [TEXT]',
     help: 'write to one person, or to up to seven together; without TEXT, open that direct message',
     action: (named, rest) => {
       // The list of nicks may have spaces after its commas, so split the arguments again.
@@ -180,7 +180,7 @@ export const MESSAGING: readonly CommandEntry[] = [
     help: 'mute this room, or unmute it if it is muted',
     action: (typed, _, room) => {
       if (!/^(on|off)?$/.test(typed))
-        return problem('/mute mutes this room; /silence NICK stops somebody from posting');
+        return problem('/mute mutes this room; /silence USERNAME stops somebody from posting');
       const command = { type: 'level', room, level: typed === 'off' ? usualLevel(room) : 'muted' } as const;
       return inRoom(room, () => ({ type: 'command', command, toggles: typed === '' }));
     },

@@ -11,8 +11,8 @@ import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 export const PEOPLE: CommandEntry = {
   name: 'people',
-  usage: '[MASK|invite NICK]',
-  help: 'list who is here, or only usernames like al*; invite creates a link for a new person; invite NICK guest [LAST-DAY] for a guest of this room',
+  usage: '[MASK|invite USERNAME]',
+  help: 'list who is here, or only usernames like al*; invite creates a link for a new person; invite USERNAME guest [LAST-DAY] for a guest of this room',
   action: people,
 };
 
@@ -24,20 +24,20 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people revoke-link NUMBER', 'revoke a join link'],
   ['/people waiting', 'list the accounts that were requested with a join link, or suspended after a theft'],
   ['/people confirm|decline NUMBER…', 'let those accounts in, or not'],
-  ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
-  ['/people role NICK admin|member', 'give somebody that role'],
-  ['/people role NICK guest [LAST-DAY]', 'limit somebody to the rooms that they are in, or change their end date'],
-  ['/people invitations NICK COUNT', 'set how many more people or guests a member may invite'],
+  ['/people show USERNAME', "show somebody's devices, who invited them, and whom they invited"],
+  ['/people role USERNAME admin|member', 'give somebody that role'],
+  ['/people role USERNAME guest [LAST-DAY]', 'limit somebody to the rooms that they are in, or change their end date'],
+  ['/people invitations USERNAME COUNT', 'set how many more people or guests a member may invite'],
   ['/people guests', 'list the guests, with their rooms and end dates'],
-  ['/people recover NICK', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
+  ['/people recover USERNAME', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
   [
-    '/people remove NICK [WHY]',
+    '/people remove USERNAME [WHY]',
     'remove somebody, and end all join links unless you add --keep-links; their messages and username stay',
   ],
-  ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
-  ['/people email NICK ADDRESS|off', 'set the address by which single sign-on claims an unused account'],
-  ['/people sign-on [NICK]', 'list who is suspended, must sign in again or lacks single sign-on'],
-  ['/people unlink NICK', 'detach an account from single sign-on'],
+  ['/people erase USERNAME', 'remove somebody, and erase all that they wrote from all servers; asks first'],
+  ['/people email USERNAME ADDRESS|off', 'set the address by which single sign-on claims an unused account'],
+  ['/people sign-on [USERNAME]', 'list who is suspended, must sign in again or lacks single sign-on'],
+  ['/people unlink USERNAME', 'detach an account from single sign-on'],
   ['/webhook take-over NAME', 'become the owner of a webhook, with the same URL; /bot does so for a bot'],
   [
     '/bot budget NAME own|owner',
@@ -96,7 +96,7 @@ export const PEOPLE_JSON: readonly JsonForm[] = [
 function people(typed: string, _: unknown, room: string): Action {
   const [, verb = '', who = '', rest = ''] = /^(\S*)\s*(\S*)\s*(.*)$/s.exec(typed) ?? [];
   const nick = bareNick(who);
-  const withNick = (action: Action) => (nick === '' || rest !== '' ? needs(`people ${verb}`, 'NICK') : action);
+  const withNick = (action: Action) => (nick === '' || rest !== '' ? needs(`people ${verb}`, 'USERNAME') : action);
   const [isGuest, day] = /^guest(?:\s+(.*))?$/.exec(rest) ?? [];
   if (isGuest && (verb === 'invite' || verb === 'role')) {
     const until = day ? endOfDay(day) : 0;
@@ -133,15 +133,15 @@ function people(typed: string, _: unknown, room: string): Action {
     case 'remove': {
       const why = rest.replace(/(^|\s)--keep-links(?!\S)/, '');
       const type = why === rest ? 'remove-person' : 'remove-keeping-links';
-      return nick === '' ? needs('people remove', 'NICK') : post({ type, who: nick, text: why.trim() });
+      return nick === '' ? needs('people remove', 'USERNAME') : post({ type, who: nick, text: why.trim() });
     }
     case 'invitations':
       return /^\d+$/.test(rest) && Number(rest) <= MAX_INVITATIONS
         ? post({ type: 'set-invitations', who: nick, count: Number(rest) })
-        : needs('people invitations', `NICK, and a number from 0 to ${MAX_INVITATIONS}`);
+        : needs('people invitations', `USERNAME, and a number from 0 to ${MAX_INVITATIONS}`);
     case 'email':
       return rest === ''
-        ? needs('people email', 'NICK, and an address or off')
+        ? needs('people email', 'USERNAME, and an address or off')
         : post({ type: 'set-email', who: nick, email: rest === 'off' ? '' : rest });
     case 'sign-on':
       return queryRows('sign-on', { nick: nick || '*' });
@@ -150,7 +150,7 @@ function people(typed: string, _: unknown, room: string): Action {
     case 'erase':
       return withNick(post({ type: 'erase-person', who: nick, confirmed: true }));
     case 'role':
-      if (rest !== 'admin' && rest !== 'member') return needs('people role', 'NICK, and admin, member or guest');
+      if (rest !== 'admin' && rest !== 'member') return needs('people role', 'USERNAME, and admin, member or guest');
       return post({ type: 'role', who: nick, role: rest });
     default:
       return who === ''

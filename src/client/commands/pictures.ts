@@ -7,7 +7,7 @@ export const PICTURES: readonly CommandEntry[] = [
     name: 'photo',
     usage: 'PATH|remove',
     onlyInWindow: 'use the web app, or POST /api/photo',
-    help: 'set or remove your photo; admins can add a NICK to remove',
+    help: 'set or remove your photo; admins can add a USERNAME to remove',
     action: (path) => {
       const [isRemoval, who = ''] = /^remove(?: +(\S+))?$/.exec(path) ?? [];
       if (isRemoval) return post({ type: 'remove-photo', who: bareNick(who) });

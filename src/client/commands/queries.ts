@@ -40,14 +40,14 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'whois',
-    usage: 'NICK',
+    usage: 'USERNAME',
     help: "show somebody's profile",
     action: (nick) => queryRows('whois', { nick: bareNick(nick) }),
   },
   {
     name: 'search',
     usage: '[TEXT]',
-    help: 'search messages: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
+    help: 'search messages: words, "a phrase", from:USERNAME, in:ROOM, before:DAY, after:DAY, has:file, has:link',
     action: (text) => (text === '' ? window({ type: 'found' }) : sendQuery(searchFor(text))),
     json: jsonForm(
       'search',

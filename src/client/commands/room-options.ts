@@ -17,8 +17,8 @@ export const OPTIONS: ReadonlyMap<string, RoomOption> = new Map([
 export const ROOM_OPTIONS: readonly CommandEntry[] = [
   {
     name: 'invite',
-    usage: '[NICKS]',
-    help: 'add people to this room; without NICKS, list its pending invitations',
+    usage: '[USERNAMES]',
+    help: 'add people to this room; without USERNAMES, list its pending invitations',
     action: (typed, _, room) => {
       const nicks = typed.match(/[^\s,]+/g)?.map(bareNick);
       if (!nicks) return roomOnly('invitations', room, (name) => queryRows('invited', { room: name }));
@@ -50,7 +50,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
   },
   {
     name: 'op',
-    usage: 'NICK [off]',
+    usage: 'USERNAME [off]',
     help: 'make somebody a moderator of this room',
     action: (who, off, room) =>
       onOrOff('op', off, (on) =>
@@ -59,13 +59,13 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
   },
   {
     name: 'silence',
-    usage: 'NICK [everywhere] [WHY]',
-    help: 'stop somebody from posting in this room, or everywhere; NICK off ends that',
+    usage: 'USERNAME [everywhere] [WHY]',
+    help: 'stop somebody from posting in this room, or everywhere; USERNAME off ends that',
     action: silence,
   },
   {
     name: 'kick',
-    usage: 'NICK [WHY]',
+    usage: 'USERNAME [WHY]',
     help: 'remove somebody from this room, or revoke their invitation',
     action: (who, text, room) =>
       isConversation(room)
@@ -96,7 +96,7 @@ function silence(nick: string, rest: string, room: string): Action {
   const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];
   const [who, on] = [bareNick(nick), !options.includes('off')];
   if (options.includes('everywhere')) return post({ type: 'mute', who, on, text });
-  if (text !== '') return problem('/silence takes a reason only for all rooms: /silence NICK everywhere WHY');
+  if (text !== '') return problem('/silence takes a reason only for all rooms: /silence USERNAME everywhere WHY');
   if (isConversation(room))
     return problem('you cannot silence somebody in a direct message; /ignore hides their messages');
   return inRoom(room, (place) => post({ type: 'silence', room: place, who, on }));

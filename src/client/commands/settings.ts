@@ -62,8 +62,8 @@ export const SETTINGS: readonly CommandEntry[] = [
   },
   {
     name: 'ignore',
-    usage: '[NICK] [off]',
-    help: "hide somebody's messages, or show them again; without NICK, list whom you ignore",
+    usage: '[USERNAME] [off]',
+    help: "hide somebody's messages, or show them again; without USERNAME, list whom you ignore",
     action: (nick, off) =>
       nick === '' ? SHOW : onOrOff('ignore', off, (on) => post({ type: 'ignore', nick: bareNick(nick), on })),
   },

@@ -20,7 +20,7 @@ const REMEDY = 'choose another file with --identity or SYNOD_IDENTITY';
 
 /**
  * The path of the user's key file: SYNOD_IDENTITY, or else `synod/identity.pem` in the XDG data folder.
- * @param nick for a second person on this device, whose key is `identity-NICK.pem` beside that file
+ * @param nick for a second person on this device, whose key is `identity-USERNAME.pem` beside that file
  */
 export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process.env): string {
   const { SYNOD_IDENTITY: named } = environment;

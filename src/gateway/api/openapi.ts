@@ -40,7 +40,7 @@ export function openApiDocument(): object {
   paths['/api/upload'] = {
     post: {
       operationId: 'post-upload',
-      summary: 'post a file in a room, or to @nick',
+      summary: 'post a file in a room, or to @username',
       parameters: [...inQuery(UPLOAD_FIELDS), KEY],
       requestBody: {
         required: true,

@@ -148,7 +148,7 @@ const CLAIM = { holds: flag, fence: count };
 const COMMANDS = [
   command(
     POST,
-    'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
+    'post a message in a room, or to @username; with target, reply in the thread of that message, and with inRoom in the room too',
     { index: optional(count) },
     indexOf,
   ),

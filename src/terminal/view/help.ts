@@ -40,7 +40,7 @@ const COMMON_TASKS: Sections = {
     ['/quit', 'quit'],
   ],
   More: [
-    ['/msg NICK', 'write a direct message'],
+    ['/msg USERNAME', 'write a direct message'],
     ['Alt-E, Alt-X', 'edit, delete the selected message or your last one'],
     ['/open, /save', 'open the last link or file; download the file'],
     ['/mute, /pause 2h', 'mute this room; pause all notifications'],

@@ -112,11 +112,11 @@ test('in a narrow window, the help screen puts each explanation below its comman
 test('/help admins lists the commands for admins', () => {
   const story = Story.online().enter('/help admins');
   expect(conversation(story)[0]).toMatch(/^ Help for admins/);
-  expect([...everyRow(story)].join('\n')).toMatch(/\/people remove NICK/);
+  expect([...everyRow(story)].join('\n')).toMatch(/\/people remove USERNAME/);
 });
 
 test('help on one command is printed in the room', () => {
   const story = Story.online().enter('/help msg');
   expect(story.state.overlay).toBeUndefined();
-  expect(inputRows(story).join('\n')).toMatch(/\/msg NICK\[,NICK…] \[TEXT]\n +write to one person/);
+  expect(inputRows(story).join('\n')).toMatch(/\/msg USERNAME\[,USERNAME…] \[TEXT]\n +write to one person/);
 });

@@ -92,7 +92,7 @@ const whois = query('whois', {
   },
   format: (rows, { nick }) =>
     listed(`whois ${nick}`, rows, (row) => [
-      `nick: ${row.name}`,
+      `username: ${row.name}`,
       `key: ${row.key}`,
       `admin: ${row.admin ? 'yes' : 'no'}`,
       `state: ${withReason(row.online ? (row.away ? 'away' : 'here') : 'offline', row.away)}`,

@@ -65,7 +65,7 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
     oidc &&
       `Single sign-on leads to ${counted(withMethod('sign-on').length, 'account')} by e-mail address, at ${baseLink.split('#')[0]}`,
     stranded.length > 0 &&
-      `These people need an address for single sign-on, from synod people email NICK ADDRESS: ${stranded.join(', ')}`,
+      `These people need an address for single sign-on, from synod people email USERNAME ADDRESS: ${stranded.join(', ')}`,
     rows.length > 0 &&
       `${file} has ${counted(rows.length, 'personal link')}. Send each person theirs, then delete the file.`,
     rows.length > 0 && `A link works once, until ${expires}. For new ones: synod invite --all`,
