@@ -7,7 +7,7 @@ import { targetOf } from '../../src/cli/chat/target';
 import { connect } from '../../src/client/library';
 import { identityFile, makeIdentityForLink } from '../../src/config/keys/identity';
 import { Cluster, synod } from '../support/harness/cluster';
-import { checkTranscripts, Load } from './load';
+import { checkTranscripts, Load } from '../support/harness/load';
 
 const clusters: Cluster[] = [];
 afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.stop())));

@@ -1,9 +1,10 @@
 /** Two real balancers, which fail in turn. */
+
 import path from 'node:path';
 import { Cluster, synod } from '../support/harness/cluster';
 import { ircAccount } from '../support/harness/irc-account';
 import { IrcClient } from '../support/harness/irc-client';
-import { checkTranscripts, Load } from './load';
+import { checkTranscripts, Load } from '../support/harness/load';
 
 const anna = new IrcClient('anna', ['PASS anna:sesame']);
 let cluster: Cluster;

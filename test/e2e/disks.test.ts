@@ -2,6 +2,7 @@
  * Disks that are full, fail, are slow or lose writes. The affected server either stops before it acknowledges more, or
  * is not waited for. It catches up once its disk works again.
  */
+
 import { execFileSync } from 'node:child_process';
 import {
   closeSync,
@@ -22,7 +23,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Cluster, type FaultyDisk, type ServerReport, synod } from '../support/harness/cluster';
 import type { JsonClient } from '../support/harness/json-client';
-import { checkTranscripts, Load } from './load';
+import { checkTranscripts, Load } from '../support/harness/load';
 
 jest.setTimeout(240_000);
 

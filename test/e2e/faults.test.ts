@@ -1,6 +1,7 @@
 /** Fault tolerance with real processes: servers and the balancer die under load, and nothing is lost. */
+
 import { Cluster, type ClusterSettings } from '../support/harness/cluster';
-import { checkTranscripts, Load } from './load';
+import { checkTranscripts, Load } from '../support/harness/load';
 
 jest.setTimeout(240_000);
 

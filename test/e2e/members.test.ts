@@ -1,9 +1,10 @@
 /** `synod members` with real processes. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { EXIT } from '../../src/lib/exit';
 import { Cluster, synod } from '../support/harness/cluster';
+import { checkTranscripts, Load } from '../support/harness/load';
 import { freePorts } from '../support/harness/ports';
-import { checkTranscripts, Load } from './load';
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());

@@ -1,10 +1,11 @@
 /** Which processes a supervisor starts again: after an abort or too much memory, but not to begin an empty chat. */
+
 import { renameSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT } from '../../src/lib/exit';
 import { Cluster } from '../support/harness/cluster';
+import { checkTranscripts, Load } from '../support/harness/load';
 import { until } from '../support/harness/until';
-import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);
 

@@ -1,4 +1,5 @@
 /** Who gets in, and who does not, with real processes: every port of a running cluster, keys that change, wrong keys. */
+
 import { chmodSync, copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as zmq from 'zeromq';
@@ -9,8 +10,8 @@ import { loadConfig } from '../../src/config/load';
 import { readMonitor } from '../../src/protocol/transport/connection';
 import { type KeyPair, newKeyPair } from '../../src/protocol/transport/security';
 import { Cluster, synod } from '../support/harness/cluster';
+import { checkTranscripts, Load } from '../support/harness/load';
 import { until } from '../support/harness/until';
-import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);
 

@@ -1,9 +1,10 @@
 /** The service as people and scripts use it, with real processes. */
+
 import path from 'node:path';
 import { ChatWindow } from '../support/harness/chat-window';
 import { Cluster, synod } from '../support/harness/cluster';
+import { checkTranscripts } from '../support/harness/load';
 import { Crowd } from './crowd';
-import { checkTranscripts } from './load';
 
 jest.setTimeout(240_000);
 

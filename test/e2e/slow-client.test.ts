@@ -1,10 +1,11 @@
 /** A client that does not read for a minute, while much is said: it costs no more than its queue, and misses nothing. */
+
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, type StatusReport } from '../support/harness/cluster';
 import type { JsonClient } from '../support/harness/json-client';
+import { checkTranscripts } from '../support/harness/load';
 import { TIMES } from '../support/seeds';
-import { checkTranscripts } from './load';
 
 jest.setTimeout(240_000);
 

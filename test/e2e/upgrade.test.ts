@@ -5,8 +5,8 @@ import { EXIT } from '../../src/lib/exit';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { Cluster, synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
+import { checkTranscripts, Load } from '../support/harness/load';
 import { installNextVersion } from '../support/harness/next-version';
-import { checkTranscripts, Load } from './load';
 import { installRelease } from './releases/program';
 
 let cluster: Cluster;

@@ -120,7 +120,7 @@ const OTHER_STEPS = [
   'month',
 ] as const;
 const NOTICES = conversationKey(keyFor(BOB), keyFor(BOB));
-/** The URLs at which the thief relays a login of Bob's laptop. test/unit/cli/chat/links.property.test.ts has terminals that follow such links. */
+/** The URLs at which the thief relays a login of Bob's laptop. test/unit/cli/chat/links.property.long.test.ts has terminals that follow such links. */
 const RELAYS = [
   'https://stranger/',
   'https://chat.example.org/',

@@ -1,6 +1,6 @@
 /** Clients that post without pause, and what must hold of what they saw. */
-import type { Cluster } from '../support/harness/cluster';
-import type { JsonClient } from '../support/harness/json-client';
+import type { Cluster } from './cluster';
+import type { JsonClient } from './json-client';
 
 const BETWEEN_POSTS_MS = 5;
 
