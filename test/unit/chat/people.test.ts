@@ -322,7 +322,7 @@ test("`whois`, `accounts` and `account` report a person's key, status, invitees 
   world.does(ALICE, mute('robert'));
   const { state } = world;
   expect(formattedQuery(state, keyFor(ALICE), 'whois', { nick: 'ROBERT' }).slice(0, 2)).toEqual([
-    'nick: robert',
+    'username: robert',
     `key: ${keyFor(BOB)}`,
   ]);
   expect(formattedQuery(state, keyFor(ALICE), 'accounts')).toEqual([
