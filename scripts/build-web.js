@@ -33,6 +33,8 @@ const UNUSED_RULES =
 const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
 /** The patterns by which the parser would recognize HTML. A bundler cannot tell that making them has no side effects. */
 const HTML_PATTERNS = /\/\/#region src\/(common\/html_(blocks|re)|rules_block\/html_block)\.ts.*?\/\/#endregion/gs;
+/** How msgpackr decodes extension types, such as dates. `scan` refuses these types first. */
+const EXTENSION_DECODERS = /^currentExtensions\[0x\w+\] = .*\{\n[\s\S]*?^\};/gm;
 const withoutUnused = {
   name: 'without what is unused',
   setup: (build) => {
@@ -44,6 +46,9 @@ const withoutUnused = {
         .replace(UNUSED_RULES, '$1undefined')
         .replace(RENDERER, 'class Renderer {}')
         .replace(HTML_PATTERNS, ''),
+    }));
+    build.onLoad({ filter: /msgpackr\/unpack\.js$/ }, ({ path: file }) => ({
+      contents: readFileSync(file, 'utf8').replace(EXTENSION_DECODERS, ''),
     }));
   },
 };
@@ -92,10 +97,13 @@ const SERVER_ONLY = new Map([
   ['feature', ['tables', 'triggers', 'access', 'timedWork']],
 ]);
 
-/** Only servers check rights and make refusals. The web app gets their codes and words. */
 const SERVER_CONSTANTS = [
+  // Only servers check rights and make refusals. The web app gets their codes and words.
   ...['REFUSAL_TEXTS', 'CODES', 'Refusal'],
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
+  // The layouts of the replicated state, and the forms of `--json` input.
+  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'Subscription'],
+  ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'JSON_FORMS'],
 ];
 
 /** The fields of a command must stay an object, also if a constant has them. */
