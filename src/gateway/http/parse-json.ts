@@ -1,4 +1,5 @@
 /** Parses the JSON of a request. */
+import { attempt } from '../../lib/attempt';
 import { fail } from './error';
 
 /** Parsing blocks the gateway in proportion to the number of values, so JSON that is longer than an ordinary body has a limit on them. */
@@ -9,9 +10,5 @@ const LONG_JSON_UNITS = 1024 * 1024;
 export function parseJson(text: string): unknown {
   if (text.length > LONG_JSON_UNITS && text.split(/[,[{]/, MAX_JSON_VALUES + 1).length > MAX_JSON_VALUES)
     fail('too-large', `The body has more than ${MAX_JSON_VALUES} values.`);
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(text));
 }

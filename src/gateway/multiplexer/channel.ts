@@ -3,9 +3,8 @@ import type { OnFrames } from '../../client/session/balancers';
 import { memoizeLast } from '../../lib/memoize';
 import type { Message } from '../../protocol/wire/bundles';
 import { type FrameLimits, FrameRate } from '../../protocol/wire/frame-rate';
-import { encodeToClient, type ToClientFrame } from '../../protocol/wire/frames';
+import { encodeToClient, NO_PAYLOAD, type ToClientFrame } from '../../protocol/wire/frames';
 
-const EMPTY: Uint8Array = new Uint8Array(0);
 /** The most bytes queued for one client that is not reading. Older data is dropped, and the client fetches it again later. */
 const WAITING_BYTES = 1024 * 1024;
 /** The most bytes queued for all clients that are not reading, taken together. */
@@ -59,7 +58,7 @@ export class Channel {
   }
 
   /** Passes a frame to the client. Never waits, so a slow client cannot block the others. */
-  send(frame: ToClientFrame, payload = EMPTY): void {
+  send(frame: ToClientFrame, payload: Uint8Array = NO_PAYLOAD): void {
     if (this.waiting) return this.enqueue(this.waiting, [encodeToClient(frame), copyOf(payload)]);
     const busy = this.onFrames([encodeToClient(frame), payload]);
     if (busy && !this.waiting) void this.drainAfter(busy);

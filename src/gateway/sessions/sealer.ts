@@ -1,5 +1,7 @@
 /** Encrypts and authenticates JSON values (AES-256-GCM), so that gateways can leave their state with browsers and servers. */
+
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
+import { attempt } from '../../lib/attempt';
 import type { Machine } from '../../lib/machine';
 
 const IV_BYTES = 12;
@@ -31,7 +33,7 @@ export class Sealer {
   /** @returns undefined if the text was changed, or sealed with another key or purpose */
   open<Value>(purpose: string, sealed: string): Value | undefined {
     const bytes = Buffer.from(sealed, 'base64url');
-    try {
+    return attempt(() => {
       const cipher = createDecipheriv('aes-256-gcm', this.derive(purpose), bytes.subarray(0, IV_BYTES), {
         authTagLength: TAG_BYTES,
       });
@@ -39,8 +41,6 @@ export class Sealer {
       return JSON.parse(
         Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(),
       );
-    } catch {
-      return undefined;
-    }
+    });
   }
 }

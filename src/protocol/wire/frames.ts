@@ -10,6 +10,7 @@
  */
 
 import { invariant } from '../../lib/assert';
+import { attempt } from '../../lib/attempt';
 import {
   count,
   countTo,
@@ -346,11 +347,7 @@ function encodeJson<Frame>(kind: number, schema: Schema<Frame>, frame: Frame): U
 function decodeJson<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Frame | undefined {
   const maxBytes = kind === KINDS.toClient ? MAX_JSON_BYTES_TO_CLIENT : MAX_JSON_BYTES;
   if (bytes[0] !== kind || bytes.length > maxBytes) return undefined;
-  try {
-    return fromRow(schema, JSON.parse(decoder.decode(bytes.subarray(1))), 'frame');
-  } catch {
-    return undefined;
-  }
+  return attempt(() => fromRow(schema, JSON.parse(decoder.decode(bytes.subarray(1))), 'frame'));
 }
 
 /** How many frames a message counts as towards the rate limit (see `throttled`). A large payload counts as several. */

@@ -1,5 +1,7 @@
 /** Whether a person's notifications are paused. The result depends on the time zone database, so the state machine must not use it. */
 
+import { attempt } from '../../../lib/attempt';
+import { getOrInsert } from '../../../lib/multimap';
 import { DAY_MS } from '../../values/limits';
 import type { OwnSettings } from './settings';
 
@@ -8,17 +10,9 @@ const clocks = new Map<string, Intl.DateTimeFormat>();
 
 /** Formats a time of day in this zone as `07:05`; undefined if there is no such zone. */
 export function clockIn(timeZone: string): Intl.DateTimeFormat | undefined {
-  const key = timeZone.toLowerCase();
-  try {
-    if (!clocks.has(key))
-      clocks.set(
-        key,
-        new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }),
-      );
-    return clocks.get(key);
-  } catch {
-    return undefined;
-  }
+  const create = () =>
+    new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
+  return attempt(() => getOrInsert(clocks, timeZone.toLowerCase(), create));
 }
 
 export function isTimeZone(name: string): boolean {
