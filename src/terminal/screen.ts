@@ -9,7 +9,7 @@ import type { ThemeName } from '../config/preferences';
 import { countsOf } from '../ui/attention';
 import { dueItems } from '../ui/inbox';
 import { messageAt } from '../ui/messages';
-import type { ChatModel } from '../ui/model';
+import type { ChatModel, Menu } from '../ui/model';
 import { formatMemberCount, nicksOf } from '../ui/room';
 import type { RoomModel } from '../ui/room-model';
 import { roomsOf } from '../ui/rooms';
@@ -21,10 +21,9 @@ import type { WindowState } from './state/state';
 import { clusterRows } from './view/cluster-view';
 import { inputView } from './view/input-view';
 import { type Layout, layoutOf, paneOf } from './view/layout';
-import { menuRows } from './view/menu';
 import { copyViewLines, fittingName, visibleRows } from './view/room-view';
 import { bannerRow, formatCounts, statusRow } from './view/status';
-import { colourOf, type Glyphs, SGR } from './view/style';
+import { colourOf, type Glyphs, moreMark, SGR } from './view/style';
 import { overlayRows } from './widgets/overlay';
 import { menuOf } from './widgets/suggestions';
 
@@ -57,6 +56,7 @@ export interface View {
 const MAX_ROOM_NUMBERS = 5;
 /** Max width of the room name in the terminal's title bar. */
 const MAX_TITLE_CELLS = 64;
+const MAX_MENU_ROWS = 8;
 
 export function view(state: WindowState, glyphs: Glyphs): View {
   const { chat, size, bareRoom } = state;
@@ -133,6 +133,19 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   // If the menu leaves too little space, keep the latest messages visible.
   const kept = rows.slice(Math.max(0, rows.length - above));
   return [...kept, ...Array.from({ length: above - kept.length }, () => ''), ...last];
+}
+
+/** The menu as rows, for the bottom of a pane. The chosen candidate is highlighted, and marks show where there are more. */
+function menuRows(menu: Menu, width: number, height: number, glyphs: Glyphs): readonly string[] {
+  const { candidates, at } = menu;
+  const max = Math.max(1, Math.min(MAX_MENU_ROWS, height - 1));
+  const first = Math.max(0, Math.min(at - Math.floor(max / 2), candidates.length - max));
+  return candidates.slice(first, first + max).map((candidate, index) => {
+    const mark = moreMark(index, first, max, candidates.length, glyphs) || ' ';
+    const note = candidate.note === '' ? '' : `  ${candidate.note}`;
+    const row = truncate(`${mark}${printableLine(candidate.text + note)}`, width);
+    return `${first + index === at ? SGR.reverse : SGR.dim}${row}${SGR.reset}`;
+  });
 }
 
 /** The room's name, and how many rooms with mentions and due inbox items there are. */

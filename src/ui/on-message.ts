@@ -145,7 +145,8 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   }
   const isOwnAction = event.author === before.person;
   if (isOwnAction && event.event === 'leave') return noEffects(onLeft(before, event));
-  if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
+  if (event.event === 'room-deleted')
+    return noEffects(notice(leaveRoom(before, event.room), `${event.nick} deleted ${roomLabel(event.room)}`));
   const isDirect = isConversation(event.room);
   // An event such as a nick change must not open a direct conversation.
   const room = roomOf(before, event) ?? (isDirect ? undefined : roomToOpen(before, event.room, event.roomId));
@@ -166,8 +167,4 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   const entered = { model: onEntered(model, event), effects };
   const isBack = room?.isKicked || model.leftRooms.includes(event.roomId ?? 0);
   return isBack ? andThen(entered, (next) => onReturned(next, event)) : entered;
-}
-
-function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
-  return notice(leaveRoom(model, room), `${nick} deleted ${roomLabel(room)}`);
 }

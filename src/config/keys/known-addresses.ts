@@ -81,16 +81,13 @@ export class KnownAddresses {
     const { data } = schema.safeParse(addresses);
     if (!data || (!this.isNew && JSON.stringify(data) === JSON.stringify(this.reported))) return;
     const alias = this.reported === this.given && isWebAppUrl(from) ? baseUrlOf(from) : this.alias;
-    this.alias = urlsOf(data).some((one) => one === alias) ? undefined : alias;
+    const urls = [data.url ?? [], data.gateways].flat();
+    this.alias = urls.some((one) => baseUrlOf(one) === alias) ? undefined : alias;
     this.reported = data;
     const { file } = this;
     // With a read-only home folder, each process learns the addresses anew.
     if (file) attempt(() => replaceFile(file, JSON.stringify({ ...data, alias: this.alias })));
   }
-}
-
-function urlsOf({ url, gateways }: Addresses): readonly string[] {
-  return [url ?? [], gateways].flat().map(baseUrlOf);
 }
 
 /** The file for the addresses of a chat. @param chatId see `chatIdOf` */

@@ -4,14 +4,11 @@ import { stemOf, withSuffix } from '../../../chat/rules/usernames';
 import type { ChatLimits } from '../../../chat/values/limits';
 import { nickName, roomName } from '../../../chat/values/names';
 import { shown } from '../../export/records';
-import type { Origin } from './catalogue';
+import type { Entry, Origin } from './catalogue';
 
 type What = 'nick' | 'room';
 
-interface Named {
-  readonly id: string;
-  readonly name: string;
-}
+type Named = Pick<Entry<unknown>, 'id' | 'name'>;
 
 export class Naming {
   /** The last numeric suffix used for each name, so that the search for a free one resumes there. */
