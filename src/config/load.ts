@@ -8,11 +8,20 @@ import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
-import { REMOVED_SETTINGS } from './removed-settings';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, type OidcConfig } from './schema';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
+
+/** The settings that earlier versions accepted, by their path in the file, and what to do about each. */
+export const REMOVED_SETTINGS: ReadonlyMap<string, string> = new Map([
+  ['door', 'rename it to "gateway"'],
+  ['gateway.shared', 'delete it'],
+  ['limits.invitedPerPerson', 'delete it, or use "invitationsPerMember" and "botsPerMember"'],
+  ['people.doorKey', 'rename it to "gatewayKey"'],
+  ['people.firstOperator', 'rename it to "firstAdmin"'],
+  ['people.guests', 'rename it to "anonymousUsers"'],
+]);
 
 /** @throws ConfigError with a line for each problem: file, key, what was found, what is allowed */
 export function loadConfig(file: string): ClusterConfig {

@@ -12,7 +12,7 @@ import { fold, isConversation } from '../values/names';
 import type { Action, Budget } from '../values/refusal-texts';
 import { explain, type Refusal, refuse } from '../values/refusals';
 import { nameIn, type WhichRoom } from '../values/room-address';
-import type { Request } from './application';
+import type { Application, Request } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf, usedByBudget } from './budgets';
 import { mayRead } from './visibility';
 
@@ -230,4 +230,13 @@ export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefin
 function ownerOf({ people }: ChatState, key: PersonKey): Person | undefined {
   const person = people.get(key);
   return person && isBot(person) ? people.get(person.inviter) : undefined;
+}
+
+/** Exports cannot represent later times. */
+export const YEAR_10000 = 253_402_300_800_000;
+
+/** Checks a date that a person has chosen, such as the end of a guest's account or of a status. */
+export function refuseEndDate({ time }: Application, until: number): Refusal | undefined {
+  if (until === 0 || (until > time && until < YEAR_10000)) return undefined;
+  return refuse('bad-end-date');
 }

@@ -23,6 +23,7 @@ import { Name, SessionId } from '../../chat/values/ids';
 import { MAX_WATCHED } from '../../chat/values/limits';
 import { LogId } from '../../chat/values/log-id';
 import { QUERY_FIELDS } from '../../chat/values/search-query';
+import { SidebarRow } from '../../chat/values/sidebar-row';
 import {
   bytes,
   bytesOf,
@@ -50,7 +51,6 @@ import { packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
 import { AttachRequest, RelayMessage, RelayRequest } from './relay';
-import { SidebarAnswer, SidebarChanged, SidebarRequest } from './sidebar';
 import { SyncMessage, SyncRequest } from './sync';
 
 export type { WireEvent, WireRun };
@@ -122,6 +122,22 @@ const OpenRequest = typed('open', {
   isRelayed: optional(flag),
 });
 export type OpenRequest = Of<typeof OpenRequest>;
+
+/** Requests one sidebar row, or else a page (ADR 53). `from`: 0, or the last page's `next`. `watch` subscribes to changes. */
+const SidebarRequest = typed('sidebar', {
+  id: count,
+  room: optional(nameOrId),
+  onlyConversations: optional(flag),
+  from: count,
+  watch: flag,
+});
+export type SidebarRequest = Of<typeof SidebarRequest>;
+
+/** Sidebar rows in the order in which the memberships began. `next` is 0 on the last page. */
+const SidebarAnswer = typed('sidebar', { id: count, rows: listOf(SidebarRow), next: count });
+
+/** Tells a subscribed client that a room's sidebar row is out of date, or without `room` that all are. */
+const SidebarChanged = typed('sidebar-changed', { room: optional(count) });
 
 /** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
 export const ClientRequest = union(

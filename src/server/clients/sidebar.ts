@@ -23,7 +23,7 @@ import { replyDetailsIn } from '../../chat/values/replies';
 import { canBeUnread, MAX_COUNTED, type SidebarRow, type UnreadSet } from '../../chat/values/sidebar-row';
 import { utf8Length } from '../../chat/values/text';
 import { type RangeSet, withRange } from '../../lib/range-set';
-import type { SidebarRequest } from '../../protocol/wire/sidebar';
+import type { SidebarRequest } from '../../protocol/wire/client';
 import { runsOf } from '../../store/history/block';
 import { eventAt, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';

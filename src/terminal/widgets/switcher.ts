@@ -1,25 +1,27 @@
 /** The switcher (Ctrl-K): finds a room, a person or an action by a few letters of its name. Pure. */
 
+import type { Profile } from '../../chat/features/profiles/profiles';
 import { simplify } from '../../chat/values/display-names';
 import { MAX_NAME_UNITS } from '../../chat/values/limits';
 import { fold, isConversation, nicksIn, roomLabel } from '../../chat/values/names';
 import { nameIn } from '../../chat/values/room-address';
-import type { ClientEvent } from '../../client/session/events';
-import { answerLines } from '../../client/text/events';
+import { queryRows } from '../../client/commands/actions';
+import type { AnswerEvent, ClientEvent } from '../../client/session/events';
+import { answerLines, botMark } from '../../client/text/events';
 import { fuzzyFilter } from '../../client/text/fuzzy';
 import { searchNames } from '../../client/text/names';
+import { counted } from '../../lib/format';
 import { countsOf } from '../../ui/attention';
 import { joinableNames } from '../../ui/completion';
 import { noEffects, sendQuery } from '../../ui/effects';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
-import { findRoom, NO_ROOM, roomsOf } from '../../ui/rooms';
+import { findRoom, NO_ROOM, notice, roomsOf } from '../../ui/rooms';
 import { startSearch } from '../../ui/search';
-import { type Choice, generalActions, messageActions, switchTo } from '../state/actions';
+import { type Choice, choiceToRun, generalActions, messageActions, switchTo } from '../state/actions';
 import { graphemes } from '../state/cells';
 import { paste } from '../state/editor';
 import { chordOf, type Key, typedBy } from '../state/keys';
-import { choicesIn } from '../state/listing';
 import {
   editOf,
   editorOf,
@@ -137,4 +139,45 @@ function placeChoice(chat: ChatModel, name: string, displayName: string): Choice
   const room = findRoom(chat, name);
   const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'not joined';
   return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act: switchTo(name) };
+}
+
+const noteOf = (...parts: readonly unknown[]) => parts.filter(Boolean).join(' · ');
+
+/** Turns the answers to `/rooms`, `/names` and `/devices` into choices. @returns no choices for any other answer */
+function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Profile[] = []): readonly Choice[] {
+  if (answer.what === 'archived' || (answer.what === 'rooms' && !answer.args.room))
+    return answer.rows.map(({ name, members, topic, private: isPrivate }) => ({
+      label: roomLabel(name),
+      note: noteOf(counted(members, 'member'), isPrivate && 'private', !findRoom(chat, name) && 'not joined', topic),
+      act: switchTo(name),
+    }));
+  if (answer.what === 'names') {
+    const byPerson = new Map(profiles.map((one) => [one.person, one]));
+    return answer.rows.map((row) => {
+      const { name, title, guest = row.guest } = byPerson.get(row.person) ?? {};
+      const note = noteOf(
+        guest && 'guest',
+        row.anonymous && 'anonymous',
+        !row.online && 'offline',
+        name,
+        title,
+        row.away,
+      );
+      return { label: (row.moderator ? '@' : '') + row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
+    });
+  }
+  if (answer.what !== 'devices') return [];
+  const [, ...lines] = answerLines(answer).map((line) => line.trim());
+  const devices = answer.rows.map(({ id, suspended }, at) => {
+    const details = [
+      lines[at],
+      !answer.args.removed && suspended && `/devices resume ${id} lets it back in`,
+      !answer.args.removed && `/devices remove ${id} signs it out`,
+      `/devices stolen ${id} ends all that was made with it`,
+    ];
+    const act = (now: ChatModel) => noEffects(notice(now, details.filter(Boolean).join('\n')));
+    return { label: lines[at] ?? '', note: '', act };
+  });
+  const recent = choiceToRun('Recently added, with invitations and bots', queryRows('additions'), '/devices recent');
+  return answer.args.removed ? devices : [...devices, recent];
 }

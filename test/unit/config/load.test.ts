@@ -1,9 +1,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { loadConfig } from '../../../src/config/load';
+import { loadConfig, REMOVED_SETTINGS } from '../../../src/config/load';
 import { ConfigError } from '../../../src/config/problems';
-import { REMOVED_SETTINGS } from '../../../src/config/removed-settings';
 import { listeningAddresses } from '../../../src/config/schema';
 
 const CONFIGS = path.resolve(__dirname, '../../../config');

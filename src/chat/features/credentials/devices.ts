@@ -18,9 +18,8 @@ import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
 import { explain, refuse } from '../../values/refusals';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
 import { isLastWayIn } from './passkeys';
-import { tellQuietly } from './quiet-notices';
 import { holderOf, revoke, suspendInvitees, withDescendants } from './revocation';
-import { issue, labelOf, refuseDevice } from './sign-in';
+import { issue, labelOf, refuseDevice, tellQuietly } from './sign-in';
 
 /** The minimum length of a key prefix that selects a device. */
 const MIN_KEY = 4;

@@ -17,12 +17,15 @@ import {
   opensSessions,
 } from '../../state/credentials';
 import { type EditablePerson, isBot, type Person } from '../../state/people';
+import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
+import type { MessageId } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
 import { HOST_ADMIN, type PersonKey, withoutCommand } from '../../values/ids';
+import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
+import { markerOf, setMarker } from '../notifications/read-markers';
 import { JoinLinks, roomsOfLink } from './join-link-table';
-import { tellQuietly } from './quiet-notices';
 import { revoke } from './revocation';
 
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
@@ -164,4 +167,22 @@ function makeRoomForDevice(application: Application, person: PersonKey, name: st
 export function hasProvider(state: ChatState, { key }: Person): boolean {
   const isCurrent = state.table(Identities).get(key)?.issuer === issuerOfLinks(state);
   return isCurrent && state.credentialsOf(key, 'single sign-on').length > 0;
+}
+
+/**
+ * Posts a notice that counts as read, because the person has most likely caused it.
+ * @param knownTo the keys of the devices that did @returns the notice
+ */
+export function tellQuietly(
+  application: Application,
+  person: PersonKey,
+  text: string,
+  knownTo: readonly PersonKey[],
+): MessageId {
+  const [{ state }, room] = [application, conversationKey(person, person)];
+  const index = (state.roomsByKey.get(room)?.messages ?? 0) + 1;
+  tell(application, person, text, NOTICE_SENDER_NICK, { knownTo });
+  if ((markerOf(state, person, room) ?? 0) === index - 1) setMarker(state, person, room, index);
+  application.onAttentionChanged(person, room);
+  return { room, index };
 }

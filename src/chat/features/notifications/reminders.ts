@@ -5,9 +5,8 @@
 
 import { count, flag, nameOrId, type Of, record, text, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { refuseEndDate } from '../../rules/end-dates';
 import { aboutMessage, command, feature, listed, personalScope, query, type Result } from '../../rules/feature';
-import { checkedMessage, notInRoom, readableRoom } from '../../rules/preconditions';
+import { checkedMessage, notInRoom, readableRoom, refuseEndDate } from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
 import { isBot } from '../../state/people';
 import type { ChatState } from '../../state/state';

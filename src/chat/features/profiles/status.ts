@@ -3,9 +3,8 @@
 import { firstOf } from '../../../lib/first-of';
 import { count, listOf, nameOrId, optional, record, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { refuseEndDate } from '../../rules/end-dates';
 import { command, feature, listed, type QueryContext, query, type Result } from '../../rules/feature';
-import { refuseMuted } from '../../rules/preconditions';
+import { refuseEndDate, refuseMuted } from '../../rules/preconditions';
 import { mayList, mayRead, maySee, visiblePerson } from '../../rules/visibility';
 import { type Person, PersonState, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';

@@ -1,8 +1,8 @@
 /** Converts the users of a Slack export to people, with no more rights than they had there. Pure. */
 
 import { isTimeZone } from '../../../chat/features/settings/quiet-hours';
-import { YEAR_10000 } from '../../../chat/rules/end-dates';
 import { EMAIL_ADDRESS } from '../../../chat/rules/identity-state';
+import { YEAR_10000 } from '../../../chat/rules/preconditions';
 import { addCount, pushTo } from '../../../lib/multimap';
 import { type RecordOf, shown } from '../../export/records';
 import type { ImportReport } from '../build/report';

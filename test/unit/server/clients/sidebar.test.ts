@@ -2,7 +2,7 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { MAX_COUNTED, withCounts } from '../../../../src/chat/values/sidebar-row';
-import type { SidebarRequest } from '../../../../src/protocol/wire/sidebar';
+import type { SidebarRequest } from '../../../../src/protocol/wire/client';
 import { ServerHarness, say } from '../harness';
 
 const [ALICE, BOB, CLEO] = [1, 2, 3];
