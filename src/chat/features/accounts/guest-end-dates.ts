@@ -1,6 +1,7 @@
 /** When guests are removed from the chat. An end date is a day in the calendar, so it is in the log's wall-clock time. */
 
 import { count, record } from '../../../lib/schema';
+import type { Now } from '../../rules/feature';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { PersonKey } from '../../values/ids';
@@ -13,8 +14,8 @@ export const GuestEndDates = table('guestEndDates', {
   deleteOn: { personForgotten: ['key'] },
 });
 
-/** The guests whose end date has passed. @param monotonicTime now, on the log's monotonic clock */
-export function endedGuests(state: ChatState, monotonicTime: number): readonly PersonKey[] {
+/** The guests whose end date has passed. */
+export function endedGuests(state: ChatState, { monotonicTime }: Now): readonly PersonKey[] {
   const now = state.time + monotonicTime - state.monotonicTime;
   const endDates = state.table(GuestEndDates).rows();
   return endDates.flatMap(({ key, until }) => (until < now ? [key] : []));

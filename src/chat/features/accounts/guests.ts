@@ -84,9 +84,9 @@ function formatEndDate(until: number): string {
 
 /** Removes the guests whose end date has passed, as an admin would. Recovering such an account gives it its rooms back. */
 function removeEndedGuests(application: Application): void {
-  const { state, monotonicTime, work } = application;
+  const { state, work } = application;
   const author = withoutCommand('end-date');
-  for (const key of endedGuests(state, monotonicTime)) {
+  for (const key of endedGuests(state, application)) {
     if (work.isSpent) return;
     const guest = state.editPerson(key);
     state.table(GuestEndDates).delete(key);
@@ -123,9 +123,5 @@ export const guests = feature({
   queries: [list],
   tables: [GuestEndDates],
   access: { accounts: ['invite-guest', 'make-guest'] },
-  timedWork: {
-    order: 1,
-    isDue: (state, now) => endedGuests(state, now.monotonicTime).length > 0,
-    run: removeEndedGuests,
-  },
+  timedWork: { order: 1, isDue: (state, now) => endedGuests(state, now).length > 0, run: removeEndedGuests },
 });

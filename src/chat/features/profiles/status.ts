@@ -3,7 +3,7 @@
 import { firstOf } from '../../../lib/first-of';
 import { count, listOf, nameOrId, optional, record, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { command, feature, listed, type QueryContext, query, type Result } from '../../rules/feature';
+import { command, feature, listed, type Now, type QueryContext, query, type Result } from '../../rules/feature';
 import { refuseEndDate, refuseMuted } from '../../rules/preconditions';
 import { mayList, mayRead, maySee, visiblePerson } from '../../rules/visibility';
 import { type Person, PersonState, Role } from '../../state/people';
@@ -30,15 +30,15 @@ const setAway = command(
   },
 ).publish('set your status, optionally `until` a time; an empty text clears it');
 
-/** The people whose status has ended. @param monotonicTime now, on the log's monotonic clock */
-function withEndedStatus(state: ChatState, monotonicTime: number): readonly Person[] {
+/** The people whose status has ended. */
+function withEndedStatus(state: ChatState, { monotonicTime }: Now): readonly Person[] {
   const now = state.time + monotonicTime - state.monotonicTime;
   return [...state.people.values()].filter(({ awayUntil = now }) => awayUntil < now);
 }
 
 function endStatuses(application: Application): void {
-  const { state, monotonicTime } = application;
-  for (const { key } of withEndedStatus(state, monotonicTime))
+  const { state } = application;
+  for (const { key } of withEndedStatus(state, application))
     application.onChanged(Object.assign(state.editPerson(key), { away: '', awayUntil: undefined }));
 }
 
@@ -142,9 +142,5 @@ export const away = feature({
   commands: [setAway],
   queries: [people, whois, directory, findProfiles],
   access: { guests: ['away', 'people', 'whois', 'directory', 'find-profiles'] },
-  timedWork: {
-    order: 3,
-    isDue: (state, now) => withEndedStatus(state, now.monotonicTime).length > 0,
-    run: endStatuses,
-  },
+  timedWork: { order: 3, isDue: (state, now) => withEndedStatus(state, now).length > 0, run: endStatuses },
 });

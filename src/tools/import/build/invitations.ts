@@ -30,7 +30,7 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
   const me = [...chat.admins].find((key) => key === chat.personOf(device));
   const isAllowed = (email: string) =>
     oidc?.domains?.some((one) => email.endsWith(`@${one.toLowerCase()}`)) ?? email !== '';
-  const ended = endedGuests(chat, chat.monotonicTime).filter((key) => chat.people.get(key)?.state === 'invited');
+  const ended = endedGuests(chat, chat).filter((key) => chat.people.get(key)?.state === 'invited');
   const signInMethodOf = ({ key, role, state }: Person) => {
     if (state !== 'invited' || ended.includes(key)) return key === me ? 'link' : undefined;
     if (!oidc || role === 'guest') return 'link';
