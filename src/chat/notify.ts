@@ -1,5 +1,6 @@
 /** Decides whom a post or an edit notifies, and records that in its event, in the inboxes and in its thread (ADR 51). */
 
+import { getOrInsert } from '../lib/multimap';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from './api/event-kinds';
 import { Inbox, setOutsiders, setRecipients, settleAnswered, WHOLE_ROOM } from './features/notifications/inbox';
 import { readerOf, readersOf, setReader, touchThread, updateReplies } from './features/notifications/threads';
@@ -149,12 +150,10 @@ type Recorded = Pick<EventRun, 'room' | 'position' | 'author' | 'details'>;
 const parsed = new WeakMap<Recorded, { shared: StoredDetails; reasons: ReadonlyMap<number, Reason> }>();
 
 function parse(event: Recorded) {
-  const known = parsed.get(event);
-  if (known) return known;
-  const { notified, ...shared } = storedDetails(event);
-  const result = { shared, reasons: reasonsOf(notified) };
-  parsed.set(event, result);
-  return result;
+  return getOrInsert(parsed, event, () => {
+    const { notified, ...shared } = storedDetails(event);
+    return { shared, reasons: reasonsOf(notified) };
+  });
 }
 
 /** Why a stored message or edit notifies a person; undefined if it does not. */

@@ -3,6 +3,7 @@
  * faults, but somebody could construct two inputs with the same digest.
  */
 
+import { getOrInsert } from '../../lib/multimap';
 import { type Schema, toRow } from '../../lib/schema';
 import { dataViewOf } from './text';
 
@@ -117,9 +118,7 @@ function adderOf(schema: Schema<unknown>): (digest: Digest, value: unknown) => D
     const items = Array.isArray(value) ? value.length : value instanceof Map ? value.size : 0;
     if (value === undefined || (holds.kind === 'list' && items === 0)) return digest.word(0);
     if (items <= MAX_UNCACHED_ITEMS) return digest.number(hash(value));
-    const known = cache.get(value as object) ?? hash(value);
-    cache.set(value as object, known);
-    return digest.number(known);
+    return digest.number(getOrInsert(cache, value as object, hash));
   };
 }
 

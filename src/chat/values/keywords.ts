@@ -6,7 +6,7 @@
  * Its links are computed on first use, because anybody may change a keyword between any two messages.
  */
 
-import { addTo, removeFrom } from '../../lib/multimap';
+import { addTo, getOrInsert, removeFrom } from '../../lib/multimap';
 import { composed } from '../../lib/unicode';
 import { isWordEnd, isWordStart, NO_KEYWORDS, NO_MENTION, proseOf } from './mentions';
 
@@ -82,12 +82,10 @@ export class KeywordIndex<Owner> {
   }
 
   private linksOf(prefix: Prefix): Links {
-    const known = this.links.get(prefix);
-    if (known) return known;
-    const fallback = prefix.parent && this.next(this.linksOf(prefix.parent).fallback, prefix.symbol);
-    const links = { fallback, keyword: this.keywordEnding(fallback) };
-    this.links.set(prefix, links);
-    return links;
+    return getOrInsert(this.links, prefix, () => {
+      const fallback = prefix.parent && this.next(this.linksOf(prefix.parent).fallback, prefix.symbol);
+      return { fallback, keyword: this.keywordEnding(fallback) };
+    });
   }
 
   /** Adds or removes one use of each prefix of a keyword. @returns the prefix that is the whole keyword */

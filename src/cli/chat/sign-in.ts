@@ -75,7 +75,7 @@ export async function prepareKeys(target: Target, flags: SessionFlags, code: str
 }
 
 /** Shows the code, and polls until it is approved. @throws ExitError */
-export async function approval(url: string, pollMs = POLL_MS): Promise<Invitation> {
+export async function approval(url: string): Promise<Invitation> {
   const secret = newCode('recover', thisMachine);
   const { code } = await poll(url, secret);
   tell(`to sign in, open ${url}#terminal in your browser, and enter this code:`);
@@ -83,7 +83,7 @@ export async function approval(url: string, pollMs = POLL_MS): Promise<Invitatio
   const deadlineMs = thisMachine.clock.monotonicMs() + GIVE_UP_MINUTES * 60_000;
   let pollsLeft = Number.POSITIVE_INFINITY;
   while (thisMachine.clock.monotonicMs() < deadlineMs) {
-    await sleep(pollMs);
+    await sleep(POLL_MS);
     // The code stays valid while a gateway restarts or the servers elect a leader.
     const progress = await poll(url, secret).catch(() => undefined);
     if (!progress) continue;

@@ -13,6 +13,7 @@ import type { StoredErasure } from '../../chat/state/erasure';
 import type { ChatEvent } from '../../chat/values/events';
 import { termsOf } from '../../chat/values/search-words';
 import { attempt } from '../../lib/attempt';
+import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
@@ -418,9 +419,7 @@ class OpenIndex {
   }
 
   private statement(sql: string): Statement {
-    const statement = this.statements.get(sql) ?? this.db.prepare(sql);
-    this.statements.set(sql, statement);
-    return statement;
+    return getOrInsert(this.statements, sql, () => this.db.prepare(sql));
   }
 }
 
