@@ -22,6 +22,7 @@ import { applyRescue } from './features/accounts/people';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
 import { applyAnnounce, recordBackup } from './features/notifications/health-notices';
+import { applyIncident } from './features/notifications/incidents';
 import { applyActive } from './features/notifications/push';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
 import { applyExpire } from './features/programs/locks';
@@ -107,6 +108,10 @@ function applyEntry(application: Application, entry: Entry): void {
       return applyAnnounce(application, entry);
     case 'backed-up':
       return recordBackup(state, entry.round);
+    case 'incident':
+      return applyIncident(application, entry);
+    case 'checkpoint':
+      return; // It changes no state.
     case 'open':
       return applyOpen(application, entry);
     case 'touch':

@@ -216,7 +216,10 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .command('init')
     .description('create the configuration and keys of a new cluster')
     .option('--url <address>', 'where browsers will reach it: https://chat.example.org. Enough for one host')
-    .option('-n, --nick <username>', 'with --url: the first admin, who gets a link (default on one host: your login name)')
+    .option(
+      '-n, --nick <username>',
+      'with --url: the first admin, who gets a link (default on one host: your login name)',
+    )
     .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
     .option('--hosts <names>', 'the DNS names of 3, 5 or 7 hosts: a.example.org,b.example.org,c.example.org')
     .option('--balancers <n>', 'the number of balancers on this host (default: 1)', wholeNumber(1, 7))
@@ -296,8 +299,8 @@ function peopleCommands(people: Command): void {
       .choices(['take-over', 'rotate', 'remove'])
       .conflicts(conflicts);
   add('list', 'list everybody, with role and last visit').action(async (flags) => (await load()).list(flags));
-  add('show <username>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
-    (await load()).show(nick, flags),
+  add('show <username>', "show somebody's devices, who invited them, and whom they invited").action(
+    async (nick, flags) => (await load()).show(nick, flags),
   );
   add('role <username>', 'make somebody an admin, a member, or a guest of the rooms that they are in')
     .addArgument(new Argument('<role>').choices(['admin', 'member', 'guest']))
@@ -327,9 +330,10 @@ function peopleCommands(people: Command): void {
     'email <username> <address>',
     "set the address by which single sign-on claims an unused account; '' deletes it",
   ).action(async (nick, address, flags) => (await load()).email(nick, address, flags));
-  add('sign-on [username]', 'list who is suspended, must sign in again or lacks single sign-on; or show one person').action(
-    async (nick, flags) => (await load()).signOn(nick ?? '*', flags),
-  );
+  add(
+    'sign-on [username]',
+    'list who is suspended, must sign in again or lacks single sign-on; or show one person',
+  ).action(async (nick, flags) => (await load()).signOn(nick ?? '*', flags));
   add(
     'same-as <issuer>',
     'after a change of issuer: name the former one if people kept their subjects, or none',
@@ -355,6 +359,9 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
   )
     .option('--json', 'print one JSON object per line')
     .action(async (flags) => onEnd(await (await import('./install/doctor')).doctor(flags)));
+  sessionCommand(program, 'acknowledge', 'take the losses and reverts of disks off the status; for admins').action(
+    async (flags) => (await import('./chat/admin-session')).postAsAdmin(flags, { type: 'acknowledge-incidents' }),
+  );
   clusterCommand(program, 'members', 'list, add, remove or replace the hosts of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
     .argument('[hosts...]', 'the hosts to remove, then those to add; or ID and ID=HOST:PORT of single servers')
@@ -380,7 +387,9 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     )
     .action(async (flags) => printLine(await (await import('./maintain/keygen')).keygen(flags)));
   clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
-    .option('--repair', 'with a single server: drop the damaged data, and report what is lost')
+    .option('--repair', 'with a single server: save what can be saved, and report what is lost')
+    .option('--from <backup>', 'with --repair: take what is damaged from this backup')
+    .option('--accept-loss', 'with --repair: give up damaged messages, although a backup may have them')
     .option('--json', 'print one JSON object')
     .action(async (flags) => onEnd(await (await import('./maintain/verify')).verify(flags)));
   clusterCommand(program, 'log', 'print the rounds in the log of a stopped server')

@@ -66,6 +66,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     balancers,
     storage: written.storage,
     maxBackupAgeHours: written.maxBackupAgeHours,
+    scrubHours: written.scrubHours,
     keys: path.resolve(folder, written.keys),
     access: { mode: written.access, firstAdmin: undefined, ...people, webHost },
     signIn: written.signIn && signInOf(file, written.signIn.oidc),

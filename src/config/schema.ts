@@ -189,6 +189,7 @@ const listedBalancer = object('an object with id and the addresses clients and s
   ...balancer.shape,
 });
 
+const HOURS = { error: 'a number from 0.001 to 8760' };
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
 /** The schema of a section of numeric settings. @param table each setting's minimum, maximum and default */
@@ -222,6 +223,7 @@ export const clusterSchema = object('an object with cluster, servers and balance
   balancer: balancer.optional(),
   storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
   maxBackupAgeHours: wholeNumber(0, 8760).default(48),
+  scrubHours: z.number(HOURS).min(0.001, HOURS).max(8760, HOURS).default(24),
   keys: folder.default('keys'),
   access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
   url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
@@ -271,6 +273,8 @@ export interface ClusterConfig {
   readonly storage: 'disk' | 'memory';
   /** Admins are warned when the last backup is older than this; with 0, never. */
   readonly maxBackupAgeHours: number;
+  /** The time in which each server reads all its files once, to find damage. */
+  readonly scrubHours: number;
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */
   readonly keys: string;
   readonly access: AccessRules;

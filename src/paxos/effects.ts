@@ -15,7 +15,7 @@ import type {
 export interface HardState {
   /** The highest ballot promised. */
   readonly promised: Ballot;
-  /** Every round below this is chosen, and its value is in the log. It is written lazily, so it may lag the commit position. */
+  /** Every round below this is chosen. It is written lazily, so it may lag the commit position. */
   readonly committed: Round;
   /** This server's incarnation number, which increases each time it loses its stored state. 0 until one is assigned. */
   readonly incarnation: number;
@@ -44,7 +44,10 @@ export interface StoredState {
   readonly state: HardState;
   /** The lowest round kept; 0 if the log was never truncated. */
   readonly first: Round;
-  /** Every accepted value from `first` on, in order of rounds. There may be gaps above `state.committed`. */
+  /**
+   * Every accepted value from `first` on, in order of rounds. There may be gaps above `state.committed`. If `mayHaveGaps`
+   * (memory.ts) allows it, a damaged disk may also leave out committed rounds, which the replica then fetches.
+   */
   readonly accepted: readonly AcceptedValue[];
 }
 

@@ -9,6 +9,7 @@
  *   found on disk    peers report        then it is       and votes once
  *   incarnation i    nothing newer       voter, i         now
  *   incarnation i    something newer     outdated, k+1    f+1 voters have sent it their state (recovery.ts)
+ *   i, with gaps     nothing newer       voter, i         catch-up has fetched the committed rounds that the disk lost
  *   nothing          k is the highest    recovering, k+1  f+1 voters have sent it their state
  *   nothing          no record of it     new, 1           all peers have recorded its incarnation
  *
@@ -57,7 +58,7 @@ export class Identity {
   start(): void {
     const { memory, membership, nowMs } = this.context;
     this.startedMs = nowMs;
-    if (membership.peers.length === 0 && memory.standing !== 'recovering') this.becomeVoter();
+    if (membership.peers.length === 0 && memory.standing !== 'recovering' && !memory.hasGaps) this.becomeVoter();
     else if (memory.incarnation === 0 || this.isSuperseded) this.beginAnew();
     else if (memory.standing === 'starting') this.requests.requestAll();
     else this.recovery = new Recovery(this.context, this.behind);
@@ -146,6 +147,8 @@ export class Identity {
   }
 
   private conclude(): void {
+    // A candidate would take a missing round for one without a vote, and could choose another value for it.
+    if (this.context.memory.hasGaps) return;
     if (this.recovery) {
       if (!this.recovery.isComplete) return;
       this.recovery.takeOver();

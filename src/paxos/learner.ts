@@ -130,9 +130,9 @@ export class Learner {
     while (!this.change) {
       const { memory } = this.context;
       const tally = this.tallies.get(memory.committed);
-      if (!tally?.voters.reached) return;
       const held = memory.log.get(memory.committed);
-      if (!held || !sameBallot(held.ballot, tally.ballot)) return;
+      const hasMajority = tally?.voters.reached && held && sameBallot(held.ballot, tally.ballot);
+      if (!hasMajority && !memory.hasNextCommitted) return;
       this.commitNext();
     }
   }

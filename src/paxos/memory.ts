@@ -22,6 +22,14 @@ import type { AcceptedValue, CrashVector, VoterStanding, VoteSummary } from './m
 
 const NO_VOTES: VoteSummary = { ballot: NO_BALLOT, votes: 0 };
 
+/**
+ * Whether a server with this state may start with gaps among its committed rounds. In any other standing, peers may rely on
+ * its report of accepted values before it votes (recovery.ts).
+ */
+export function mayHaveGaps({ standing }: Pick<HardState, 'standing'>): boolean {
+  return standing === 'voter' || standing === 'starting';
+}
+
 export class Memory {
   readonly log: Log;
   private highestPromise: Ballot = NO_BALLOT;
@@ -31,6 +39,10 @@ export class Memory {
   /** Each member's highest ballot and number of accepted values, in order of server ID. Includes this server. */
   private voteSummary: VoteSummary[];
   private members: HardState['members'];
+  /** How many rounds the disk had as committed at the start. The log is below that only if the disk has lost some of them. */
+  private storedCommitted = 0;
+  /** The stored values that are not in the log yet, because an earlier committed round is missing. */
+  private readonly behindGap = new Map<Round, AcceptedValue>();
 
   private unsavedValues: AcceptedValue[] = [];
   private unsavedCut: Round | undefined;
@@ -76,6 +88,16 @@ export class Memory {
 
   get committed(): Round {
     return this.log.committed;
+  }
+
+  /** Whether rounds that were committed before the start are still missing. Until it has them, this server must not vote. */
+  get hasGaps(): boolean {
+    return this.log.committed < this.storedCommitted;
+  }
+
+  /** Whether the log has the next round, and the disk had it as committed. */
+  get hasNextCommitted(): boolean {
+    return this.hasGaps && this.log.get(this.log.committed) !== undefined;
   }
 
   get generation(): number {
@@ -137,7 +159,9 @@ export class Memory {
 
   commitNext(): AcceptedValue {
     this.hintsChanged = true;
-    return this.log.commitNext();
+    const entry = this.log.commitNext();
+    this.advanceBehindGap();
+    return entry;
   }
 
   /** Truncates the log below a round, because a snapshot covers those rounds. The promise is kept. */
@@ -150,6 +174,7 @@ export class Memory {
   /** Continues the log after a snapshot of all rounds below `first`, which must be above the commit position. */
   continueFrom(first: Round): void {
     this.log.continueFrom(first);
+    this.advanceBehindGap();
     this.unsavedCut = first;
     this.mustWrite = true;
   }
@@ -235,7 +260,7 @@ export class Memory {
   private state(): HardState {
     return {
       promised: this.highestPromise,
-      committed: this.log.committed,
+      committed: Math.max(this.log.committed, this.storedCommitted),
       incarnation: this.ownIncarnation,
       standing: this.ownStanding,
       vector: this.incarnations,
@@ -259,8 +284,18 @@ export class Memory {
     this.members = state.members;
     for (const entry of accepted) {
       const isVoid = entry.round >= state.committed && generationOf(entry.ballot.counter) < this.generation;
-      if (!isVoid) this.log.set(entry);
+      if (!isVoid) this.behindGap.set(entry.round, entry);
     }
-    while (this.log.committed < state.committed) this.log.commitNext();
+    this.storedCommitted = state.committed;
+    for (this.advanceBehindGap(); this.hasNextCommitted; this.advanceBehindGap()) this.log.commitNext();
+  }
+
+  /** Moves the stored value of the next round into the log, and once no committed round is missing, all later ones. */
+  private advanceBehindGap(): void {
+    if (this.behindGap.size === 0) return;
+    const { committed } = this.log;
+    for (const entry of this.hasGaps ? [this.behindGap.get(committed)] : this.behindGap.values())
+      if (entry && entry.round >= committed) this.log.set(entry);
+    if (!this.hasGaps) this.behindGap.clear();
   }
 }

@@ -27,6 +27,7 @@ import type { PresenceUpdates } from './clients/presence-updates';
 import { sendSidebarChanges } from './clients/sidebar';
 import type { Sync } from './clients/sync';
 import type { Checkpoints } from './disk/checkpoints';
+import type { IncidentReports } from './disk/incident-reports';
 import type { Housekeeping } from './housekeeping/housekeeping';
 import type { PushRequests } from './push/push-requests';
 import type { Indexer } from './search/indexer';
@@ -48,6 +49,7 @@ export class Applier {
     private readonly pushes: PushRequests,
     private readonly housekeeping: Housekeeping,
     private readonly gateways: Gateways,
+    private readonly incidents: IncidentReports,
   ) {
     this.applied = checkpoints.round;
   }
@@ -62,10 +64,13 @@ export class Applier {
     // After a restart Paxos replays rounds that the loaded snapshot already includes. Skip them.
     if (round < this.applied || this.isTooOld) return;
     const batch = value.length === 0 ? undefined : decodeBatch(value);
-    this.stopIfTooOld(batch && 'entries' in batch ? batch.entries : []);
+    const entries = batch && 'entries' in batch ? batch.entries : [];
+    this.stopIfTooOld(entries);
     if (this.isTooOld) return;
     const result = this.apply(round, batch);
-    this.checkpoints.onApplied(round, value.length, result?.work.total ?? 0, result?.erasure);
+    if (result) this.incidents.onApplied(entries, result);
+    const isRequested = entries.some(({ type }) => type === 'checkpoint');
+    this.checkpoints.onApplied(round, value.length, result?.work.total ?? 0, result?.erasure, isRequested);
   }
 
   /** Stops the server if these entries enable a protocol version newer than it supports (it may just have been downgraded). */

@@ -42,6 +42,8 @@ import { TypingUpdates } from './clients/typing-updates';
 import { Uploads } from './clients/uploads';
 import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
+import { IncidentReports } from './disk/incident-reports';
+import { Scrubber } from './disk/scrubber';
 import { Housekeeping } from './housekeeping/housekeeping';
 import { Leases } from './housekeeping/leases';
 import { Divergence } from './peers/divergence';
@@ -92,6 +94,8 @@ export class ServerCore {
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;
+  private readonly incidents: IncidentReports;
+  private readonly scrubber: Scrubber;
   private readonly indexer: Indexer;
   private readonly uploads: Uploads;
   private readonly fileSender: FileSender;
@@ -184,6 +188,8 @@ export class ServerCore {
       erasedOn: (server) => this.eraser.positions.get(server) ?? 0,
     };
     this.checkpoints = new Checkpoints(this.context, stored.snapshot);
+    this.incidents = new IncidentReports(this.context, this.checkpoints, stored);
+    this.scrubber = new Scrubber(this.context, this.checkpoints, this.incidents, stored.scrubbed ?? '');
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
     this.uploads = new Uploads(this.context, this.checkpoints);
     this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
@@ -193,7 +199,17 @@ export class ServerCore {
     this.housekeeping = new Housekeeping(this.context);
     const { context, checkpoints, presence, sync, indexer, housekeeping } = this;
     this.gateways = new Gateways(context, housekeeping, presence, sync);
-    this.applier = new Applier(context, checkpoints, presence, sync, indexer, pushes, housekeeping, this.gateways);
+    this.applier = new Applier(
+      context,
+      checkpoints,
+      presence,
+      sync,
+      indexer,
+      pushes,
+      housekeeping,
+      this.gateways,
+      this.incidents,
+    );
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping);
@@ -204,12 +220,13 @@ export class ServerCore {
       this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
     );
     this.divergence = new Divergence(this.context);
-    this.restoring = new Restoring(this.context, this.checkpoints);
+    this.restoring = new Restoring(this.context, this.checkpoints, this.incidents);
     this.fileSender = new FileSender(this.context, this.checkpoints, this.restoring);
     this.logs = new PeerLogs(this.context, (peer) => this.onForked(peer));
     this.founding = new Founding(
       this.context,
       this.logs,
+      stored.mayFound,
       () => this.members.ticket?.disk,
       (value) => this.execute(this.replica.beginWith(value, this.nowMs())),
     );
@@ -223,6 +240,7 @@ export class ServerCore {
     if (snapshot) this.execute(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
     // Posts replayed from the journal do not count in the metrics.
     this.counters.posts = 0;
+    this.incidents.onStarted();
     for (const file of missing) this.restoring.repair(file);
     return this.take();
   }
@@ -406,6 +424,8 @@ export class ServerCore {
     this.restoring.tick();
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
+    this.scrubber.tick(this.nowMs());
+    this.incidents.tick(this.nowMs());
     if (this.nowMs() >= this.retryDueMs) this.retry();
     this.maybeBecomeIdle(this.nowMs());
     return this.take();
@@ -485,6 +505,7 @@ export class ServerCore {
       people: nicks.size,
       admins: admins.size,
       healthNotices: this.context.chat.table(HealthNotices).rows(),
+      incidents: this.incidents.open,
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };
@@ -522,6 +543,7 @@ export class ServerCore {
 
   /** Whether to process a peer's message. A server restored from backup accepts only catch-up data until it joins a cluster. */
   private accepts(from: number, { type }: MessageOfServer): boolean {
+    if (this.founding.lacksPermit) return false;
     if (!this.founding.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));
     return this.logs.ahead.includes(from) && this.logs.admits(from) && CATCHING_UP.includes(type);
@@ -598,6 +620,7 @@ export class ServerCore {
       case 'persist':
         if (this.writes.count === 0) this.writes.sinceMs = this.nowMs();
         this.writes.count += 1;
+        if (effect.write.state) this.incidents.onState(effect.write.state);
         this.isActive = true;
         this.out.push(effect);
         break;

@@ -26,6 +26,7 @@ import { decodeToServer } from '../protocol/wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope, paddingOf, type ServerStatus } from '../protocol/wire/peer';
 import { loadStored, type StoredServer } from '../store/data-folder/load';
 import { HistoryError } from '../store/history/bytes';
+import { failure } from '../store/journal/failures';
 import { executeTask, type FileTask } from '../store/journal/file-tasks';
 import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';
 import type { SearchIndex } from '../store/search/tasks';
@@ -95,6 +96,10 @@ export async function runServer(options: RunServerOptions): Promise<RunningServe
   const self = config.servers.find((server) => server.id === id);
   if (!self) throw new ExitError(EXIT.config, `server ${id} is not in the configuration`);
   const stored = await loadStored(storage);
+  if (config.servers.length === 1) {
+    if (stored.gap) throw failure('corrupt', self.dataDir, stored.gap);
+    if (!stored.log && !stored.mayFound) throw failure('empty', self.dataDir, 'has no data');
+  }
   const running = new ServerProcess(options, self, stored, await transport.bindPublisher(self.pub));
   await running.start(stored);
   return running;
@@ -203,7 +208,7 @@ class ServerProcess implements RunningServer {
   async close(): Promise<void> {
     if (this.ended) return;
     this.perform(this.core.leave());
-    await this.end();
+    await this.end(true);
   }
 
   private createCore(stored: StoredServer): ServerCore {
@@ -227,6 +232,7 @@ class ServerProcess implements RunningServer {
         loginUrls: this.options.loginUrls,
         access: config.access,
         signIn: config.signIn?.rules,
+        scrubMs: config.storage === 'disk' ? config.scrubHours * 3_600_000 : undefined,
         limits: config.limits,
       },
       stored,
@@ -415,6 +421,8 @@ class ServerProcess implements RunningServer {
       case 'MembersRequest':
         if (request.change) this.perform(this.core.proposeChange(request.change));
         return { type: 'MembersReply', report: this.core.memberReport() };
+      case 'IncidentsRequest':
+        return { type: 'IncidentsReply', incidents: this.core.figures().incidents };
       case 'RescueRequest':
         this.perform(this.core.proposeRescue(request.rescue));
         return { type: 'RescueReply', ...this.core.rescueReport(request.rescue) };
@@ -473,7 +481,8 @@ class ServerProcess implements RunningServer {
     );
   }
 
-  private async end(): Promise<void> {
+  /** @param isClean whether the server was asked to end. Its memory is then the last chance to mend a damaged journal */
+  private async end(isClean = false): Promise<void> {
     this.ended = true;
     for (const cancel of this.timers) cancel();
     this.alarm?.clear();
@@ -481,6 +490,8 @@ class ServerProcess implements RunningServer {
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);
     await this.options.index.close();
+    if (isClean && !(await this.options.storage.scrubJournal(true)))
+      this.options.log.warn('the journal was damaged or deleted, and is written anew');
     await this.options.storage.close();
   }
 }

@@ -24,6 +24,7 @@ import { Rescue } from '../features/accounts/people';
 import { UploadedChunk } from '../features/files/uploads';
 import { type Messages, Say } from '../features/messages/messages';
 import { Announce, BackedUp } from '../features/notifications/health-notices';
+import { ReportIncident } from '../features/notifications/incidents';
 import { Active } from '../features/notifications/push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';
@@ -299,6 +300,9 @@ export const Entry = union(
   typed('sign-in-rules', { rules: SignInRules }),
   Announce,
   BackedUp,
+  ReportIncident,
+  /** After this round, every server writes a snapshot. A server proposes it if nobody can replace its damaged one. */
+  typed('checkpoint', {}),
 );
 export type Entry = Of<typeof Entry>;
 

@@ -19,6 +19,7 @@ import { pins } from '../features/messages/pins';
 import { reactions } from '../features/messages/reactions';
 import { healthNotices } from '../features/notifications/health-notices';
 import { inbox } from '../features/notifications/inbox';
+import { incidents } from '../features/notifications/incidents';
 import { notifications } from '../features/notifications/levels';
 import { push } from '../features/notifications/push';
 import { readMarkers } from '../features/notifications/read-markers';
@@ -76,4 +77,5 @@ export const FEATURES = [
   confirmations,
   signOnSetup,
   reminders,
+  incidents,
 ] as const;

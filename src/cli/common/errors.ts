@@ -10,6 +10,7 @@ const STORAGE_STATUS: Readonly<Record<StorageErrorCode, number>> = {
   corrupt: EXIT.data,
   differs: EXIT.data,
   foreign: EXIT.data,
+  empty: EXIT.data,
   locked: EXIT.locked,
   'damaged-file': EXIT.data,
   'not-permitted': EXIT.system,

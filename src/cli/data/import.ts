@@ -32,6 +32,7 @@ import { type IdentityFlags, signerFor } from '../chat/identity';
 import { targetOf } from '../chat/target';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../common/context';
 import { usageError } from '../common/errors';
+import { permitAll } from '../maintain/keygen';
 import { contentOf, refuseUnrestorable } from './backup';
 import { dataFoldersOf, giveToOwner, moveAway, usedFolders } from './import-folders';
 
@@ -113,7 +114,7 @@ async function fillCluster(
   const folders = dataFoldersOf(config);
   const isCheckout = path.resolve(config.file) === DEFAULT_CONFIG;
   // The links need the keys, which `npm start` would create only at the first start.
-  if (isCheckout) await makeKeys(config);
+  if (isCheckout) await makeKeys(config, () => permitAll(config));
   const baseLink = targetOf({ config: config.file }).baseLink();
   const snapshot = await importFiles(source, backup, options);
   // The folders are checked again, because somebody may have started the cluster in the meantime.

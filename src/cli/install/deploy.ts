@@ -2,8 +2,9 @@
  * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
  * It checks all hosts before it changes any, and can be run again after any failure.
  */
+
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
@@ -11,7 +12,9 @@ import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
+import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
+import { PERMIT } from '../../store/journal/folder';
 import { withBackup } from '../../tools/backup/folder';
 import { type ConfigFlags, configOf, print } from '../common/context';
 import { usageError } from '../common/errors';
@@ -178,7 +181,7 @@ async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployF
     );
   }
   const keys = keyFilesOf(config, shell.host).map((file) => path.join(KEYS, path.basename(file)));
-  // An import has filled these data folders. A host that was installed before has newer data.
+  // These data folders have the permit to begin a chat, or an import. A host that was installed before has newer data.
   const data = lacks(`${HOME}/${FILE}`) ? config.servers.map(({ dataDir }) => path.basename(dataDir)) : [];
   const files = [FILE, THIS_HOST_FILE, 'Caddyfile', 'synod.service', ...keys, ...data];
   shell.send(
@@ -190,6 +193,11 @@ async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployF
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
   shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh; rm -r ${STAGE}`);
+  // If the host is installed again after it was lost, it must not begin the chat a second time.
+  for (const sent of data.map((name) => path.join(folder, name)).filter((one) => existsSync(one))) {
+    rmSync(path.join(sent, PERMIT), { force: true });
+    if (readdirSync(sent).length > 0) renameSync(sent, `${sent}.deployed-${systemClock.wallMs()}`);
+  }
 }
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */

@@ -15,7 +15,7 @@ import { addressesOf, probeWebApp } from '../../tools/monitor/web-probe';
 import { configOf, printResult, type ReportFlags } from '../common/context';
 import { serverKeys } from '../common/security';
 import { type SendRequest, withServer } from '../common/server-requests';
-import { fetchReport } from '../maintain/status';
+import { fetchFullReport } from '../maintain/status';
 
 /** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
 const CLOCK_READINGS = 5;
@@ -37,7 +37,7 @@ export async function doctor(flags: ReportFlags): Promise<number> {
     config.url ? probeWebApp(webAppAddress(config.url)) : undefined,
     chatHostsOf(config),
     oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc)),
-    fetchReport(config, transport, keys),
+    fetchFullReport(config, transport, keys),
     checkHost(config, transport, withKey),
     ...config.servers.map((server) => examine(config, server, transport)),
   ]).finally(() => transport.close());

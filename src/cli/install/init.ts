@@ -1,4 +1,5 @@
 /** `synod init`: creates the configuration and the keys of a new cluster, on one host or on several. */
+
 import { existsSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
@@ -38,6 +39,7 @@ import {
   NEEDS_OWN_NAME,
   writeHostFiles,
 } from '../hosts/host-folders';
+import { permitAll } from '../maintain/keygen';
 import { hostsSteps, localSteps, oneHostSteps } from './init-steps';
 
 export interface InitFlags extends IdentityFlags {
@@ -112,8 +114,12 @@ export async function init(flags: InitFlags): Promise<string> {
     if (admin)
       resetIdentityIn(targetOf({ config: file, key: keyFileOf(written, CLIENT) }), flags.identity ?? identityFile());
     makeGatewaySecret(gatewaySecretFile(written), secret);
-    if (!isHere) for (const host of hostsIn(written)) await fillHostFolder(written, host);
-    else if (url) await writeHostFiles(written, THIS_HOST, out);
+    if (isHere) await permitAll(written);
+    if (isHere && url) await writeHostFiles(written, THIS_HOST, out);
+    for (const host of isHere ? [] : hostsIn(written)) {
+      const copy = loadConfig(path.join(await fillHostFolder(written, host), FILE));
+      await permitAll({ ...copy, servers: copy.servers.filter(({ pub }) => hostOf(pub) === host) });
+    }
   } catch (cause) {
     throw cannotWrite(file, cause);
   }

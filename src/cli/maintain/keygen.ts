@@ -38,7 +38,8 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
     return `removed the key of ${remove}; the other servers reconnect within a second\n${COPY_PUBLIC_KEYS}`;
   }
   if (holder === undefined) {
-    if (await makeKeys(config)) return `created the keys of ${config.cluster} in ${config.keys}`;
+    if (await makeKeys(config, () => permitAll(config)))
+      return `created the keys of ${config.cluster} in ${config.keys}`;
     readPublicKeys(config, []);
     return `${config.cluster} already has its keys, in ${config.keys}`;
   }
@@ -51,6 +52,12 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
     ...(problem === undefined ? nextSteps(config, holder) : [`It does not work yet: ${problem}`]),
     ...without.map((part) => `${part} has no key yet: ${keygenCommand(config)} --for ${part}`),
   ].join('\n');
+}
+
+/** A cluster that has no keys yet is new, so its servers may begin a chat. @throws StorageError */
+export async function permitAll({ storage, servers }: ClusterConfig): Promise<void> {
+  const { permitFounding } = await import('../../store/journal/server-storage');
+  for (const { dataDir } of storage === 'disk' ? servers : []) await permitFounding(dataDir);
 }
 
 const COPY_PUBLIC_KEYS =

@@ -75,6 +75,9 @@ function entryOf(entry: Entry): string {
       return `expire ${entry.lock}`;
     case 'announce':
       return `announce ${entry.key}`;
+    case 'incident':
+      return `incident ${entry.id}`;
+    case 'checkpoint':
     case 'backed-up':
     case 'sign-in-rules':
     case 'sweep':

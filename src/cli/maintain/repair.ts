@@ -1,19 +1,44 @@
-/** `synod verify --repair`: sets aside the damaged data of a single-server cluster, so that the server can start with the rest. */
+/** `synod verify --repair`: mends the data folder of a single-server cluster, and says what is lost. */
+
+import { appendFileSync } from 'node:fs';
+import path from 'node:path';
+import { formatSpan, UNDONE } from '../../chat/features/notifications/incidents';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
-import type { LostMessages } from '../../store/data-folder/examine';
-import { planRepair } from '../../store/data-folder/repair';
-import { ownerOf } from '../../store/journal/folder';
+import { EXIT, ExitError } from '../../lib/exit';
+import { counted, shellWord } from '../../lib/format';
+import { systemClock } from '../../lib/machine';
+import { type LostMessages, summaryOfLost } from '../../store/data-folder/examine';
+import { noteIncident } from '../../store/data-folder/incident-note';
+import { loadStored } from '../../store/data-folder/load';
+import { mendSegments, planRepair, type Repair } from '../../store/data-folder/repair';
+import type { Replayed, UnappliedMessage } from '../../store/data-folder/replay';
+import { ownerOf, SEARCH } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { JOURNAL } from '../../store/journal/journal';
 import { restoreOwner } from '../../store/journal/server-storage';
 import { moveAside } from '../../store/journal/set-aside';
-import { StorageError } from '../../store/journal/storage';
+import { type Storage, StorageError } from '../../store/journal/storage';
+import { type Backup, withBackup } from '../../tools/backup/folder';
 import { identityOf, openFolderOf, withoutOwner } from '../common/folders';
 
+export interface RepairFlags {
+  /** The folder of a backup, from which damaged data are taken. */
+  readonly from?: string;
+  /** Whether to give up damaged messages without trying a backup. */
+  readonly acceptLoss?: boolean;
+}
+
+/** The file in the data folder with the messages that could not be applied. It is not among what an erasure deletes. */
+const UNAPPLIED = 'unapplied.jsonl';
+
 /** @returns one line for each action taken; empty if nothing is damaged @throws ExitError, StorageError if repair is impossible */
-export async function repair(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {
+export async function repair(
+  config: ClusterConfig,
+  server: ServerConfig,
+  flags: RepairFlags,
+): Promise<readonly string[]> {
   const { dataDir } = server;
   const disk = new FolderDisk(dataDir);
   const done: string[] = [];
@@ -25,26 +50,95 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
     done.push(`${dataDir}/owner.json was damaged, and is written again; nothing is lost with it`);
     return openFolderOf(config, server);
   });
+  const repairWith = async (backup?: Backup) => {
+    const snapshot = backup && ((await backup.openSnapshot()) ?? (await backup.load()));
+    const plan = await planRepair(storage, snapshot && { files: backup.files, snapshot });
+    if (plan && !backup && !flags.acceptLoss) refuseWithoutBackup(dataDir, plan);
+    return plan ? carryOut(plan, storage, dataDir) : [];
+  };
   try {
-    const journal = (await disk.list(JOURNAL)).map((name) => `${JOURNAL}/${name}`);
-    const plan = await planRepair(storage);
-    if (!plan) return done;
-    const { lost, keptUntilMs } = plan;
-    const unneeded = await plan.apply();
-    const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
-    const old = [...(keptUntilMs === undefined ? [] : journal), ...files.filter((name) => unneeded.includes(name))];
-    done.push(...lost.map(formatLost));
-    if (keptUntilMs !== undefined) {
-      done.push(`the journal was damaged; what was posted after ${momentOf(keptUntilMs)} may be lost`);
-    } else if (lost.length === 0) done.push('nothing is lost: all that was in the damaged files could be restored');
-    if (old.length > 0) {
-      const aside = await moveAside(disk, dataDir, old, [JOURNAL, 'snapshots', 'history']);
-      done.push(`what was damaged is in ${dataDir}/${aside} now`);
-    }
-    return done;
+    return [...done, ...(await (flags.from === undefined ? repairWith() : withBackup(flags.from, 'read', repairWith)))];
   } finally {
     await storage.close();
   }
+}
+
+/** In a larger cluster, mends one server's history from a backup. The others then fetch it from that server. */
+export async function mendFromBackup(
+  config: ClusterConfig,
+  server: ServerConfig,
+  from: string,
+): Promise<readonly string[]> {
+  const storage = await openFolderOf(config, server);
+  try {
+    const { snapshot } = await loadStored(storage);
+    const mended = snapshot
+      ? await withBackup(from, 'read', ({ files }) => mendSegments(storage, snapshot, files))
+      : [];
+    return mended.map((name) => `server ${server.id}: ${name} is repaired from the backup`);
+  } finally {
+    await storage.close();
+  }
+}
+
+/** @throws ExitError if the plan gives up something that is older than the last backup */
+function refuseWithoutBackup(dataDir: string, { lost, replayed, lastBackupMs }: Repair): void {
+  if (![...lost, ...(replayed ? [replayed] : [])].some(({ sinceMs }) => sinceMs < lastBackupMs)) return;
+  const what = `nothing was changed, because the backup of ${momentOf(lastBackupMs)} may have what is damaged`;
+  throw new ExitError(EXIT.data, `${dataDir}: ${what}; add --from and its folder, or --accept-loss`);
+}
+
+async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promise<readonly string[]> {
+  const { lost, keptUntilMs, replayed, replacesJournal } = plan;
+  const disk = new FolderDisk(dataDir);
+  const journal = (await disk.list(JOURNAL)).map((name) => `${JOURNAL}/${name}`);
+  const losses = [
+    ...(lost.length > 0 ? [`a damaged disk has cost ${summaryOfLost(lost)}`] : []),
+    ...(replayed ? [formatReplayed(replayed)] : []),
+    ...(keptUntilMs === undefined
+      ? []
+      : [
+          `the journal was damaged; what was posted ${formatSpan(keptUntilMs, systemClock.wallMs())} may be lost. ${UNDONE}`,
+        ]),
+  ];
+  // Save the messages and the report first, because a repair that is interrupted may find nothing wrong when it is run again.
+  const saved = replayed ? saveUnapplied(path.join(dataDir, UNAPPLIED), replayed.unapplied) : [];
+  const text = losses.join('. ') || 'synod verify --repair has restored damaged files, and nothing is lost';
+  await noteIncident(disk, { id: `verify ${systemClock.wallMs()}`, kind: losses.length > 0 ? 'loss' : 'repair', text });
+  // The events after a lost round have new positions.
+  if (replayed) await disk.remove(SEARCH);
+  const unneeded = await plan.apply();
+  const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
+  const old = [...(replacesJournal ? journal : []), ...files.filter((name) => unneeded.includes(name))];
+  const aside = old.length > 0 && (await moveAside(disk, dataDir, old, [JOURNAL, 'snapshots', 'history']));
+  return [
+    ...lost.map(formatLost),
+    ...(losses.length > 0 ? losses : ['nothing is lost: all that was in the damaged files could be restored']),
+    ...saved,
+    ...(aside ? [`what was damaged is in ${dataDir}/${aside} now`] : []),
+  ];
+}
+
+function formatReplayed({ sinceMs, untilMs, lostRounds, lostCommands, dropped }: Replayed): string {
+  const rounds = `${counted(lostRounds, 'round')} of the log, written ${formatSpan(sinceMs, untilMs)}`;
+  const known = lostCommands > 0 ? `. Messages and other commands in it: at least ${lostCommands}` : '';
+  const later =
+    dropped > 0 ? `, but ${dropped} reactions, edits, deletions or replies no longer refer to their messages` : '';
+  return `the damaged journal has lost ${rounds}${known}. Later messages are kept${later}. ${UNDONE}`;
+}
+
+/** Writes messages as input for `synod chat --json`. @returns what to tell the operator */
+function saveUnapplied(file: string, messages: readonly UnappliedMessage[]): readonly string[] {
+  if (messages.length === 0) return [];
+  const lines = messages.map(({ room, nick, time, text }) => {
+    const post = { type: 'post', room, text: `[${nick || 'somebody'}, ${momentOf(time)}] ${text}` };
+    return `${JSON.stringify(post)}\n`;
+  });
+  appendFileSync(file, lines.join(''), { mode: 0o600, flush: true });
+  const command = `synod chat --json < ${shellWord(file)}`;
+  return [
+    `${counted(lines.length, 'later message')} could not be applied. Read the file, post them as quotes with ${command}, and delete it`,
+  ];
 }
 
 /** Describes which messages of a room are lost, and when they were posted. */

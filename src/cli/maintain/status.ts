@@ -1,6 +1,7 @@
 /** `synod status`: requests the state of all servers and balancers, and prints it with the checks that fail. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { VERSION_0_5 } from '../../chat/values/cluster';
 import { healthFacts, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
@@ -46,7 +47,7 @@ export async function status(flags: StatusFlags): Promise<number> {
   const transport = transportOf(config, keys.security);
   try {
     do {
-      const report = await fetchReport(config, transport, keys);
+      const report = await fetchFullReport(config, transport, keys);
       const checks = checksOf(report, config, systemClock.wallMs());
       const problems = textsOf(checks, 'problem');
       if (flags.json) print(JSON.stringify({ ...report, problems, checks }));
@@ -102,6 +103,22 @@ export async function fetchReport(
   const balancer = best ?? (balancers[0] as BalancerReport);
   const members = await membersOf(config, servers, transport);
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
+}
+
+/** Like `fetchReport`, with the incidents. Servers of 0.4.0 are not asked for them, as they would log a bad message. */
+export async function fetchFullReport(
+  config: ClusterConfig,
+  transport: Connecting,
+  keys: StatusKeys,
+): Promise<ClusterReport> {
+  const report = await fetchReport(config, transport, keys);
+  const answered = ofCommonLog(report.servers).map(({ id }) => id);
+  const ids = (await requestMembers(config, answered, transport)).flatMap(({ id, speaks }) =>
+    speaks >= VERSION_0_5 ? id : [],
+  );
+  const replies = await requestFrom(config, transport, ids, { type: 'IncidentsRequest' }, 'IncidentsReply');
+  const byId = new Map(replies.flatMap((reply) => reply.incidents.map((one) => [one.id, one])));
+  return { ...report, incidents: replies.length > 0 ? [...byId.values()] : undefined };
 }
 
 /** The IDs of the voting servers. The servers are asked only if the membership has ever changed. */

@@ -6,11 +6,11 @@ import { comparedThrough, disagreements, type ExaminedServer } from '../../store
 import { examine, NOTHING_EXAMINED } from '../../store/data-folder/examine';
 import { StorageError, type StorageErrorCode } from '../../store/journal/storage';
 import { configOf, print, type ReportFlags } from '../common/context';
-import { toExitError } from '../common/errors';
+import { toExitError, usageError } from '../common/errors';
 import { checkDataFolders, isMissing, openFolderOf } from '../common/folders';
-import { formatLost, repair } from './repair';
+import { formatLost, mendFromBackup, type RepairFlags, repair } from './repair';
 
-export interface VerifyFlags extends ReportFlags {
+export interface VerifyFlags extends ReportFlags, RepairFlags {
   /** For a single-server cluster: set damaged data aside, so that the server can start with the rest. */
   readonly repair?: boolean;
 }
@@ -28,10 +28,14 @@ interface CheckedFolder extends ExaminedServer {
 
 /** @returns the exit status: 0 if all folders on this host are intact and agree */
 export async function verify(flags: VerifyFlags): Promise<number> {
+  if (!flags.repair && (flags.from !== undefined || flags.acceptLoss))
+    throw usageError('--from and --accept-loss need --repair');
   const config = configOf(flags);
   await checkDataFolders(config);
   const [only, ...others] = config.servers;
-  const repaired = flags.repair && only && others.length === 0 ? await repair(config, only) : [];
+  const repaired = flags.repair && only && others.length === 0 ? [...(await repair(config, only, flags))] : [];
+  for (const server of others.length > 0 ? config.servers.filter(({ dataDir }) => !isMissing(dataDir)) : [])
+    if (flags.from !== undefined) repaired.push(...(await mendFromBackup(config, server, flags.from)));
   const checked: CheckedFolder[] = [];
   for (const server of config.servers) checked.push(await check(config, server));
   const through = comparedThrough(checked);
@@ -60,8 +64,10 @@ function adviceOn(checked: readonly CheckedFolder[]): readonly string[] {
   const damaged = checked.filter(({ status, problems }) => status === undefined && problems.length > 0);
   if (damaged.length === 0) return [];
   if (checked.length > 1)
-    return ['start the servers: they replace damaged files with copies from each other, so --repair is not needed'];
-  return ['synod verify --repair recovers what is left, and keeps a copy of the damaged files'];
+    return [
+      'start the servers: they repair each other. If all lack the same data, add --repair --from and the folder of a backup',
+    ];
+  return ['synod verify --repair recovers what is left; add --from and the folder of a backup, if there is one'];
 }
 
 /** The summary if nothing is wrong: which servers were checked, and up to which round they could be compared. */

@@ -19,12 +19,14 @@ import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, loginUrlsOf, type ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { type Logger, logOf } from '../../lib/log';
-import { freshRandom, thisMachine } from '../../lib/machine';
+import { freshRandom, systemClock, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import type { Transport } from '../../protocol/transport/transport';
 import { type RunningServer, runServer } from '../../server/process';
+import { noteIncident } from '../../store/data-folder/incident-note';
 import { HistoryError } from '../../store/history/bytes';
-import { ownerOf, SEARCH } from '../../store/journal/folder';
+import { ADVICE, failure } from '../../store/journal/failures';
+import { isOfServer, ownerOf, PERMIT, SEARCH } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { memoryStorage, openStorage, restoreOwner } from '../../store/journal/server-storage';
 import { setAside } from '../../store/journal/set-aside';
@@ -45,7 +47,7 @@ import { followServers } from './follow-servers';
 import { limitHeapGrowth } from './heap-growth';
 import { type MonitorFlags, monitor } from './monitor';
 import { ClusterWatch } from './watch-cluster';
-import { watchJournal } from './watch-journal';
+import { watchFolder } from './watch-folder';
 
 export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly id: number;
@@ -64,13 +66,10 @@ export async function server(flags: ServerFlags): Promise<number> {
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
   let config = first;
   const self = serverOf(config, flags.id);
-  await checkDataFolders(config).catch(async (error) => {
-    // Old data have the same exit status as damaged data, which a later start may repair.
-    if (error instanceof StorageError) await preventRestart();
-    throw error;
-  });
+  await checkDataFolders(config).catch(failForGood);
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
+  if (config.storage === 'disk' && config.servers.length === 1) await refuseEmpty(self.dataDir).catch(failForGood);
   const access = flags.keygen ? accessWithLocalKeys(config) : config.access;
   const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), log);
@@ -111,8 +110,20 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
       health: () => serverHealth(started.figures()),
       metrics: async () => [...serverMetrics(started.figures(), await disk?.space()), ...checkMetrics(cluster.checks)],
     });
-    return disk ? watchJournal(started, self.dataDir, () => config.servers.length > 1) : started;
+    return disk ? watchFolder(started, self.dataDir, () => config.servers.length > 1) : started;
   });
+}
+
+/** Old or missing data have the same exit status as damaged data, which a later start may repair. */
+async function failForGood(error: unknown): Promise<never> {
+  if (error instanceof StorageError) await preventRestart();
+  throw error;
+}
+
+/** Stops a single server before it writes to a folder on which its volume is not mounted. @throws StorageError */
+async function refuseEmpty(dataDir: string): Promise<void> {
+  const entries = await new FolderDisk(dataDir).list('').catch(() => undefined);
+  if (entries && !entries.includes(PERMIT) && !entries.some(isOfServer)) throw failure('empty', dataDir, 'has no data');
 }
 
 /** The access settings for --keygen. Unless configured, this user becomes the first admin and a gateway secret is created. */
@@ -145,9 +156,9 @@ async function startRepairing(start: (damage?: Error) => Promise<Running>): Prom
   });
   const untilFailed = async (): Promise<Error> => {
     for (;;) {
-      const failure = await running.failed;
-      if (!isDamage(failure.cause)) return failure;
-      running = await start(failure.cause);
+      const error = await running.failed;
+      if (!isDamage(error.cause)) return error;
+      running = await start(error.cause);
     }
   };
   return { failed: untilFailed().catch((error: Error) => error), close: () => running.close() };
@@ -196,7 +207,11 @@ async function repair(
   if (!mayRepair(healthy, report.members.length)) {
     const needed = Math.floor(report.members.length / 2) + 1;
     const when = `this server can repair itself once ${needed} other servers are up and voting; now ${healthy} are`;
-    throw new ExitError(EXIT.data, `${damage.message}; ${when}`, { cause: damage });
+    const otherwise =
+      'If they cannot be, continue from an intact one with synod backup --without-majority (docs/how-to/recover.md)';
+    throw new ExitError(EXIT.data, `${damage.message.replace(`; ${ADVICE.corrupt}`, '')}; ${when}. ${otherwise}`, {
+      cause: damage,
+    });
   }
   const isOnlyJournal = damage instanceof StorageError && damage.code === 'corrupt';
   const aside = await setAside(disk, dataDir, !isOnlyJournal).catch((error) => {
@@ -204,4 +219,7 @@ async function repair(
     throw error;
   });
   log.warn(`${damage.message}; moved it to ${dataDir}/${aside}, and getting what is missing from the other servers`);
+  if (isOnlyJournal || damage instanceof HistoryError) return;
+  const text = `server ${id} had another history than the majority, as after a revert. What only it had is in ${dataDir}/${aside}, until the next erasure`;
+  await noteIncident(disk, { id: `fork ${id} ${systemClock.wallMs()}`, kind: 'revert', text });
 }

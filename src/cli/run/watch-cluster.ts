@@ -39,12 +39,14 @@ export class ClusterWatch {
 
   private async run(config: ClusterConfig, server: RunningServer, transport: Connecting): Promise<void> {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
-    this.checks = checksOf(report, config, systemClock.wallMs());
+    this.checks = checksOf({ ...report, incidents: server.figures().incidents }, config, systemClock.wallMs());
     // Without a leader nothing can be said, and this server may be the one that is cut off.
     if (report.leader === 0) return;
     const { healthNotices, admins, status } = server.figures();
     const health = healthFacts(votersOf(report).length, report.members.length, report.leader).join('; ');
-    const due = this.announcer.onChecks(this.checks, healthNotices, health);
+    // An incident is told when the log records it.
+    const announced = this.checks.filter(({ subject }) => subject !== 'data');
+    const due = this.announcer.onChecks(announced, healthNotices, health);
     if (report.leader !== this.id) return;
     if (!status.backup) server.propose({ type: 'backed-up', round: 0 });
     // Health notices wait for the first admin.

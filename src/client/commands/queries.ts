@@ -4,7 +4,7 @@ import { AUDIT_ROOM } from '../../chat/values/names';
 import type { ByName } from '../../chat/values/room-address';
 import { count, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { bareNick, inRoom, problem, queryRows, sendQuery, window } from './actions';
+import { bareNick, inRoom, post, problem, queryRows, sendQuery, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
 
@@ -58,9 +58,10 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'cluster',
-    usage: '',
-    help: 'show the state of the servers, and how many may fail',
-    action: () => sendQuery({ type: 'cluster' }),
+    usage: '[acknowledge]',
+    help: "show the servers, and how many may fail; admins: acknowledge the disks' incidents",
+    action: (verb) =>
+      verb === 'acknowledge' ? post({ type: 'acknowledge-incidents' }) : sendQuery({ type: 'cluster' }),
     json: jsonForm('cluster', {}, () => sendQuery({ type: 'cluster' })),
   },
   {

@@ -19,9 +19,10 @@ import {
 
 /**
  * Creates the keys of a new cluster. The folder is created atomically, so several processes may call this concurrently.
+ * @param beforeUse runs if the cluster has no keys yet, before any process can use them
  * @returns false if the cluster already has its keys
  */
-export async function makeKeys(config: ClusterConfig): Promise<boolean> {
+export async function makeKeys(config: ClusterConfig, beforeUse?: () => Promise<void>): Promise<boolean> {
   const held = statSync(config.keys, { throwIfNoEntry: false }) ? await readdir(config.keys) : [];
   if (existsSync(publicKeysFile(config))) return false;
   if (held.length > 0) throw new ConfigError([`${config.keys}: has no public.json; ${withoutList(config)}`]);
@@ -33,6 +34,7 @@ export async function makeKeys(config: ClusterConfig): Promise<boolean> {
     const keys = new Map<string, string>();
     for (const holder of holdersOf(config)) await addKey(made, holder, keys);
     await writePublicKeys(made, keys);
+    await beforeUse?.();
     await rename(unfinished, config.keys);
     await syncDirectory(parent);
     return true;

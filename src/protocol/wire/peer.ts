@@ -4,6 +4,7 @@
  */
 
 import { Rescue } from '../../chat/features/accounts/people';
+import { Incident } from '../../chat/features/notifications/incidents';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
 import { Tip } from '../../chat/values/epochs';
 import { LogId } from '../../chat/values/log-id';
@@ -97,6 +98,11 @@ export type ServerStatus = Of<typeof ServerStatus>;
 const StatusRequest = typed('StatusRequest', { backedUp: optional(count) });
 
 const StatusReply = typed('StatusReply', { status: ServerStatus });
+
+/** Asks for the incidents that no admin has acknowledged. Only a server that speaks version 20 can decode it. */
+const IncidentsRequest = typed('IncidentsRequest', {});
+
+const IncidentsReply = typed('IncidentsReply', { incidents: listOf(Incident) });
 
 /**
  * A digest of the sender's chat state, sent to all servers every second. After the same rounds all of them must have the same
@@ -272,6 +278,8 @@ export const PeerMessage = union(
   RescueRequest,
   RescueReply,
   Typing,
+  IncidentsRequest,
+  IncidentsReply,
 );
 
 export const PeerEnvelope = record({

@@ -131,21 +131,26 @@ export class Checkpoints {
 
   /** Looks up a snapshot, part or segment by file name; undefined if it is no longer in use. */
   find(name: string): KeptFile | undefined {
-    const snapshots = this.kept.flatMap(({ file, parts }) => [file, ...parts]);
-    return [...snapshots, ...this.usedSegments()].find((file) => file.name === name);
+    return [...this.filesInUse(), ...this.usedSegments()].find((file) => file.name === name);
+  }
+
+  /** The snapshots, their parts, and the segments of the present history. */
+  filesInUse(): readonly KeptFile[] {
+    return [...this.kept.flatMap(({ file, parts }) => [file, ...parts]), ...this.context.history.segments];
   }
 
   /**
    * Call after each applied round. Starts a checkpoint if the log has grown enough, or if the round erases deleted text.
    * @param work the cost of applying and delivering the round, in bytes (chat/rules/work-budget.ts)
+   * @param isRequested whether the round has a `checkpoint` entry
    */
-  onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
+  onApplied(round: number, bytes: number, work: number, erasure?: Erasure, isRequested = false): void {
     const { snapshotBytes, snapshotRounds } = this.context.options.limits.server;
     const before = this.size;
     // Each round has a minimum size, so that a snapshot is taken after `snapshotRounds` even if they are empty.
     this.size += Math.max(bytes, Math.ceil(WORK_SHARE * work)) + Math.ceil(snapshotBytes / snapshotRounds);
     const isFull = Math.floor(before / snapshotBytes) < Math.floor(this.size / snapshotBytes);
-    if (!isFull && !erasure) return;
+    if (!isFull && !erasure && !isRequested) return;
     const { chat, history } = this.context;
     const { position } = chat;
     const walk = chat.beginSnapshot();

@@ -1,9 +1,10 @@
 /**
  * Fetches files from peers. Each file comes from a single peer, chunk by chunk, so that a hash mismatch identifies whose copy is
- * bad. Several files are fetched concurrently from different peers.
+ * bad. The intact chunks of a bad copy are kept (store/history/copying.ts). Several files are fetched concurrently from different peers.
  */
 
 import type { FileChunk, FileInfo } from '../../protocol/wire/peer';
+import { completeFile } from '../../store/history/copying';
 import { call } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 
@@ -156,7 +157,7 @@ export class Fetching {
   /** Ends the transfer if the file on disk is complete and matches its hash. Calls `otherwise` if not. */
   private check(transfer: Transfer, otherwise: () => void): void {
     this.context.files.run(
-      () => call('complete', transfer.file),
+      () => completeFile(transfer.file),
       (isComplete) => {
         transfer.writing = 0;
         if (!this.transfers.includes(transfer)) return;

@@ -4,9 +4,10 @@
  * These peers get only a fixed share of this server's time, however much they request. While people are posting, chunks are
  * smaller and there are pauses between them.
  */
+
 import type { RequestId } from '../../paxos/effects';
 import type { FetchChunk } from '../../protocol/wire/peer';
-import { call } from '../../store/journal/file-tasks';
+import { readForCopy } from '../../store/history/copying';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerContext } from '../state/context';
 import type { Restoring } from './restoring';
@@ -55,14 +56,15 @@ export class FileSender {
     this.position = this.context.chat.position;
     this.posts = this.context.counters.posts;
     this.reading = true;
-    const length = Math.max(0, Math.min(isBusy ? transferChunkBytes / 2 : transferChunkBytes, file.bytes - offset));
-    this.context.files.runOnce(call('readRange', name, offset, length), (bytes) => {
-      if (bytes && bytes.length < length) this.restoring.repair(file);
+    const length = isBusy ? transferChunkBytes / 2 : transferChunkBytes;
+    this.context.files.runOnce(readForCopy(file, offset, length), (read) => {
+      const bytes = read?.range;
+      if (read?.isCutOff) this.restoring.repair(file);
       this.reading = false;
       const nowMs = this.context.nowMs();
       const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
       this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
-      // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
+      // An empty reply with no retry delay tells the peer to give up on this server's copy, which is missing.
       reply(bytes ?? NOTHING, bytes?.length ? this.pauseMs() : 0);
     });
   }

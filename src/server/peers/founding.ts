@@ -1,4 +1,6 @@
 /**
+ * Decides which servers may begin a log. One without data needs a permit, because its disk may only be unmounted (ADR 72).
+ *
  * Servers restored from a backup agree on a new log ID at their first start (ADR 27). Paxos is paused until then.
  *
  *   NoLogId(disk) ─▶ everybody      announces that this data folder was restored, with the folder's random name
@@ -15,6 +17,8 @@ import { Digest } from '../../chat/values/digest';
 import { hasLogId, isRestored } from '../../chat/values/log-id';
 import type { Values } from '../../paxos/messages';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
+import { ADVICE } from '../../store/journal/failures';
+import { call } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 import type { PeerLogs } from './peer-logs';
 
@@ -31,12 +35,14 @@ export class Founding {
   private hasWarned = false;
 
   /**
+   * @param hasPermit whether the data folder has the permit to begin a new chat
    * @param disk the name of this server's folder; undefined until it is durable
    * @param commit commits a value as the next round
    */
   constructor(
     private readonly context: ServerContext,
     private readonly logs: PeerLogs,
+    private hasPermit: boolean,
     private readonly disk: () => string | undefined,
     private readonly commit: (value: Uint8Array) => void,
   ) {}
@@ -44,6 +50,11 @@ export class Founding {
   /** Whether Paxos is paused while servers restored from a backup agree on a new log ID. Never true in a one-server cluster. */
   get isWaiting(): boolean {
     return isRestored(this.context.chat.logId) && this.context.view().servers.length > 1;
+  }
+
+  /** Whether this server has no data and no permit, and has found no log to join. It then ignores its peers. */
+  get lacksPermit(): boolean {
+    return !this.hasPermit && this.logs.logId === '' && this.context.view().incarnation === 0;
   }
 
   onNoLogId(from: number, logId: string, disk: string): void {
@@ -58,7 +69,7 @@ export class Founding {
   }
 
   tick(): void {
-    if (hasLogId(this.context.chat.logId)) return;
+    if (hasLogId(this.context.chat.logId)) return this.usePermit();
     if (this.isWaiting) this.requestRounds();
     if (hasLogId(this.logs.logId) || this.context.nowMs() < this.announceDueMs) return;
     this.announceDueMs = this.context.nowMs() + 2 * this.context.options.limits.paxos.heartbeatMs;
@@ -70,6 +81,11 @@ export class Founding {
   /** The data folder ID that this server announces to help start a new log; '' unless `synod restore` created the folder. */
   private get offer(): string {
     return this.isWaiting && this.context.view().standing === 'starting' ? (this.disk() ?? '') : '';
+  }
+
+  private usePermit(): void {
+    if (this.hasPermit) this.context.files.runOnce(call('writeNote', 'founding-permit'), () => {});
+    this.hasPermit = false;
   }
 
   private requestRounds(): void {
@@ -104,8 +120,13 @@ export class Founding {
   private maybeWarn(): void {
     const { log, startedAtMs } = this.context;
     if (this.hasWarned || this.context.nowMs() - startedAtMs < WAITING_MS) return;
-    if (!this.isWaiting && this.logs.ahead.length === 0) return;
+    if (!this.isWaiting && !this.lacksPermit && this.logs.ahead.length === 0) return;
     this.hasWarned = true;
+    if (this.lacksPermit && this.logs.ahead.length === 0)
+      return log(
+        'warn',
+        `this server has no data, and waits for one that has. Start the others; if all are empty, ${ADVICE.empty}`,
+      );
     const text = this.isWaiting
       ? 'this server was restored, and waits for a majority of the servers: restore the same backup for them, and start them'
       : 'this server has no data, and waits until a majority of the servers has the same log: see synod status';

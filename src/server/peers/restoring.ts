@@ -11,15 +11,21 @@
  *
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
+
 import { areSameLog } from '../../chat/values/log-id';
+import { addCount } from '../../lib/multimap';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
+import { isSegment } from '../../store/history/copying';
 import type { Checkpoints } from '../disk/checkpoints';
+import type { IncidentReports } from '../disk/incident-reports';
 import type { ServerContext } from '../state/context';
 import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */
 const BACKOFF_TIMEOUTS = 6;
+/** A file that no peer has whole is fetched again after twice the last pause, up to this many milliseconds. */
+const MAX_PAUSE_MS = 600_000;
 
 interface Job {
   /** How many rounds this server had committed when the restore began; undefined if it only repairs a damaged history file. */
@@ -36,6 +42,8 @@ interface Job {
   snapshot: Snapshot | undefined;
   /** The files that have not arrived yet: parts of the snapshot until it is opened, and then its segments. */
   readonly missing: Set<string>;
+  /** How often all peers have failed to supply a segment whole. */
+  readonly refusals: Map<string, number>;
 }
 
 /** A damaged file that is being fetched again. */
@@ -45,6 +53,7 @@ interface Damage {
   againAtMs: number | undefined;
   /** How many peers replied that they do not have the file. */
   refusedBy: 'nobody' | 'some' | 'all';
+  pauseMs: number;
 }
 
 export class Restoring {
@@ -59,6 +68,7 @@ export class Restoring {
   constructor(
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
+    private readonly incidents: Pick<IncidentReports, 'onRepair' | 'onLost'>,
   ) {
     const { id, servers } = context.options;
     this.sources = new Sources(servers.filter((peer) => peer !== id));
@@ -98,7 +108,7 @@ export class Restoring {
   repair(file: FileInfo): void {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
-    this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody' });
+    this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody', pauseMs: 0 });
     this.context.log('warn', `${file.name} is damaged or missing: fetching it from another server`);
     this.fetching.add([file]);
   }
@@ -136,7 +146,14 @@ export class Restoring {
     const nothing = { requested: undefined, file: undefined, offeredBy: 0, snapshot: undefined };
     if (this.job) this.forgetFiles();
     this.checkpoints.keepsAll = true;
-    this.job = { committed, useless: new Set(), isSecondPass: false, ...nothing, missing: new Set() };
+    this.job = {
+      committed,
+      useless: new Set(),
+      isSecondPass: false,
+      ...nothing,
+      missing: new Set(),
+      refusals: new Map(),
+    };
     return this.job;
   }
 
@@ -170,13 +187,22 @@ export class Restoring {
     this.stop();
     this.context.restored(snapshot);
     // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
-    for (const name of this.damaged.keys()) this.onRepaired(name);
+    for (const name of this.damaged.keys()) {
+      this.onRepaired(name);
+      if (!this.checkpoints.find(name)) this.incidents.onRepair(`found ${name} damaged, and has fetched a newer file`);
+    }
+    for (const file of snapshot.segments) if (isGivenUp(job, file)) this.repair(file);
   }
 
   private onFetched(file: FileInfo): void {
-    if (this.damaged.has(file.name)) this.onRepaired(file.name);
-    const { job } = this;
-    if (!job) return;
+    if (this.damaged.has(file.name)) {
+      this.onRepaired(file.name);
+      this.incidents.onRepair(`found ${file.name} damaged, and has repaired it from the others`);
+    }
+    if (this.job) this.onArrived(this.job, file);
+  }
+
+  private onArrived(job: Job, file: FileInfo): void {
     this.fetched.set(file.name, file);
     if (job.file?.name === file.name) return this.fetchParts(job, job.file);
     if (!job.file || !job.missing.delete(file.name) || job.missing.size > 0) return;
@@ -226,6 +252,9 @@ export class Restoring {
     const damage = this.damaged.get(file.name);
     if (damage) this.onRefused(damage, isCertain);
     if (!job || !(job.file?.name === file.name || job.missing.has(file.name))) return;
+    if (isCertain && this.active && isSegment(file)) addCount(job.refusals, file.name, 1);
+    // Catch up with what is left of the segment, or this server would never vote again.
+    if (isGivenUp(job, file)) return this.onArrived(job, file);
     this.forgetFiles();
     job.file = undefined;
     job.snapshot = undefined;
@@ -234,10 +263,13 @@ export class Restoring {
 
   private onRefused(damage: Damage, isCertain: boolean): void {
     const { name } = damage.file;
-    // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
+    // Only a segment needs repair. A damaged snapshot is replaced by a new one.
+    if (!isSegment(damage.file) && this.checkpoints.find(name)) this.incidents.onLost(name);
     if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    damage.againAtMs = this.context.nowMs() + this.backoffMs;
+    const longerMs = this.context.files.isLost(name) ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : 0;
+    damage.pauseMs = Math.max(this.backoffMs, longerMs);
+    damage.againAtMs = this.context.nowMs() + damage.pauseMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
@@ -269,7 +301,8 @@ export class Restoring {
   /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
   private giveUp(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
-    if (!this.context.files.isLost(name)) this.context.log('warn', text);
+    if (!this.context.files.isLost(name) && isSegment({ name })) this.context.log('warn', text);
+    this.incidents.onLost(name);
     this.context.files.onLost(name);
   }
 
@@ -293,4 +326,9 @@ export class Restoring {
   private get backoffMs(): number {
     return BACKOFF_TIMEOUTS * this.context.options.limits.paxos.requestTimeoutMs;
   }
+}
+
+/** Whether no peer has a segment whole. Once is no proof: the peers may have just replaced it. */
+function isGivenUp({ refusals }: Job, { name }: FileInfo): boolean {
+  return (refusals.get(name) ?? 0) >= 2;
 }

@@ -12,6 +12,8 @@ const TOOL_MESSAGES = [
   'MembersReply',
   'RescueRequest',
   'RescueReply',
+  'IncidentsRequest',
+  'IncidentsReply',
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */

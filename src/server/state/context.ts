@@ -53,6 +53,8 @@ export interface ServerCoreOptions {
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   readonly signIn?: SignInRules | undefined;
+  /** The cycle of the scrubber in milliseconds; undefined if the server keeps its data in memory. */
+  readonly scrubMs?: number | undefined;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
   readonly limits: Pick<Limits, 'paxos' | 'chat' | 'server' | 'transport'>;
 }

@@ -1,5 +1,7 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
+
 import type { HealthNotice } from '../../chat/features/notifications/health-notices';
+import type { Incident } from '../../chat/features/notifications/incidents';
 import { Durations } from '../../lib/durations';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
@@ -10,6 +12,8 @@ export class Counters {
   posts = 0;
   leaderChanges = 0;
   badMessages = 0;
+  /** How often damage to this server's disk was repaired. */
+  repairs = 0;
   /** Commit latency per round: from the leader's `Accept` until the round was committed here. */
   readonly agreements = new Durations();
   /** The latency of each journal write, including its sync. */
@@ -26,6 +30,7 @@ export interface ServerFigures {
   readonly people: number;
   readonly admins: number;
   readonly healthNotices: readonly HealthNotice[];
+  readonly incidents: readonly Incident[];
   readonly rooms: number;
   /** How many events the search index lags behind. */
   readonly unindexed: number;

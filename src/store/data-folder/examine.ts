@@ -4,16 +4,18 @@
  */
 
 import { Files } from '../../chat/features/files/uploads';
+import { formatSpan } from '../../chat/features/notifications/incidents';
 import { keyOfFile } from '../../chat/values/attachments';
 import { Digest } from '../../chat/values/digest';
+import { counted } from '../../lib/format';
 import { type Ballot, NO_BALLOT } from '../../paxos/ballot';
 import type { StoredState } from '../../paxos/effects';
 import { HistoryError } from '../history/bytes';
 import { checkHistory, type HistoryCheck } from '../history/check';
 import type { Hole } from '../history/damage';
-import { finish } from '../journal/file-tasks';
+import { finish, type Work } from '../journal/file-tasks';
 import { numberOf, type Storage, StorageError } from '../journal/storage';
-import { openStored } from './load';
+import { endOf, gapIn, openStored } from './load';
 import type { Snapshot } from './snapshot-file';
 
 /** A value that the store has for a round. */
@@ -62,7 +64,7 @@ export const NOTHING_EXAMINED: Examined = {
 export async function examine(storage: Storage): Promise<Examined> {
   const { log, damage } = await loadLog(storage);
   if (!log) return NOTHING_EXAMINED;
-  const problems = damage === undefined ? [...holesIn(log)] : [damage];
+  const problems = [damage ?? gapIn(log, log.first) ?? []].flat();
   const snapshots = new Map<number, string>();
   let latest: Snapshot | undefined;
   const files = await storage.list('snapshots');
@@ -126,14 +128,6 @@ export async function loadLog(storage: Storage): Promise<{ log: StoredState | un
   }
 }
 
-/** The first round at or after `from` for which the log has no value. */
-export function endOf({ accepted }: StoredState, from: number): number {
-  const rounds = new Set(accepted.map(({ round }) => round));
-  let end = from;
-  while (rounds.has(end)) end += 1;
-  return end;
-}
-
 function heldIn({ accepted, state }: StoredState): ReadonlyMap<number, HeldValue> {
   return new Map(
     accepted.map(({ round, ballot, value }) => {
@@ -142,24 +136,15 @@ function heldIn({ accepted, state }: StoredState): ReadonlyMap<number, HeldValue
   );
 }
 
-/** Reports each committed round that has not been truncated but has no value. */
-function holesIn({ first, accepted, state }: StoredState): readonly string[] {
-  const rounds = new Set(accepted.map(({ round }) => round));
-  const problems: string[] = [];
-  for (let round = first; round < state.committed; round += 1) {
-    if (!rounds.has(round)) problems.push(`round ${round} is committed, but its value is missing`);
-  }
-  return problems;
-}
-
 async function historyOf(
   snapshot: Snapshot,
   storage: Storage,
 ): Promise<Pick<Examined, 'summary' | 'problems' | 'lost'>> {
   try {
-    const check = await checkSegments(snapshot, storage);
+    const check = await finish(checkSegments(snapshot), storage);
     const megabytes = (check.bytes / 1e6).toFixed(1);
-    const lost = check.lost > 0 ? `; ${check.lost} messages were lost before` : '';
+    const placeholders = check.lost.reduce((sum, { messages }) => sum + messages, 0);
+    const lost = placeholders > 0 ? `; ${placeholders} messages were lost before` : '';
     const summary = `history of ${check.events} events in ${snapshot.segments.length} segments, ${megabytes} MB${lost}`;
     const damaged = check.damaged.map(({ name }) => `${name} is missing or damaged`);
     return { summary, problems: [...damaged, ...check.problems], lost: lostMessagesOf(snapshot, check) };
@@ -170,14 +155,14 @@ async function historyOf(
 }
 
 /** Checks the segments that a snapshot lists. @throws HistoryError */
-export function checkSegments({ chat, segments }: Snapshot, storage: Storage): Promise<HistoryCheck> {
+export function checkSegments({ chat, segments }: Snapshot): Work<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();
   const files = stored.map(({ number, chunks: messages, after }) => {
     const floor = { position: after, index: 0, time: 0 };
     return { room: keyOfFile(number), messages, lastPosition: chat.position, lastTime: chat.time, floor };
   });
-  return finish(checkHistory(segments, [...rooms, ...files]), storage);
+  return checkHistory(segments, [...rooms, ...files]);
 }
 
 export function lostMessagesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostMessages[] {
@@ -190,4 +175,18 @@ export function lostMessagesOf({ chat }: Snapshot, { holes }: HistoryCheck): rea
       return { room: chat.nameOf(file.room), from: file.messageIndex, to: file.messageIndex, ...times, isFile: true };
     return { room: chat.nameOf(room), from, to, ...times };
   });
+}
+
+/** Sums up lost messages for the admins, without the names of rooms. */
+export function summaryOfLost(lost: readonly LostMessages[]): string {
+  if (lost.length === 0) return 'no messages, but perhaps reactions, edits or other events';
+  const ranges = lost.filter(({ isFile }) => !isFile);
+  const messages = ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
+  const files = new Set(lost.flatMap(({ isFile, room, from }) => (isFile ? `${room} ${from}` : []))).size;
+  // The chunks of a file do not say when it was uploaded, so the times of messages are more precise.
+  const dated = ranges.length > 0 ? ranges : lost;
+  const sinceMs = dated.reduce((min, one) => Math.min(min, one.sinceMs), Number.POSITIVE_INFINITY);
+  const untilMs = dated.reduce((max, one) => Math.max(max, one.untilMs), 0);
+  const what = `${counted(messages, 'message')}${files > 0 ? ` and parts of ${counted(files, 'file')}` : ''}`;
+  return `${what}, posted ${formatSpan(sinceMs, untilMs)}`;
 }

@@ -1,5 +1,7 @@
 /** Loads and checks a server's stored data at startup. */
+
 import type { StoredState } from '../../paxos/effects';
+import { mayHaveGaps } from '../../paxos/memory';
 import type { Bad } from '../../protocol/wire/msgpack';
 import { finish, unlessDamaged } from '../journal/file-tasks';
 import { type KeptFile, numberOf, type Storage, StorageError } from '../journal/storage';
@@ -13,40 +15,76 @@ export interface StoredServer {
   /** The segments that the snapshot lists but that are not on disk. */
   readonly missing: readonly KeptFile[];
   /** The ID of the last erasure of deleted content that the store has completed (`Storage.erase`). */
-  readonly erased?: string;
+  readonly erased?: string | undefined;
+  /** Whether the folder has the permit to begin a new chat. */
+  readonly mayFound: boolean;
+  /** Which committed rounds are in neither the snapshot nor the log, if any. Only a peer can supply them. */
+  readonly gap?: string | undefined;
+  /** The notes `scrubbed` and `incidents`. */
+  readonly scrubbed?: string | undefined;
+  readonly incidents?: string | undefined;
 }
-
-/** The store of a server that starts for the first time, or that has lost its data. */
-export const NOTHING_STORED: StoredServer = { log: undefined, snapshot: undefined, missing: [] };
 
 /** @throws StorageError if data that the server needs to start is damaged */
 export async function loadStored(storage: Storage): Promise<StoredServer> {
   const log = await storage.load();
-  if (!log) return NOTHING_STORED;
-  const erased = await storage.erased();
+  const notes = {
+    mayFound: (await storage.readNote('founding-permit')) !== undefined,
+    erased: log && (await storage.readNote('erased')),
+    scrubbed: await storage.readNote('scrubbed'),
+    incidents: await storage.readNote('incidents'),
+  };
+  if (!log) return { ...notes, ...NO_SNAPSHOT, log };
+  const start = await startOf(storage, log);
+  if (!('bad' in start)) return { ...notes, ...start, log, gap: gapIn(log, start.snapshot?.round ?? 0) };
+  const gap = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${start.bad}`;
+  if (!mayHaveGaps(log.state)) throw new StorageError('corrupt', gap);
+  // The journal still has every promise and vote, so the truncated rounds are fetched like any others that are missing.
+  return { ...notes, ...NO_SNAPSHOT, log: { ...log, first: 0 }, gap };
+}
+
+type Start = Pick<StoredServer, 'snapshot' | 'missing'>;
+const NO_SNAPSHOT: Start = { snapshot: undefined, missing: [] };
+
+/** The snapshot from which the log continues. */
+async function startOf(storage: Storage, log: StoredState): Promise<Start | Bad> {
   const files = new Set(await storage.names('history'));
-  let damage = 'there is none';
-  const lacking: StoredServer[] = [];
+  let bad = 'there is none';
+  const lacking: Start[] = [];
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openRepaired(storage, file);
     if ('bad' in snapshot) {
-      damage = `${file.name}: ${snapshot.bad}`;
+      bad = `${file.name}: ${snapshot.bad}`;
       continue;
     }
     if (snapshot.round < log.first) break;
     const missing = snapshot.segments.filter(({ name }) => !files.has(name));
-    if (missing.length === 0) return { log, snapshot, missing, erased };
-    lacking.push({ log, snapshot, missing, erased });
+    if (missing.length === 0) return { snapshot, missing };
+    lacking.push({ snapshot, missing });
   }
-  if (log.first === 0) return { log, snapshot: undefined, missing: [] };
+  if (log.first === 0) return NO_SNAPSHOT;
   // Every usable snapshot has missing segments, perhaps after an interrupted transfer from a peer. Choose an older snapshot if
   // the newer one is missing additional segments: replaying the log from the older one reaches the same state.
-  if (lacking.length > 0) return lacking.reduceRight((older, newer) => (lacksMore(newer, older) ? older : newer));
-  const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
-  throw new StorageError('corrupt', what);
+  return lacking.length > 0
+    ? lacking.reduceRight((older, newer) => (lacksMore(newer, older) ? older : newer))
+    : { bad };
 }
 
-function lacksMore(one: StoredServer, other: StoredServer): boolean {
+/** The first round at or after `from` for which the log has no value. */
+export function endOf({ accepted }: StoredState, from: number): number {
+  const rounds = new Set(accepted.map(({ round }) => round));
+  let end = from;
+  while (rounds.has(end)) end += 1;
+  return end;
+}
+
+/** Names the first committed round at or after `from` that the log lacks. */
+export function gapIn(log: StoredState, from: number): string | undefined {
+  const end = endOf(log, from);
+  return end < log.state.committed ? `the journal is damaged, and lacks the committed round ${end}` : undefined;
+}
+
+function lacksMore(one: Start, other: Start): boolean {
   const lacked = new Set(other.missing.map(({ name }) => name));
   return one.missing.some(({ name }) => !lacked.has(name));
 }

@@ -1,32 +1,50 @@
 /**
- * Repairs the store of a single-server cluster by dropping the damaged data. In larger clusters, a server fetches intact copies
- * of damaged files from its peers instead.
+ * Repairs the store of a single-server cluster, with a backup if there is one, and otherwise by dropping the damaged data. In
+ * larger clusters, a server fetches intact copies from its peers instead.
  *
  * The server resumes from the snapshot that preserves the most data. If the log still has all rounds after an older snapshot, the
- * server regenerates all later files from it, and loses none of their content.
+ * server regenerates all later files from it, and loses none of their content. If the log has gaps, replay.ts applies the rest.
  */
 
+import type { Batch } from '../../chat/api/commands';
+import { LastBackup } from '../../chat/features/notifications/health-notices';
+import { ChatMachine } from '../../chat/machine';
+import { areSameLog, hasLogId } from '../../chat/values/log-id';
 import type { StoredState } from '../../paxos/effects';
 import { decodeBatch } from '../../protocol/wire/batch';
 import type { HistoryCheck } from '../history/check';
+import { copyFile } from '../history/copying';
 import { withoutDamage } from '../history/damage';
-import type { SegmentInfo } from '../history/segment';
+import { type SegmentInfo, writeSegment } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
-import { checkSegments, endOf, type LostMessages, loadLog, lostMessagesOf } from './examine';
-import { openStored, repairParts } from './load';
-import { type Snapshot, snapshotChunks } from './snapshot-file';
+import { checkSegments, type LostMessages, loadLog, lostMessagesOf } from './examine';
+import { endOf, gapIn, openStored, repairParts } from './load';
+import { type Replayed, replay } from './replay';
+import { historyOf, type Snapshot, snapshotChunks } from './snapshot-file';
 
 export interface Repair {
   /** The messages that cannot be recovered. */
   readonly lost: readonly LostMessages[];
-  /** If the journal is damaged, everything after this time (epoch milliseconds) may be lost. Undefined if it is intact. */
+  /** If the journal is damaged, everything after this time (epoch milliseconds) may be lost. Undefined if its end is intact. */
   readonly keptUntilMs: number | undefined;
+  /** What became of the rounds after a lost one; undefined if none is lost. */
+  readonly replayed: Replayed | undefined;
+  /** When the last backup was made, in epoch milliseconds; 0 if none is recorded. */
+  readonly lastBackupMs: number;
+  /** Whether `apply` starts a new journal. */
+  readonly replacesJournal: boolean;
   /**
    * Writes replacements for the damaged files. If this is interrupted, the repair can be run again.
    * @returns the files that the caller must now remove: damaged ones, and snapshots that must no longer be used
    */
   apply(): Promise<readonly string[]>;
+}
+
+/** The files and the snapshot of a backup. */
+export interface RepairSource {
+  readonly files: Storage;
+  readonly snapshot: Snapshot;
 }
 
 /** A candidate point from which the server can resume. */
@@ -39,12 +57,13 @@ interface Start {
 }
 
 /**
- * Plans a repair. It writes nothing, except to replace a damaged part of a snapshot with its intact copy.
+ * Plans a repair. It only adds good data: from the other copy of a snapshot's part, and from the backup.
  * @returns undefined if nothing is damaged @throws StorageError if it is beyond repair
  */
-export async function planRepair(storage: Storage): Promise<Repair | undefined> {
+export async function planRepair(storage: Storage, backup?: RepairSource): Promise<Repair | undefined> {
   const { log, damage } = await loadLog(storage);
   if (!log) return undefined;
+  const isLogWhole = damage === undefined && gapIn(log, log.first) === undefined;
   const files = (await storage.list('snapshots')).toReversed();
   const damaged = new Set<string>();
   const snapshots: (Snapshot | undefined)[] = [];
@@ -57,54 +76,120 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
       snapshots.push(snapshot);
     }
   }
+  if (backup) refuseOtherChat(backup.snapshot, snapshots[0], log);
   if (log.first === 0 && log.accepted.length > 0) snapshots.push(undefined);
   const starts: Start[] = [];
   for (const snapshot of snapshots) {
-    const check = snapshot && (await checkSegments(snapshot, storage));
+    if (backup && snapshot && (await mendSegments(storage, snapshot, backup.files)).length > 0) hasReplaced = true;
+    const check = snapshot && (await finish(checkSegments(snapshot), storage));
     for (const { name } of check?.damaged ?? []) damaged.add(name);
     starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
     // With this snapshot nothing is lost, so an older one cannot be better.
-    if (damage === undefined && lostIn(check) === 0 && check?.damaged.length === 0) break;
+    if (isLogWhole && lostIn(check) === 0 && check?.damaged.length === 0) break;
   }
-  const [latest, ...others] = starts;
-  if (damage === undefined && damaged.size === 0 && !hasReplaced && (latest || log.first === 0)) return undefined;
-  if (!latest)
-    throw new StorageError('corrupt', 'no snapshot is intact, and the log alone is not enough; restore a backup');
-  const start = others.reduce((best, other) => (isBetter(other, best) ? other : best), latest);
+  const [latest] = starts;
+  if (isLogWhole && damaged.size === 0 && !hasReplaced && (latest || log.first === 0)) return undefined;
+  const own = bestOf(starts);
+  const ofBackup = backup && (await startFrom(backup, log));
+  const start = bestOf([own, ofBackup].filter((one) => one !== undefined));
+  if (!start) {
+    const advice = 'name a backup with --from, or restore one';
+    throw new StorageError('corrupt', `no snapshot is intact, and the log alone is not enough; ${advice}`);
+  }
   const { snapshot, check } = start;
-  const isWhole = check?.damaged.length === 0;
+  const isWhole = !check || check.damaged.length === 0;
+  const first = snapshot?.round ?? 0;
+  const later = log.accepted.filter(({ round }) => round >= first);
+  const mustReplay = start === ofBackup || later.some(({ round }) => round > start.end);
+  const lost = snapshot && check ? lostMessagesOf(snapshot, check) : [];
+  const keptUntilMs = damage === undefined ? undefined : (batchesIn(later).at(-1)?.time ?? snapshot?.chat.time ?? 0);
   // Remove the other snapshots, because the server would prefer a newer one to the chosen one.
-  if (start !== latest || !isWhole) {
-    for (const { name } of files) if (!isWhole || name !== snapshot?.file.name) damaged.add(name);
-  }
+  for (const { name } of files)
+    if (mustReplay || !isWhole || (start !== latest && name !== snapshot?.file.name)) damaged.add(name);
+  const [chat, history] = [snapshot?.chat ?? new ChatMachine(), historyOf(snapshot)];
+  const replayed = mustReplay ? replay(chat, history, first, later) : undefined;
+  if (replayed && !hasLogId(chat.logId))
+    throw new StorageError('corrupt', 'the first round of the log is lost; name a backup with --from, or restore one');
+  const round = replayed ? 1 + (later.at(-1)?.round ?? first - 1) : first;
+  const replacesJournal = mustReplay || !isLogWhole;
+  const writeFiles = async (): Promise<readonly string[]> => {
+    for (const segment of start === ofBackup ? (snapshot?.segments ?? []) : [])
+      await copyFile(segment, (backup as RepairSource).files, storage);
+    const segments = snapshot && check ? await withoutDamagedSegments(snapshot, check, storage) : [];
+    const events = history.takeSegment();
+    if (events) segments.push((await finish(writeSegment(events), storage)).info);
+    const since = snapshot && !replayed ? snapshot.since : chat.position;
+    const head = { size: 0, ...snapshot, round, position: chat.position, segments, since };
+    const file = await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+    return [file, ...segments].map(({ name }) => name);
+  };
   return {
-    lost: snapshot && check ? lostMessagesOf(snapshot, check) : [],
-    keptUntilMs: damage === undefined ? undefined : timeBefore(log, start),
+    lost,
+    keptUntilMs,
+    replayed: replayed?.lostRounds ? replayed : undefined,
+    lastBackupMs: lastBackupOf(chat, later),
+    replacesJournal,
     apply: async () => {
-      const written = snapshot && check && !isWhole ? await replace(snapshot, check, storage) : [];
-      if (damage !== undefined) await writeLog(log, start, storage);
+      const written = mustReplay || !isWhole ? await writeFiles() : [];
+      if (replacesJournal) await writeLog(log, round, storage);
       // Do not delete a file that was just written: names are content hashes, so a full repair reuses the damaged file's name.
       return [...damaged].filter((name) => !written.includes(name));
     },
   };
 }
 
-/** The time of the last round that is kept. */
-function timeBefore({ accepted }: StoredState, { snapshot, end }: Start): number {
-  const batches = accepted.filter(({ round }) => round < end).map(({ value }) => decodeBatch(value));
-  return Math.max(snapshot?.chat.time ?? 0, ...batches.map((batch) => ('bad' in batch ? 0 : batch.time)));
+/** Takes what is damaged in a snapshot's segments from a backup. @returns the names of the segments that are whole again */
+export async function mendSegments(
+  storage: Storage,
+  { segments }: Snapshot,
+  backup: Storage,
+): Promise<readonly string[]> {
+  const mended: string[] = [];
+  for (const segment of segments)
+    if (!(await storage.hasItsHash(segment.name)) && (await copyFile(segment, backup, storage)))
+      mended.push(segment.name);
+  return mended;
 }
 
-function isBetter(one: Start, other: Start): boolean {
-  return one.end > other.end || (one.end === other.end && lostIn(one.check) < lostIn(other.check));
+/** @throws StorageError unless the backup is of the chat whose snapshot or log this is */
+function refuseOtherChat({ chat }: Snapshot, own: Snapshot | undefined, { accepted }: StoredState): void {
+  const first = batchesIn(accepted)
+    .flatMap(({ entries }) => entries)
+    .find((entry) => entry.type === 'log-id');
+  if (own ? areSameLog(own.chat, chat) : (first?.id ?? chat.logId) === chat.logId) return;
+  throw new StorageError('foreign', 'the backup is of another chat, or from before a restore; name another one');
+}
+
+async function startFrom({ files, snapshot }: RepairSource, log: StoredState): Promise<Start | undefined> {
+  const check = await finish(checkSegments(snapshot), files);
+  return check.damaged.length === 0 ? { snapshot, check, end: endOf(log, snapshot.round) } : undefined;
+}
+
+function lastBackupOf(chat: ChatMachine, rounds: StoredState['accepted']): number {
+  const { round, time } = chat.table(LastBackup).of();
+  const isOfBackup = ({ entries }: Batch) => entries.some((one) => one.type === 'backed-up' && one.round > 0);
+  return batchesIn(rounds).findLast(isOfBackup)?.time ?? (round && time);
+}
+
+function batchesIn(rounds: StoredState['accepted']): readonly Batch[] {
+  return rounds.map(({ value }) => decodeBatch(value)).flatMap((batch) => ('bad' in batch ? [] : batch));
+}
+
+/** The start that reaches furthest, and then the one that has lost the fewest messages. Of equal ones, the first. */
+function bestOf(starts: readonly Start[]): Start | undefined {
+  return starts.toSorted((a, b) => b.end - a.end || lostIn(a.check) - lostIn(b.check))[0];
 }
 
 function lostIn(check: HistoryCheck | undefined): number {
   return (check?.holes ?? []).reduce((messages, { from, to }) => messages + to - from + 1, 0);
 }
 
-/** Rewrites the damaged segments and the snapshot that lists them. @returns the names of all files now in use */
-async function replace(snapshot: Snapshot, check: HistoryCheck, storage: Storage): Promise<readonly string[]> {
+/** Rewrites the damaged segments. @returns all segments that are now in use */
+async function withoutDamagedSegments(
+  snapshot: Snapshot,
+  check: HistoryCheck,
+  storage: Storage,
+): Promise<SegmentInfo[]> {
   const segments: SegmentInfo[] = [];
   let { holes } = check;
   for (const info of snapshot.segments) {
@@ -116,16 +201,14 @@ async function replace(snapshot: Snapshot, check: HistoryCheck, storage: Storage
     holes = rest.holes;
     if (rest.segment) segments.push(rest.segment.info);
   }
-  const { round, chat } = snapshot;
-  const chunks = snapshotChunks({ ...snapshot, segments }, chat.beginSnapshot());
-  const file = await storage.keep('snapshots', round, chunks);
-  return [file, ...segments].map(({ name }) => name);
+  return segments;
 }
 
-/** Starts a new journal with the rounds that can be replayed on top of the snapshot. */
-async function writeLog({ state, accepted }: StoredState, { snapshot, end }: Start, storage: Storage): Promise<void> {
-  const first = snapshot?.round ?? 0;
-  const kept = accepted.filter(({ round }) => round >= first && round < end);
-  const committed = Math.min(Math.max(state.committed, first), end);
+/** Starts a new journal with the rounds that follow the snapshot at round `first`. */
+async function writeLog(log: StoredState, first: number, storage: Storage): Promise<void> {
+  const { state, accepted } = log;
+  const committed = Math.min(Math.max(state.committed, first), endOf(log, first));
+  const kept = accepted.filter(({ round }) => round >= first);
+  await storage.loadRest();
   await storage.write([{ state: { ...state, committed }, accepted: kept, cut: first }]);
 }

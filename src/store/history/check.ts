@@ -14,8 +14,8 @@ export interface HistoryCheck {
   readonly bytes: number;
   /** The number of retained events. */
   readonly events: number;
-  /** How many of these events are placeholders for messages lost to earlier damage. */
-  readonly lost: number;
+  /** The placeholders among these events, for messages lost to earlier damage. */
+  readonly lost: readonly { readonly position: number; readonly messages: number }[];
   readonly damaged: readonly SegmentInfo[];
   /** The ranges of missing messages. */
   readonly holes: readonly Hole[];
@@ -45,7 +45,8 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
-  let [bytes, events, lost] = [0, 0, 0];
+  const lost: HistoryCheck['lost'][number][] = [];
+  let [bytes, events] = [0, 0];
   const reachedIn = (room: string): Reached => {
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
@@ -67,7 +68,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     onNext(room, block.messagesBefore, { position, time: runs[0]?.time ?? 0 });
     for (const run of runs) {
       events += run.texts.count;
-      if (run.kind === 'lost') lost += run.texts.count;
+      if (run.kind === 'lost') lost.push({ position: run.position, messages: run.texts.count });
     }
     reached.set(room, { messages: block.messages, position: last, time: runs.at(-1)?.time ?? 0 });
   };

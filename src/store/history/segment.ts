@@ -153,6 +153,11 @@ export class Segment {
     return (yield* call('read', this.info.name, this.field(first, 3), lengths)).flatMap(blocksIn);
   }
 
+  /** The offset of each chunk in the file. */
+  get offsets(): readonly number[] {
+    return Array.from({ length: this.chunks }, (_, chunk) => this.field(chunk, 3));
+  }
+
   /** Whether the segment has a room with this hash. */
   has(hash: number): boolean {
     return this.hashAt(this.firstWith(hash)) === hash;

@@ -5,6 +5,15 @@
  * Paths are relative to the data folder and use `/`. All methods throw system errors (`code: 'ENOSPC'`, …).
  */
 
+import { errorCode } from '../../lib/files';
+
+/** The unit in which reads fail. */
+export const PAGE_BYTES = 4096;
+/** How disks report a bad sector. */
+const UNREADABLE_CODES = ['EIO', 'ENODATA', 'EILSEQ'];
+/** EBADMSG and EUCLEAN, with which ext4 and XFS report their own damage. Node has no names for them. */
+const UNREADABLE_NUMBERS = [-74, -117];
+
 export interface Disk {
   /** The names in a folder, sorted ascending. Empty if the folder does not exist. */
   list(folder: string): Promise<readonly string[]>;
@@ -23,8 +32,11 @@ export interface Disk {
 export interface DiskFile {
   /** The file's size in bytes. */
   size(): Promise<number>;
-  /** Returns fewer than `length` bytes only at the end of the file. */
-  read(offset: number, length: number): Promise<Buffer>;
+  /**
+   * Returns fewer than `length` bytes only at the end of the file.
+   * @param isUncached true to read from the device and not from the page cache, if the file system allows that
+   */
+  read(offset: number, length: number, isUncached?: boolean): Promise<Buffer>;
   /** Writes the buffers back to back at `offset`. Until `sync`, a crash may lose any part of the data, in any order. */
   write(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** Like `write`, but these buffers are durable when it resolves. Earlier writes may still be unsynced. */
@@ -41,4 +53,29 @@ export async function using<Result>(file: DiskFile, use: (file: DiskFile) => Pro
   } finally {
     await file.close();
   }
+}
+
+export function isUnreadable(error: unknown): boolean {
+  const { errno = 0 } = error as NodeJS.ErrnoException;
+  return UNREADABLE_CODES.includes(errorCode(error)) || UNREADABLE_NUMBERS.includes(errno);
+}
+
+/**
+ * Like `file.read`, but gives zeros for unreadable pages, which checksums then treat like any other damage.
+ * @returns also the offset at which the last unreadable page ends; 0 if there is none
+ */
+export async function readAround(file: DiskFile, offset: number, length: number, isUncached = false) {
+  const end = Math.max(offset, Math.min(offset + length, await file.size()));
+  const read = (from: number, to: number) =>
+    file.read(from, to - from, isUncached).catch((error) => (isUnreadable(error) ? undefined : Promise.reject(error)));
+  const whole = await read(offset, end);
+  if (whole) return { bytes: whole, unreadableEnd: 0 };
+  const found = { bytes: Buffer.alloc(end - offset), unreadableEnd: 0 };
+  for (let from = offset, to = 0; from < end; from = to) {
+    to = Math.min(end, from - (from % PAGE_BYTES) + PAGE_BYTES);
+    const page = await read(from, to);
+    if (page) page.copy(found.bytes, from - offset);
+    else found.unreadableEnd = to;
+  }
+  return found;
 }

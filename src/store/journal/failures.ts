@@ -11,11 +11,12 @@ const PATH_ERRORS = ['EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ELOOP', 'EEXIST', 'E
 /** The advice for damaged data. A server that starts while its peers run fetches the missing data from them. */
 const REPAIR = 'start the server while the others run, or, if it is the only one, run synod verify --repair';
 
-const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
+export const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
   corrupt: REPAIR,
   differs: REPAIR,
   'damaged-file': REPAIR,
   foreign: 'name another folder',
+  empty: 'mount the volume, correct "dataDir", or run synod restore. Only synod init begins a new chat',
   locked: 'stop that server first',
   'not-permitted': 'check its owner and mode, or name another folder',
   failed: 'free space or replace the disk, then start again',

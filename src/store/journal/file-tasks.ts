@@ -17,7 +17,10 @@ type FileCall =
   | 'receive'
   | 'complete'
   | 'removeOthers'
-  | 'erase';
+  | 'erase'
+  | 'scrub'
+  | 'scrubJournal'
+  | 'writeNote';
 
 /** A call of a `Storage` method, as data. */
 export type FileTask = {

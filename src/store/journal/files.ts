@@ -2,14 +2,25 @@
  * Immutable files on a disk: segments, snapshots and their parts. A file is a sequence of chunks, each `CRC-32 u32 · content`,
  * followed by the length of the last chunk as u32. The checksums also cover the file's kind and number. The file name is that
  * number and the first half of the SHA-256 of the whole file. A file gets its name only once it is complete and durable. Until
- * then it is called `new-…`, or `<name>.part` while it is received from a peer.
+ * then it is called `new-…`, or `<name>.part` while it is received from a peer. Only a segment that is damaged at its source is
+ * kept without matching its name.
  */
+
 import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { errorCode } from '../../lib/files';
-import { type Disk, type DiskFile, using } from './disk';
+import { combine } from './combine';
+import { type Disk, type DiskFile, isUnreadable, readAround, using } from './disk';
 import { failure, systemFailure } from './failures';
-import { CHUNK_EXTRA_BYTES, type FileKind, isDamagedFile, type KeptFile, withNumber } from './storage';
+import {
+  CHUNK_EXTRA_BYTES,
+  type ChunkOffsets,
+  type FileKind,
+  isDamagedFile,
+  type KeptFile,
+  TRAILER_BYTES,
+  withNumber,
+} from './storage';
 
 export const KINDS: readonly FileKind[] = ['history', 'snapshots', 'parts'];
 
@@ -25,8 +36,6 @@ const FILE_BYTES_PER_LOG_BYTE = 4;
 /** A growing file is synced after every this many bytes, because a large file sync would stall the journal's syncs. */
 const SYNC_BYTES = 1024 * 1024;
 const HASHED_AT_ONCE = 256 * 1024;
-/** The size of the trailer, which holds the length of the file's last chunk. */
-const TRAILER_BYTES = 4;
 
 export class KeptFiles {
   /** The total size of the values written to the log so far. Used to pace file writes. */
@@ -60,21 +69,8 @@ export class KeptFiles {
   }
 
   keep(kind: FileKind, start: number, chunks: Iterable<Uint8Array>): Promise<KeptFile> {
-    this.made += 1;
-    const path = `${kind}/new-${this.made}`;
     const begin = withNumber(`${kind}/0`, start);
-    this.making.add(path);
-    return this.writing(async () => {
-      // A killed process may have left a temporary file with this name.
-      await this.disk.remove(path);
-      const { hash, bytes } = await using(await this.disk.open(path, true), (file) =>
-        writeContent(file, this.writesOf(chunks, sumOf(begin))),
-      );
-      const name = `${begin}-${hash}`;
-      await this.disk.rename(path, name);
-      await this.disk.syncFolder(kind);
-      return { name, bytes };
-    }).finally(() => this.making.delete(path));
+    return this.writing(() => this.create(kind, this.writesOf(chunks, sumOf(begin)), (hash) => `${begin}-${hash}`));
   }
 
   read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]> {
@@ -92,12 +88,20 @@ export class KeptFiles {
   }
 
   readRange(name: string, offset: number, length: number): Promise<Uint8Array> {
-    return this.reading(name, (file) => file.read(offset, length));
+    return this.reading(name, async (file) => (await readAround(file, offset, length)).bytes);
   }
 
-  hasItsHash(name: string): Promise<boolean> {
-    const compare = async (file: DiskFile) => name.endsWith(await hashOf(file, await file.size()));
+  hasItsHash(name: string, isUncached = false): Promise<boolean> {
+    const compare = async (file: DiskFile) => name.endsWith(await hashOf(file, await file.size(), isUncached));
     return this.reading(name, compare).catch(falseIfDamaged);
+  }
+
+  async scrub({ name, bytes }: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'> {
+    if (await this.hasItsHash(name, true)) return 'intact';
+    const cached = await this.contentOf(name, bytes);
+    if (!cached || !isContentOf(name, cached)) return 'damaged';
+    await this.writing(() => this.replace(name, cached));
+    return 'rewritten';
   }
 
   hasItsChecksum(name: string): Promise<boolean> {
@@ -119,17 +123,18 @@ export class KeptFiles {
     });
   }
 
-  complete(file: KeptFile): Promise<boolean> {
+  complete(file: KeptFile, offsetsIn?: ChunkOffsets): Promise<boolean> {
     // Serialize the calls per file: an abandoned transfer may still be completing it, and only one rename can succeed.
     const before = this.completing.get(file.name);
-    const done = before ? before.then(() => this.completeNow(file)) : this.completeNow(file);
+    const run = () => this.completeNow(file, offsetsIn);
+    const done = before ? before.then(run) : run();
     this.completing.set(file.name, done);
     const forget = () => this.completing.get(file.name) === done && this.completing.delete(file.name);
     done.then(forget, forget);
     return done;
   }
 
-  private completeNow({ name, bytes }: KeptFile): Promise<boolean> {
+  private completeNow({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets | undefined): Promise<boolean> {
     return this.writing(async () => {
       const kind = kindOf(this.checked(name));
       const received = this.received.get(name);
@@ -141,19 +146,59 @@ export class KeptFiles {
       // A file that already has its final name is durable, unless a concurrent `keep` has just renamed it. Skipping the sync for
       // such files speeds up a restore.
       const isDurable = path === name && this.making.size === 0;
-      const isWhole = await using(opened, async (file) => {
-        if ((await file.size()) !== bytes) return false;
+      const found = await using(opened, async (file) => {
+        if ((await file.size()) !== bytes) return 'partial';
         const isKnown = path !== name && received?.bytes === bytes;
         const hash = isKnown ? hashText(received.hash) : await hashOf(file, bytes);
-        if (!name.endsWith(hash)) return false;
+        if (!name.endsWith(hash)) return 'damaged';
         if (!isDurable) await file.sync();
-        return true;
+        return 'whole';
       });
+      const isWhole = found === 'whole';
       if (isWhole && isDurable) return true;
+      const isMended = found === 'damaged' && part && offsetsIn && (await this.mend({ name, bytes }, offsetsIn));
       if (path !== name) await (isWhole ? this.disk.rename(path, name) : this.disk.remove(path));
       await this.disk.syncFolder(kind);
-      return isWhole;
+      return isWhole || isMended === true;
     });
+  }
+
+  /** Adds the intact chunks of the received copy to this disk's copy. @returns whether that is whole now */
+  private async mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
+    const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
+    if (!received) return false;
+    const combined = own ? combine(own, received, sumOf(name), offsetsIn) : received;
+    const isWhole = isContentOf(name, combined);
+    // A whole file is written even if the bytes are the same, because this disk's copy may be too long or have a bad sector.
+    if (isWhole || !own?.equals(combined)) await this.replace(name, combined);
+    return isWhole;
+  }
+
+  /** What is readable of a file, filled with zeros up to its right size; undefined if it is missing. */
+  private async contentOf(path: string, bytes: number): Promise<Buffer | undefined> {
+    const file = await this.openIfExists(path);
+    return file && Buffer.concat([(await using(file, () => readAround(file, 0, bytes))).bytes], bytes);
+  }
+
+  private async replace(name: string, content: Buffer): Promise<void> {
+    await this.create(kindOf(name), [content], () => name);
+  }
+
+  /** Writes a file under a temporary name, and renames it once it is durable. */
+  private async create(kind: FileKind, writes: Iterable<Buffer>, nameOf: (hash: string) => string): Promise<KeptFile> {
+    this.made += 1;
+    const path = `${kind}/new-${this.made}`;
+    this.making.add(path);
+    try {
+      // A killed process may have left a temporary file with this name.
+      await this.disk.remove(path);
+      const { hash, bytes } = await using(await this.disk.open(path, true), (file) => writeContent(file, writes));
+      await this.disk.rename(path, nameOf(hash));
+      await this.disk.syncFolder(kind);
+      return { name: nameOf(hash), bytes };
+    } finally {
+      this.making.delete(path);
+    }
   }
 
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void> {
@@ -175,9 +220,7 @@ export class KeptFiles {
   }
 
   private openIfExists(path: string): Promise<DiskFile | undefined> {
-    return this.disk
-      .open(path, false)
-      .catch((error) => (errorCode(error) === 'ENOENT' ? undefined : Promise.reject(error)));
+    return this.disk.open(path, false).catch((error) => (isMissing(error) ? undefined : Promise.reject(error)));
   }
 
   private hashRange(name: string, offset: number, range: Uint8Array): void {
@@ -222,7 +265,7 @@ export class KeptFiles {
     try {
       return await this.during(this.disk.open(this.checked(name), false).then((file) => using(file, read)));
     } catch (cause) {
-      const isDamaged = cause instanceof DamagedChunk || ['ENOENT', 'EIO'].includes(errorCode(cause));
+      const isDamaged = cause instanceof DamagedChunk || isMissing(cause);
       const path = `${this.place}/${name}`;
       if (isDamaged) throw failure('damaged-file', path, 'is missing or damaged', { cause, file: name });
       throw systemFailure(path, 'cannot be read', cause);
@@ -247,6 +290,11 @@ export class KeptFiles {
 }
 
 class DamagedChunk extends Error {}
+
+/** Whether the error means that a file is gone, or as good as gone. */
+function isMissing(error: unknown): boolean {
+  return errorCode(error) === 'ENOENT' || isUnreadable(error);
+}
 
 function falseIfDamaged(error: unknown): false {
   if (isDamagedFile(error)) return false;
@@ -301,10 +349,20 @@ async function writeContent(file: DiskFile, writes: Iterable<Buffer>): Promise<{
   return { hash: hashText(hash), bytes };
 }
 
-async function hashOf(file: DiskFile, bytes: number): Promise<string> {
+/** @returns a text that is no hash if a sector is unreadable */
+async function hashOf(file: DiskFile, bytes: number, isUncached = false): Promise<string> {
   const hash = createHash('sha256');
-  for (let at = 0; at < bytes; at += HASHED_AT_ONCE) hash.update(await file.read(at, HASHED_AT_ONCE));
+  try {
+    for (let at = 0; at < bytes; at += HASHED_AT_ONCE) hash.update(await file.read(at, HASHED_AT_ONCE, isUncached));
+  } catch (error) {
+    if (isUnreadable(error)) return 'unreadable';
+    throw error;
+  }
   return hashText(hash);
+}
+
+function isContentOf(name: string, content: Buffer): boolean {
+  return name.endsWith(hashText(createHash('sha256').update(content)));
 }
 
 /** The hash as it appears in file names: truncated, in hexadecimal. */

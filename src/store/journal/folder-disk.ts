@@ -1,10 +1,12 @@
 /** A real folder as a `Disk`. */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { attempt } from '../../lib/attempt';
 import { makeFolder, syncDirectory } from '../../lib/directories';
 import { errorCode } from '../../lib/files';
-import type { Disk, DiskFile } from './disk';
+import { type Disk, type DiskFile, PAGE_BYTES } from './disk';
 
 // The callback API is faster than the file handles of `node:fs/promises`.
 const open = promisify(fs.open);
@@ -13,6 +15,14 @@ const stat = promisify(fs.fstat);
 const read = promisify(fs.read);
 const writev = promisify(fs.writev);
 const datasync = promisify(fs.fdatasync);
+
+/** The types of Node lack this. */
+declare const WebAssembly: { Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer } };
+
+/** The size of one uncached read, in WebAssembly's pages of 64 KiB. */
+const UNCACHED_PAGES = 4;
+/** Unused buffers for uncached reads. O_DIRECT needs aligned memory, which Node offers only through WebAssembly. */
+const alignedBuffers: Buffer[] = [];
 
 export class FolderDisk implements Disk {
   /** @param flags the flags for opening existing files */
@@ -68,7 +78,9 @@ class FolderFile implements DiskFile {
     return (await stat(this.file)).size;
   }
 
-  async read(offset: number, length: number): Promise<Buffer> {
+  async read(offset: number, length: number, isUncached = false): Promise<Buffer> {
+    const uncached = isUncached && (await this.readUncached(offset, length));
+    if (uncached) return uncached;
     const bytes = Buffer.allocUnsafe(length);
     let done = 0;
     while (done < length) {
@@ -95,6 +107,32 @@ class FolderFile implements DiskFile {
   async close(): Promise<void> {
     await close(this.file);
     if (this.durable !== undefined) await close(this.durable);
+  }
+
+  /** @returns undefined if the file system lacks O_DIRECT, or the address space is too small for WebAssembly */
+  private async readUncached(offset: number, length: number): Promise<Buffer | undefined> {
+    const aligned =
+      alignedBuffers.pop() ?? attempt(() => Buffer.from(new WebAssembly.Memory({ initial: UNCACHED_PAGES }).buffer));
+    if (!aligned) return undefined;
+    let file: number | undefined;
+    try {
+      file = await open(this.path, fs.constants.O_RDONLY | fs.constants.O_DIRECT);
+      const [start, pieces] = [offset - (offset % PAGE_BYTES), [] as Buffer[]];
+      for (let at = start, more = true; more && at < offset + length; ) {
+        const wanted = Math.min(aligned.length, Math.ceil((offset + length - at) / PAGE_BYTES) * PAGE_BYTES);
+        const { bytesRead } = await read(file, aligned, 0, wanted, at);
+        pieces.push(Buffer.from(aligned.subarray(0, bytesRead)));
+        at += bytesRead;
+        more = bytesRead > 0 && bytesRead % PAGE_BYTES === 0;
+      }
+      return Buffer.concat(pieces).subarray(offset - start, offset - start + length);
+    } catch (error) {
+      if (errorCode(error) === 'EINVAL') return undefined;
+      throw error;
+    } finally {
+      alignedBuffers.push(aligned);
+      if (file !== undefined) await close(file);
+    }
   }
 }
 

@@ -8,14 +8,17 @@
  *   history/, snapshots/, parts/   immutable files (files.ts)
  *   search/      the search index, which is rebuilt if it is lost (src/store/search)
  *   erased       identifies the last completed erasure (ADR 37)
+ *   founding-permit   allows a server without data to begin a new chat, and is deleted once the log has an ID (ADR 72)
+ *   scrubbed     the last file that the scrubber has read
+ *   incidents    what a repair has found while the server was stopped, until that is in the log
  *   damaged/     damaged data that was set aside (set-aside.ts)
  *
  * A crash during creation leaves the folder new or "creating". Both are safe: the server has made no Paxos promise yet.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { type Disk, using } from './disk';
+import { type Disk, isUnreadable, using } from './disk';
 import { failure, systemFailure } from './failures';
-import { StorageError, type StorageIdentity } from './storage';
+import { type Note, StorageError, type StorageIdentity } from './storage';
 
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
 export const FORMAT = 21;
@@ -28,8 +31,9 @@ export const LOCK = 'lock';
 export const ASIDE = 'damaged';
 export const SEARCH = 'search';
 export const ERASED = 'erased';
+export const PERMIT = 'founding-permit';
 const UNFINISHED = 'owner.json.new';
-const MAX_MARK_BYTES = 256;
+const MAX_NOTE_BYTES = 64 * 1024;
 
 type OwnerState = 'creating' | 'restoring' | 'ready';
 
@@ -63,28 +67,29 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/** Whether a folder entry is server data. Quarantined damaged data, the search index, the lock and `lost+found` are not. */
+/** Whether a folder entry is server data. Quarantined data, the search index, the lock, the permit and `lost+found` are not. */
 export function isOfServer(entry: string): boolean {
-  return !['lost+found', LOCK, SEARCH, UNFINISHED].includes(entry) && !isAside(entry);
+  return !['lost+found', LOCK, SEARCH, PERMIT, UNFINISHED].includes(entry) && !isAside(entry);
 }
 
 export function isAside(entry: string): boolean {
   return entry.replace(/-\d+$/, '') === ASIDE;
 }
 
-/** The ID of the last completed purge of deleted content, or ''. @param folder a subfolder, ending in `/` @throws never */
-export async function erasedIn(disk: Disk, folder = ''): Promise<string> {
+/** The text of a note; undefined if it is missing or unreadable. @param folder a subfolder, ending in `/` @throws never */
+export async function readNote(disk: Disk, note: Note, folder = ''): Promise<string | undefined> {
   try {
-    return String(await using(await disk.open(folder + ERASED, false), (file) => file.read(0, MAX_MARK_BYTES)));
+    return String(await using(await disk.open(folder + note, false), (file) => file.read(0, MAX_NOTE_BYTES)));
   } catch {
-    return '';
+    return undefined;
   }
 }
 
-/** Records the ID of a completed purge of deleted content. Not synced: a purge is safe to repeat. @throws system errors */
-export async function noteErased(disk: Disk, mark: string): Promise<void> {
-  await disk.remove(ERASED);
-  await using(await disk.open(ERASED, true), (file) => file.write(0, [Buffer.from(mark)]));
+/** Replaces a note durably, but not atomically. Without a text it is deleted. @throws system errors */
+export async function writeNote(disk: Disk, note: Note, text?: string): Promise<void> {
+  await disk.remove(note);
+  if (text !== undefined) await using(await disk.open(note, true), (file) => file.writeDurably(0, [Buffer.from(text)]));
+  await disk.syncFolder('');
 }
 
 /** The content of owner.json, or undefined if it is missing or unusable. @throws never */
@@ -149,7 +154,7 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
       return { cluster, server, members, state };
     }
   } catch (cause) {
-    if (!(cause instanceof SyntaxError || cause instanceof TypeError))
+    if (!(cause instanceof SyntaxError || cause instanceof TypeError || isUnreadable(cause)))
       throw systemFailure(path, 'cannot be read', cause);
   }
   throw failure('corrupt', path, 'the file is damaged');

@@ -5,13 +5,17 @@
  * The marker is overwritten after each journal write, but rarely synced. Killing the process loses only queued updates; a power
  * failure may lose more. The marker may therefore lag behind the journal, but is never ahead of it.
  *
- *   number u48 · CRC-32 u32, written to two slots alternately, so that one slot is always intact
+ *   number u48 · CRC-32 u32 · the seed of the frames u32
+ *
+ * It is written to two slots alternately, so that one slot is always intact. The checksums of the frames verify the seed.
  */
 import { crc32 } from 'node:zlib';
-import type { Disk, DiskFile } from './disk';
+import { type Disk, type DiskFile, readAround, using } from './disk';
+import { SEED_BYTES } from './frames';
 
 export const LAST_WRITE_MARKER = 'last-write';
-const BYTES = 10;
+const SEED_AT = 10;
+const BYTES = SEED_AT + SEED_BYTES;
 const SLOT_OFFSETS = [0, 512];
 
 export class LastWriteMarker {
@@ -21,6 +25,8 @@ export class LastWriteMarker {
     private readonly file: DiskFile,
     /** The sequence number of the last journal write that is known to be durable. */
     public number: number,
+    /** Undefined before the journal's first write, and in a marker of 0.4.0. */
+    public seed?: Buffer,
   ) {}
 
   /** @throws system errors */
@@ -35,19 +41,25 @@ export class LastWriteMarker {
   static async open(disk: Disk): Promise<LastWriteMarker | undefined> {
     if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return undefined;
     const file = await disk.open(LAST_WRITE_MARKER, false);
-    const numbers = await Promise.all(SLOT_OFFSETS.map(async (at) => numberIn(await file.read(at, BYTES))));
-    const number = Math.max(...numbers);
-    if (number >= 0) return new LastWriteMarker(file, number);
+    const slot = await newestSlot(file);
+    if (slot) return new LastWriteMarker(file, slot.number, slot.seed);
     await file.close();
     return undefined;
   }
 
+  /** Whether `open` would find a marker. @throws system errors */
+  static async isIntact(disk: Disk): Promise<boolean> {
+    if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return false;
+    return (await using(await disk.open(LAST_WRITE_MARKER, false), newestSlot)) !== undefined;
+  }
+
   /** Updates the marker in the background, because a busy disk may delay the write. The next `sync` throws any error. */
-  note(number: number): void {
-    this.number = number;
+  note(number: number, seed?: Buffer): void {
+    [this.number, this.seed] = [number, seed];
     const bytes = Buffer.alloc(BYTES);
     bytes.writeUIntBE(number, 0, 6);
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 6)), 6);
+    seed?.copy(bytes, SEED_AT);
     this.written = this.written.then(() => this.file.write(SLOT_OFFSETS[number % 2] as number, [bytes]));
     this.written.catch(() => {});
   }
@@ -67,7 +79,12 @@ export class LastWriteMarker {
   }
 }
 
-function numberIn(bytes: Buffer): number {
-  const isWhole = bytes.length === BYTES && bytes.readUInt32BE(6) === crc32(bytes.subarray(0, 6));
-  return isWhole ? bytes.readUIntBE(0, 6) : -1;
+async function newestSlot(file: DiskFile) {
+  const { bytes } = await readAround(file, 0, Math.max(...SLOT_OFFSETS) + BYTES);
+  const slots = SLOT_OFFSETS.map((at) => bytes.subarray(at, at + BYTES))
+    .filter((slot) => slot.length >= SEED_AT && slot.readUInt32BE(6) === crc32(slot.subarray(0, 6)))
+    .map((slot) => ({ number: slot.readUIntBE(0, 6), seed: slot.subarray(SEED_AT) }));
+  const [newest] = slots.sort((a, b) => b.number - a.number);
+  const hasSeed = newest?.seed.length === SEED_BYTES && newest.seed.some((byte) => byte !== 0);
+  return newest && { number: newest.number, seed: hasSeed ? newest.seed : undefined };
 }

@@ -10,12 +10,23 @@ import type { DurableWrite, StoredState } from '../../paxos/effects';
 import type { Disk } from './disk';
 import { failure, systemFailure } from './failures';
 import { KeptFiles, KINDS } from './files';
-import { erasedIn, examineFolder, isOfServer, LOCK, noteErased, ownerOf, raiseFormat, writeOwner } from './folder';
+import {
+  ERASED,
+  examineFolder,
+  isOfServer,
+  LOCK,
+  ownerOf,
+  PERMIT,
+  raiseFormat,
+  readNote,
+  writeNote,
+  writeOwner,
+} from './folder';
 import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
 import { eraseAside } from './set-aside';
-import { type Storage, type StorageIdentity, valueBytesOf } from './storage';
+import { type Note, type Storage, type StorageIdentity, valueBytesOf } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
@@ -72,6 +83,18 @@ export async function isFree(folder: string): Promise<boolean> {
     throw systemFailure(folder, 'cannot be read', cause);
   });
   return !entries.some(isOfServer) || (await ownerOf(disk))?.state === 'restoring';
+}
+
+/** Allows the server of a data folder to begin a new chat, unless it has data already. @throws StorageError */
+export async function permitFounding(folder: string): Promise<void> {
+  if (!(await isFree(folder))) return;
+  try {
+    makeFolder(folder, BY_UMASK);
+    // Several processes may do this at once, so the file is not created exclusively, as `writeNote` would.
+    fs.writeFileSync(path.join(folder, PERMIT), 'This server may begin a new chat. It then deletes this file.\n');
+  } catch (cause) {
+    throw systemFailure(folder, 'cannot be written', cause);
+  }
 }
 
 /**
@@ -177,13 +200,29 @@ class ServerStorage extends KeptFiles implements Storage {
       await this.inTurn(() => journal.rewrite());
       await eraseAside(disk, mark);
       for (const folder of ['', ...KINDS]) await disk.syncFolder(folder);
-      await noteErased(disk, mark);
+      await writeNote(disk, ERASED, mark);
       return true;
     });
   }
 
-  erased(): Promise<string> {
-    return erasedIn(this.disk);
+  scrubJournal(isThorough: boolean): Promise<boolean> {
+    const { disk, journal } = this;
+    return this.writing(async () => {
+      if (!journal || (await journal.isIntact(isThorough))) return true;
+      // If the whole folder was moved or unmounted, the journal is still with it, and a second one must not begin here.
+      if (!(await disk.list('')).some(isOfServer)) return true;
+      await this.inTurn(() => journal.rewrite());
+      return false;
+    });
+  }
+
+  async readNote(note: Note): Promise<string | undefined> {
+    // Without a journal every start is a first one.
+    return note === PERMIT && !this.journal ? '' : readNote(this.disk, note);
+  }
+
+  writeNote(note: Note, text?: string): Promise<void> {
+    return this.writing(() => writeNote(this.disk, note, text)).catch(() => {});
   }
 
   async raiseFormat(): Promise<void> {

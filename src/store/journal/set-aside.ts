@@ -1,7 +1,7 @@
 /** Quarantines damaged data in a separate folder for an operator to inspect, until deleted content is next purged from disk. */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
-import { ASIDE, ERASED, erasedIn, isAside, ownerOf, writeOwner } from './folder';
+import { ASIDE, ERASED, isAside, ownerOf, readNote, writeOwner } from './folder';
 import { JOURNAL } from './journal';
 import { LAST_WRITE_MARKER } from './last-write-marker';
 import { StorageError } from './storage';
@@ -59,7 +59,7 @@ export async function moveAside(
  */
 export async function eraseAside(disk: Disk, mark: string): Promise<void> {
   for (const name of (await disk.list('')).filter(isAside)) {
-    if ((await erasedIn(disk, `${name}/`)) !== mark) await disk.remove(name);
+    if ((await readNote(disk, ERASED, `${name}/`)) !== mark) await disk.remove(name);
   }
 }
 

@@ -37,11 +37,19 @@ export function withNumber(name: string, number: number): string {
 
 /** The overhead of a chunk in its file: a CRC-32. */
 export const CHUNK_EXTRA_BYTES = 4;
+/** The size of a file's trailer, which holds the length of its last chunk. */
+export const TRAILER_BYTES = 4;
+
+/** Decodes the last chunk of a file, and returns the offsets of all other chunks. */
+export type ChunkOffsets = (last: Uint8Array) => readonly number[];
+
+/** A small file beside the data. See folder.ts. */
+export type Note = 'erased' | 'founding-permit' | 'scrubbed' | 'incidents';
 
 export interface Storage {
   /**
    * Reads the journal. Returns undefined if nothing was ever written: the server is new, or has lost its data. Call this once,
-   * before the first write.
+   * before the first write. If the journal is damaged but no undecided vote is lost, committed rounds may be missing.
    * @throws StorageError `corrupt`
    */
   load(): Promise<StoredState | undefined>;
@@ -60,13 +68,21 @@ export interface Storage {
    * Purges deleted content (ADR 37): removes truncated values from the journal's files, and deletes quarantined data. Journal
    * writes wait meanwhile.
    * @param below all rounds below this one must already be truncated
-   * @param mark the ID of the erasure, which `erased` returns afterwards
+   * @param mark the ID of the erasure, which the note `erased` has afterwards
    * @returns false, having done nothing, if the truncation is not durable yet
    * @throws StorageError `failed`
    */
   erase(below: Round, mark: string): Promise<boolean>;
-  /** The ID of the last completed purge of deleted content (the `mark` passed to `erase`), or '' if there was none. */
-  erased(): Promise<string>;
+  /**
+   * Checks that the disk still has the journal, and otherwise writes it anew from memory.
+   * @param isThorough whether to read all of it, instead of only looking for its files and its last write
+   * @returns whether it was intact @throws StorageError `failed`
+   */
+  scrubJournal(isThorough: boolean): Promise<boolean>;
+  /** The text of a note; undefined if it is missing or unreadable. */
+  readNote(note: Note): Promise<string | undefined>;
+  /** Replaces a note, or deletes it if there is no text. Errors are ignored, because no data depend on a note. */
+  writeNote(note: Note, text?: string): Promise<void>;
   /** Makes older versions of Synod refuse this folder. Called once the cluster has committed an upgrade. @throws StorageError */
   raiseFormat(): Promise<void>;
 
@@ -87,20 +103,26 @@ export interface Storage {
   read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]>;
   /** The last chunk of a file. @throws StorageError `damaged-file` */
   readLast(name: string): Promise<Uint8Array>;
-  /** Reads a raw byte range, to send to a peer. Shorter at the end of the file. @throws StorageError `damaged-file` */
+  /**
+   * Reads a raw byte range, to send to a peer. It is shorter at the end of the file, and has zeros for unreadable sectors.
+   * @throws StorageError `damaged-file`
+   */
   readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
+  /** Like `hasItsHash`, but reads the device. If only the page cache still has the right bytes, writes the file again from there. */
+  scrub(file: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'>;
   /** Whether `readLast` would succeed. For a file of one chunk, this finds damage at a fraction of the cost of `hasItsHash`. */
   hasItsChecksum(name: string): Promise<boolean>;
   /** Stores a byte range of a file that a peer is sending. Ranges may arrive in any order. */
   receive(name: string, offset: number, range: Uint8Array): Promise<void>;
   /**
    * Verifies the hash of a fully received file, or of one that already exists, and makes it durable under its final name.
+   * @param offsetsIn if given, the intact chunks of a damaged copy that was received are added to this disk's copy
    * @returns false if the content does not match the name; the received data is then deleted. An existing damaged file is kept
    * until an intact copy replaces it, because most of it may still be readable
    */
-  complete(file: KeptFile): Promise<boolean>;
+  complete(file: KeptFile, offsetsIn?: ChunkOffsets): Promise<boolean>;
   /** Removes all files of a kind that are not in `names`, including partial downloads and leftovers of a killed process. */
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void>;
   close(): Promise<void>;
@@ -115,6 +137,8 @@ export type StorageErrorCode =
   | 'damaged-file'
   /** The folder belongs to another cluster or server, or has the format of another version. */
   | 'foreign'
+  /** The folder has no data, and no permit to begin a new chat. */
+  | 'empty'
   /** A running process has the folder open. */
   | 'locked'
   /** The folder cannot be created or accessed. */

@@ -22,6 +22,7 @@ import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { checkSegments } from '../../store/data-folder/examine';
 import { openStored } from '../../store/data-folder/load';
 import { type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
+import type { HistoryCheck } from '../../store/history/check';
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type SegmentInfo, writeSegment } from '../../store/history/segment';
@@ -115,7 +116,14 @@ export class Backup {
   async load(): Promise<Snapshot> {
     const label = this.label();
     if (!label) throw noBackup(this.folder);
-    return this.check(label.snapshot);
+    return (await this.check(label.snapshot)).snapshot;
+  }
+
+  /** The backup's snapshot, without a look at its segments; undefined if there is none, or it is damaged. */
+  async openSnapshot(): Promise<Snapshot | undefined> {
+    const label = this.label();
+    const snapshot = label && (await openStored(this.files, label.snapshot));
+    return snapshot && !('bad' in snapshot) ? snapshot : undefined;
   }
 
   /**
@@ -128,8 +136,8 @@ export class Backup {
       new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
     if (label.logId !== chat.logId) throw refusal('belongs to another cluster, or predates a restore of this one');
     if (label.round > round) throw refusal('is ahead of the cluster, so updating it would lose its latest messages');
-    const earlier = await openStored(this.files, label.snapshot);
-    if ('bad' in earlier || areSameLog(earlier.chat, chat)) return;
+    const earlier = await this.openSnapshot();
+    if (!earlier || areSameLog(earlier.chat, chat)) return;
     throw refusal('has messages that the cluster lost when it was rolled back to older copies');
   }
 
@@ -144,7 +152,8 @@ export class Backup {
     const { folder, files } = this;
     await this.flush(history);
     await eraseAll(files, chat, history);
-    const snapshot = await this.check(await keepSnapshot(files, chat, history.segments, round));
+    const { snapshot, lost } = await this.check(await keepSnapshot(files, chat, history.segments, round));
+    if (lost.length > 0) await this.refuseNewLoss(lost);
     // Until the log has enabled this version, the previous one must be able to restore the backup: it is the way back.
     const format = chat.isEnabled(PROTOCOL_VERSION) ? FORMAT : OLDEST_FORMAT;
     const label: Label = { format, logId: chat.logId, round, snapshot: snapshot.file };
@@ -160,19 +169,29 @@ export class Backup {
     return snapshot;
   }
 
-  private async check(file: KeptFile): Promise<Snapshot> {
+  /** @throws ExitError if the present backup has messages for which the next one would have only these placeholders */
+  private async refuseNewLoss(lost: HistoryCheck['lost']): Promise<void> {
+    const earlier = await this.openSnapshot();
+    if (!earlier) return;
+    const known = new Set((await finish(checkSegments(earlier), this.files)).lost.map(({ position }) => position));
+    if (lost.every(({ position }) => position > earlier.position || known.has(position))) return;
+    const what = 'the backup there has messages that the cluster has lost to a damaged disk';
+    throw new ExitError(EXIT.data, `${this.folder}: ${what}; keep it, and name another folder`);
+  }
+
+  private async check(file: KeptFile): Promise<{ snapshot: Snapshot; lost: HistoryCheck['lost'] }> {
     const damage = (what: string) =>
       new ExitError(EXIT.data, `${this.folder}: ${what}; run synod backup again, or use another backup`);
     const snapshot = await openStored(this.files, file);
     if ('bad' in snapshot) throw damage(`${file.name} cannot be used: ${snapshot.bad}`);
-    const { damaged, holes, problems } = await checkSegments(snapshot, this.files);
+    const { damaged, holes, problems, lost } = await finish(checkSegments(snapshot), this.files);
     const [problem] = [
       ...damaged.map(({ name }) => `${name} is missing or damaged`),
       ...holes.map(({ room, from, to }) => `${room}: messages ${from} to ${to} are missing`),
       ...problems,
     ];
     if (problem) throw damage(problem);
-    return snapshot;
+    return { snapshot, lost };
   }
 }
 

@@ -24,6 +24,7 @@ import { MAX_REQUEST_ID } from '../../server/peers/peer-requests';
 import { BACKUP } from '../../server/reports/backup-requests';
 import { openStored } from '../../store/data-folder/load';
 import { historyOf, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
+import { completeFile } from '../../store/history/copying';
 import { finish } from '../../store/journal/file-tasks';
 import type { KeptFile } from '../../store/journal/storage';
 import type { Backup } from './folder';
@@ -194,7 +195,7 @@ class Copy {
         this.fetchedBytes += bytes.length;
         await pause(this.options.machine, waitMs);
       }
-      if (!(await files.complete(file))) throw new SourceError(`has a damaged copy of the file ${name}`);
+      if (!(await finish(completeFile(file), files))) throw new SourceError(`has a damaged copy of the file ${name}`);
     }
     this.verified.add(name);
   }

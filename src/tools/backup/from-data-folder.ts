@@ -5,6 +5,7 @@
  * A server records commits with a delay, so the backup includes all accepted rounds up to the first gap. The last of them may
  * never have been committed. That is harmless, because a restored backup starts a new log.
  */
+
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { ChatMachine } from '../../chat/machine';
@@ -15,10 +16,10 @@ import { decodeBatch } from '../../protocol/wire/batch';
 import { RoundError } from '../../server/state/round-error';
 import { openStored } from '../../store/data-folder/load';
 import { historyOf, type Snapshot } from '../../store/data-folder/snapshot-file';
-import { isDamagedFile, type KeptFile, type Storage } from '../../store/journal/storage';
+import { copyFile } from '../../store/history/copying';
+import type { Storage } from '../../store/journal/storage';
 import { APPLYING, type Backup, inFolder } from './folder';
 
-const TRANSFER_CHUNK_BYTES = 1024 * 1024;
 const OTHER_SERVER = 'use the folder of another server';
 
 export interface StoppedServer {
@@ -52,7 +53,9 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   });
   if (!hasLogId(chat.logId)) throw noLog;
   await backup.protect(chat, round);
-  for (const segment of segments) await copyFile(server, segment, backup.files);
+  for (const segment of segments)
+    if (!(await copyFile(segment, server.storage, backup.files)))
+      throw new ExitError(EXIT.data, `${dataDir}/${segment.name} is damaged; ${OTHER_SERVER}`);
   return backup.commit(chat, history, round);
 }
 
@@ -101,16 +104,4 @@ function withProgressFile(
     closeSync(fd);
     rmSync(file);
   }
-}
-
-async function copyFile({ dataDir, storage }: StoppedServer, file: KeptFile, to: Storage): Promise<void> {
-  if (await to.complete(file)) return;
-  try {
-    for (let offset = 0; offset < file.bytes; offset += TRANSFER_CHUNK_BYTES) {
-      await to.receive(file.name, offset, await storage.readRange(file.name, offset, TRANSFER_CHUNK_BYTES));
-    }
-  } catch (error) {
-    if (!isDamagedFile(error)) throw error;
-  }
-  if (!(await to.complete(file))) throw new ExitError(EXIT.data, `${dataDir}/${file.name} is damaged; ${OTHER_SERVER}`);
 }

@@ -2,6 +2,7 @@
  * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
  * and the health notices to the admins all show its results.
  */
+import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/features/notifications/incidents';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
 import { type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../../config/schema';
 import { balancerName, baseUrlOf, formatBytes, formatDuration } from '../../lib/format';
@@ -40,10 +41,12 @@ export interface ClusterReport {
   readonly balancers: readonly (BalancerReport & { readonly id: number })[];
   /** The healthiest entry of `balancers`: one that serves clients, or failing that, one that answers. */
   readonly balancer: BalancerReport;
+  /** What has happened to the disks, and is not acknowledged. Undefined if no server has said. */
+  readonly incidents?: readonly Incident[] | undefined;
 }
 
 export interface Check extends Finding {
-  readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'tls' | 'backup';
+  readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'data' | 'tls' | 'backup';
   /** What was checked. It is unique in the list, and the same whatever the result. */
   readonly name: string;
   /** For a server that votes, a balancer or a gateway: its host. */
@@ -59,6 +62,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
     ...report.balancers.map((balancer) => ofBalancer(balancer, report, config)),
     ...gatewaysOf(config).flatMap((gateway) => ofGateway(gateway, probes)),
     ...answered(report.servers).flatMap((server) => ofDisk(server, config)),
+    ...ofIncidents(report),
     ...ofCertificates(probes, config, nowMs),
     ...ofBackup(report, config),
   ];
@@ -254,6 +258,21 @@ function ofDisk({ id, disk }: ServerStatus, config: ClusterConfig): readonly Che
   if (freeBytes >= LOW_SHARE * sizeBytes) return [{ ...check, ...ok(`${server} has ${free}`) }];
   const advice = 'a server stops when its disk is full: free space, or keep fewer messages with /retain';
   return [{ ...check, ...(freeBytes < MIN_FREE_BYTES ? problem : warning)(`${server} has only ${free}`, advice) }];
+}
+
+const NO_INCIDENT = {
+  loss: 'no data are known to be lost',
+  revert: 'no disk is known to have been reverted',
+  repair: 'no disk has needed a repair in the last day',
+};
+
+function ofIncidents({ incidents }: ClusterReport): readonly Check[] {
+  if (!incidents) return [];
+  return INCIDENT_KINDS.map((kind) => {
+    const text = incidents.flatMap((one) => (one.kind === kind ? one.text : [])).join('; ');
+    const failing = (kind === 'repair' ? warning : problem)(text, adviceOn(kind));
+    return { subject: 'data', name: kind, ...(text === '' ? ok(NO_INCIDENT[kind]) : failing) };
+  });
 }
 
 function ofBackup(report: ClusterReport, { storage, maxBackupAgeHours }: ClusterConfig): readonly Check[] {

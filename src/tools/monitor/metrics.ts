@@ -85,6 +85,7 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
     ),
     gauge('server_differing_peers', 'Servers whose history differs from its own', status.differs.length),
     counter('server_bad_messages', 'Messages that it dropped as malformed or misdirected', counters.badMessages),
+    counter('server_repairs', 'How often it has repaired damage to its disk', counters.repairs),
     gauge('server_disk_free_bytes', 'Free space on the disk of its data folder', disk?.freeBytes ?? []),
     gauge('server_disk_size_bytes', 'Size of the disk of its data folder', disk?.sizeBytes ?? []),
   ];

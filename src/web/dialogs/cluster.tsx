@@ -1,12 +1,14 @@
 /** The dialogs about the cluster: the status of its servers and backups, and the audit log of admin actions. */
 
 import { useState } from 'preact/hooks';
+import { INCIDENT_PREFIX } from '../../chat/features/notifications/health-notices';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
 import { dateTimeOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { useAnswer } from '../view/use-answer';
+import { Button } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { DialogHeader, Entry, Group, Placeholder, Tile } from './layout';
 import { useDialogContext, useNames, useRows } from './queries';
@@ -40,6 +42,7 @@ export function useHealth() {
 
 export function Servers() {
   const { cluster, notices, summary, refusal, hasBackup } = useHealth();
+  const { requests } = useDialogContext().chat;
   if (!summary) return <Placeholder refusal={refusal} />;
   const { servers, server: connectedTo } = cluster;
   return (
@@ -51,6 +54,11 @@ export function Servers() {
         {notices.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
         ))}
+        {notices.some((text) => text.startsWith(INCIDENT_PREFIX)) && (
+          <Entry title="Incidents stay here until an admin acknowledges them">
+            <Button label="Acknowledge" action={() => requests.post({ type: 'acknowledge-incidents' })} />
+          </Entry>
+        )}
       </Group>
       <Group hint="A message is delivered only after a majority of the servers has stored it.">
         {servers.map((server) => {

@@ -16,6 +16,7 @@ import { createPeerCodec } from '../../../src/protocol/wire/peer';
 import { runServer } from '../../../src/server/process';
 import type { Disk } from '../../../src/store/journal/disk';
 import { KINDS } from '../../../src/store/journal/files';
+import { PERMIT } from '../../../src/store/journal/folder';
 import { memoryStorage, openDisk } from '../../../src/store/journal/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../../../src/store/journal/storage';
 import type { IndexDatabase } from '../../../src/store/search/database';
@@ -132,6 +133,10 @@ export class VirtualCluster {
     });
     this.config = configOf(plan);
     this.servers = this.config.servers.map(() => this.newSlot());
+    for (const { disk } of this.servers) {
+      disk.files.create(PERMIT);
+      disk.files.syncFolder('')();
+    }
     const isLost = (id: number) => this.slots.some((one) => one.id === id && one.hasLostData);
     this.checks = new Checks(this.slots, this.config.founders, isLost, () => EPOCH_MS + this.nowMs);
   }

@@ -33,6 +33,7 @@ export function configOf(plan: Plan): ClusterConfig {
     balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
     maxBackupAgeHours: 0,
+    scrubHours: 24,
     keys: '',
     access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number), gatewayKey: personKey(GATEWAY) },
     // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.

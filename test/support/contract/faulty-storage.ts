@@ -1,6 +1,12 @@
 /** Wraps a storage to simulate a slow or failing disk. */
 import type { DurableWrite } from '../../../src/paxos/effects';
-import { type FileKind, type KeptFile, type Storage, StorageError } from '../../../src/store/journal/storage';
+import {
+  type FileKind,
+  type KeptFile,
+  type Note,
+  type Storage,
+  StorageError,
+} from '../../../src/store/journal/storage';
 
 export class FaultyStorage implements Storage {
   /** The extra delay of each write. */
@@ -51,8 +57,20 @@ export class FaultyStorage implements Storage {
     return this.inner.erase(below, mark);
   }
 
-  erased() {
-    return this.inner.erased();
+  scrubJournal(isThorough: boolean) {
+    return this.inner.scrubJournal(isThorough);
+  }
+
+  scrub(file: KeptFile) {
+    return this.inner.scrub(file);
+  }
+
+  readNote(note: Note) {
+    return this.inner.readNote(note);
+  }
+
+  writeNote(note: Note, text?: string) {
+    return this.inner.writeNote(note, text);
   }
 
   raiseFormat() {

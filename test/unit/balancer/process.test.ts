@@ -199,6 +199,7 @@ describe('the balancer on sockets', () => {
       balancers: [{ id: 1, clients: await freeAddress(), servers: await freeAddress() }],
       storage: 'memory',
       maxBackupAgeHours: 0,
+      scrubHours: 24,
       keys: '',
       access: OPEN_TO_ALL,
       limits: {

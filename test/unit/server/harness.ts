@@ -12,7 +12,6 @@ import type { AckRun, ClientRequest, ServerMessage } from '../../../src/protocol
 import { type Addressee, PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { ServerCore } from '../../../src/server/core';
 import type { ServerEffect } from '../../../src/server/state/context';
-import { NOTHING_STORED } from '../../../src/store/data-folder/load';
 import { executeTask } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
@@ -69,7 +68,7 @@ export class ServerHarness {
       maxVersion,
     };
     this.options = options;
-    this.core = new ServerCore(options, NOTHING_STORED);
+    this.core = new ServerCore(options, { log: undefined, snapshot: undefined, missing: [], mayFound: true });
     this.perform(this.core.start());
     this.pass(2000);
   }

@@ -71,6 +71,7 @@ export class LocalCluster {
       balancers: [{ id: 1, clients: next(), servers: next() }],
       storage: 'memory',
       maxBackupAgeHours: 0,
+      scrubHours: 24,
       keys: '',
       access,
       limits: {

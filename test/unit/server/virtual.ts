@@ -20,6 +20,7 @@ import type { ServerCoreOptions, ServerEffect } from '../../../src/server/state/
 import { loadStored } from '../../../src/store/data-folder/load';
 import { executeTask, type FileTask } from '../../../src/store/journal/file-tasks';
 import { KINDS } from '../../../src/store/journal/files';
+import { PERMIT, writeNote } from '../../../src/store/journal/folder';
 import { JOURNAL } from '../../../src/store/journal/journal';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { isDamagedFile, type Storage } from '../../../src/store/journal/storage';
@@ -81,6 +82,7 @@ export class VirtualCluster {
   /** A cluster that has a leader, and a log with a log ID. */
   static async start(options: VirtualOptions): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(options);
+    for (const id of cluster.ids) await writeNote(cluster.disk(id), PERMIT, '');
     for (const id of cluster.ids) await cluster.startServer(id);
     await cluster.until('a log ID', () => cluster.ids.every((id) => cluster.core(id).status().logId !== ''));
     return cluster;

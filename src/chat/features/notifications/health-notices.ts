@@ -11,10 +11,14 @@ import { onlyAdminsMay } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
 import { shorten } from '../../values/text';
+import { openIncidents } from './incidents';
 
 /** A health notice that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
 export const FORGET_MS = 12 * 3_600_000;
 export const MAX_ANNOUNCED = 64;
+
+/** How the query `health` begins the text of an incident, which an admin can acknowledge. */
+export const INCIDENT_PREFIX = 'Incident: ';
 
 const Label = textTo(1024);
 /** The failing checks that the admins know of; empty once they were told that it is over. */
@@ -75,7 +79,9 @@ const health = query('health', {
   answer: ({ state, actor }) => {
     if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');
     const [{ round, time }, all] = [state.table(LastBackup).of(), state.table(HealthNotices).rows()];
-    return [{ lastBackup: round && time, alerts: all.flatMap((one) => (one.announced.length > 0 ? one.text : [])) }];
+    const incidents = openIncidents(state, state.monotonicTime).map((one) => `${INCIDENT_PREFIX}${one.text}.`);
+    const notices = all.flatMap((one) => (one.announced.length > 0 ? one.text : []));
+    return [{ lastBackup: round && time, alerts: [...incidents, ...notices] }];
   },
   format: (rows, _, dateOf) =>
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),

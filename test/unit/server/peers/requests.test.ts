@@ -27,6 +27,7 @@ const config: ClusterConfig = {
   balancers: [{ id: 1, clients: 'tcp://b:1', servers: 'tcp://b:2' }],
   storage: 'memory',
   maxBackupAgeHours: 0,
+  scrubHours: 24,
   keys: '',
   access: OPEN_TO_ALL,
   limits: { ...LIMITS, paxos: { ...LIMITS.paxos, requestTimeoutMs: 50 } },

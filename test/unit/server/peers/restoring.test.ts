@@ -41,7 +41,7 @@ async function logOf(
   const view = () => ({ standing: 'voter', committed: 5 });
   const log: ServerContext['log'] = (level, text) => send({ type: 'log', level, text });
   const context = { nowMs: () => nowMs, log, options, files, send, view, ...more } as unknown as ServerContext;
-  const restoring = new Restoring(context, checkpoints as Checkpoints);
+  const restoring = new Restoring(context, checkpoints as Checkpoints, { onRepair: () => {}, onLost: () => {} });
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files' && effect.task.call === 'complete') peers.onComplete?.(effect.task.args[0].name);

@@ -172,7 +172,7 @@ describe('erasing deleted data from the journal', () => {
     expect(await storage.erase(38, 'first')).toBe(false);
     await storage.write([{ cut: 38 }]);
     expect(holding(files, 'secret').length).toBeGreaterThan(4);
-    expect([await storage.erase(38, 'first'), await storage.erased()]).toEqual([true, 'first']);
+    expect([await storage.erase(38, 'first'), await storage.readNote('erased')]).toEqual([true, 'first']);
     files.losePower(seededRandom(1), 1);
     expect(holding(files, 'secret')).toEqual([]);
     expect((await (await openOn(files, atOnce)).load())?.accepted.map(({ round }) => round)).toEqual([38, 39]);
@@ -195,7 +195,7 @@ describe('erasing deleted data from the journal', () => {
     const next = await openOn(files, atOnce);
     await next.load();
     await next.write([{ state: hardState(0) }]);
-    expect([await next.erased(), await next.erase(0, 'first'), files.paths('damaged').length > 0]).toEqual([
+    expect([await next.readNote('erased'), await next.erase(0, 'first'), files.paths('damaged').length > 0]).toEqual([
       '',
       true,
       true,

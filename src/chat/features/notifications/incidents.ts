@@ -1,0 +1,84 @@
+/**
+ * Incidents: what has happened to the servers' disks (ADR 72). Servers report them through the log, so that each is told once, and
+ * outlives the server that saw it.
+ */
+
+import { toDate } from '../../../lib/format';
+import { count, flag, type Of, oneOf, record, text, textTo, typed } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import { feature } from '../../rules/feature';
+import { tellAdmins } from '../../rules/notices';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { VERSION_0_5 } from '../../values/cluster';
+import { shorten } from '../../values/text';
+import { type AdminResult, adminCommand } from '../rooms/moderation';
+
+/** For how long a repair is a warning, unless an admin acknowledges it sooner. */
+export const REPAIR_SHOWN_MS = 24 * 3_600_000;
+const MAX_INCIDENTS = 64;
+export const INCIDENT_KINDS = ['loss', 'revert', 'repair'] as const;
+export const UNDONE = 'Removals of people, devices and tokens in that time are undone: repeat them';
+
+/** `id` is the same whichever server reports the incident, and however often. `text` is one or more sentences, without the last stop. */
+const FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), text };
+export const Incident = record(FIELDS);
+export type Incident = Of<typeof Incident>;
+
+export const ReportIncident = typed('incident', FIELDS);
+
+/** `at`: when it was reported, on the log's monotonic clock. Members can cause no rows but one open revert. */
+export const Incidents = table('incidents', {
+  row: record({ ...FIELDS, at: count, isAcknowledged: flag }),
+  key: ({ id }) => id,
+  bounds: (limits) => ({ rows: MAX_INCIDENTS, text: limits.textBytes }),
+  since: VERSION_0_5,
+});
+
+export function applyIncident(application: Application, { id, kind, text }: Incident): void {
+  const { state, monotonicTime: at } = application;
+  const incidents = state.table(Incidents);
+  if (incidents.has(id)) return;
+  const all = incidents.rows();
+  // An acknowledged loss is kept as long as possible, because it would be reported again.
+  const oldest = all.find((one) => one.kind === 'repair') ?? all.find((one) => one.isAcknowledged) ?? all[0];
+  if (oldest && all.length >= MAX_INCIDENTS) incidents.delete(oldest.id);
+  incidents.put({ id, kind, text: shorten(text, state.limits.textBytes), at, isAcknowledged: false });
+  tellAdmins(application, `Health notice: ${text}. What to do: ${adviceOn(kind)}.`);
+}
+
+/** @param now the log's monotonic clock */
+export function openIncidents(state: ChatState, now: number): readonly Incident[] {
+  return state
+    .table(Incidents)
+    .rows()
+    .filter(({ kind, at, isAcknowledged }) => !isAcknowledged && (kind !== 'repair' || now < at + REPAIR_SHOWN_MS))
+    .map(({ id, kind, text }) => ({ id, kind, text }));
+}
+
+export function adviceOn(kind: Incident['kind']): string {
+  return kind === 'repair'
+    ? 'check that disk, and replace it if this happens again'
+    : 'see docs/how-to/recover.md, and then acknowledge it, with synod acknowledge or /cluster acknowledge';
+}
+
+/** A time span in UTC, because the text is the same for all readers. @param sinceMs 0 if the beginning is unknown */
+export function formatSpan(sinceMs: number, untilMs: number): string {
+  const moment = (ms: number) => toDate(ms).toISOString().slice(0, 19).replace('T', ' ');
+  return sinceMs === 0 ? `before ${moment(untilMs)} UTC` : `between ${moment(sinceMs)} and ${moment(untilMs)} UTC`;
+}
+
+const acknowledge = {
+  ...adminCommand('acknowledge-incidents', {}, ({ state }): AdminResult => {
+    const incidents = state.table(Incidents);
+    for (const row of incidents.rows()) if (!row.isAcknowledged) incidents.put({ ...row, isAcknowledged: true });
+    return 'acknowledged the incidents of the disks';
+  }).publish('take the losses, reverts and repairs of disks off the health notices; for admins'),
+  since: VERSION_0_5,
+};
+
+export const incidents = feature({
+  commands: [acknowledge],
+  tables: [Incidents],
+  access: { accounts: ['acknowledge-incidents'] },
+});

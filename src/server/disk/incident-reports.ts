@@ -1,0 +1,191 @@
+/** Finds the words for what has happened to this server's data, and proposes them until the log has them (ADR 72). */
+
+import type { Entry } from '../../chat/api/commands';
+import {
+  formatSpan,
+  type Incident,
+  Incidents,
+  openIncidents,
+  REPAIR_SHOWN_MS,
+  UNDONE,
+} from '../../chat/features/notifications/incidents';
+import type { Applied } from '../../chat/state/applied';
+import { VERSION_0_5 } from '../../chat/values/cluster';
+import { Digest } from '../../chat/values/digest';
+import { REPAIR_EPOCH } from '../../chat/values/epochs';
+import type { HardState } from '../../paxos/effects';
+import { encodeEntry } from '../../protocol/wire/batch';
+import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
+import { incidentsIn } from '../../store/data-folder/incident-note';
+import type { StoredServer } from '../../store/data-folder/load';
+import { openSnapshot } from '../../store/data-folder/snapshot-file';
+import { isSegment } from '../../store/history/copying';
+import { call, unlessDamaged } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../state/context';
+import type { Checkpoints } from './checkpoints';
+
+/** A server that still lacks committed rounds after this long logs what to do, milliseconds. */
+const GAP_MS = 10_000;
+
+export class IncidentReports {
+  /** The incidents that the log does not have yet. */
+  private pending: readonly Incident[];
+  private hasNote: boolean;
+  private dueMs = 0;
+  /** The segments that no server has, and whether it is known what is lost with them. */
+  private readonly lost = new Set<string>();
+  private survey: 'done' | 'due' | 'running' = 'done';
+  /** Whether a snapshot or one of its parts is damaged, and no server has a copy. */
+  private wantsCheckpoint = false;
+  /** Where the log ended when this process began, and when that was. */
+  private start = { position: 0, time: 0, wallMs: 0 };
+  /** What `loadStored` found missing, and how many rounds were committed, until this server has them again. */
+  private gap: { readonly text: string; readonly committed: number; warnAtMs: number } | undefined;
+  private incarnation: number;
+
+  constructor(
+    private readonly context: ServerContext,
+    private readonly checkpoints: Checkpoints,
+    { incidents, gap, log }: StoredServer,
+  ) {
+    this.pending = incidentsIn(incidents);
+    this.hasNote = incidents !== undefined;
+    this.incarnation = log?.state.incarnation ?? 0;
+    if (gap && log) this.gap = { text: gap, committed: log.state.committed, warnAtMs: context.nowMs() + GAP_MS };
+  }
+
+  /** Call once the stored rounds are applied. */
+  onStarted(): void {
+    const { chat, options, log } = this.context;
+    this.start = { position: chat.position, time: chat.time, wallMs: options.clock.wallMs() };
+    if (this.gap) log('warn', `${this.gap.text}: fetching what is missing from the other servers`);
+  }
+
+  /** The incidents that no admin has acknowledged, including those that are not in the log yet. */
+  get open(): readonly Incident[] {
+    const { chat, logClock } = this.context;
+    return [...openIncidents(chat, logClock.now.monotonicTime), ...this.unlogged()];
+  }
+
+  /** The admins hear of the first repair of a day. @param what the rest of a sentence about this server */
+  onRepair(what: string): void {
+    const { options, counters, log } = this.context;
+    const day = Math.floor(options.clock.wallMs() / REPAIR_SHOWN_MS);
+    const text = `server ${options.id} ${what}`;
+    counters.repairs += 1;
+    log('warn', text);
+    this.add({ id: `repair ${options.id} ${day}`, kind: 'repair', text });
+  }
+
+  /** Call when no server can supply a damaged file. */
+  onLost(name: string): void {
+    if (isSegment({ name })) {
+      if (!this.lost.has(name)) this.survey = 'due';
+      this.lost.add(name);
+      return;
+    }
+    this.wantsCheckpoint = true;
+    this.onRepair(`found ${name} damaged, and replaces it with a new snapshot`);
+  }
+
+  /** Reports a client that has seen more than the log has, which proves that all servers were reverted. */
+  onApplied(entries: readonly Entry[], { opened }: Applied): void {
+    const { chat, options } = this.context;
+    for (const { assignment, refusal } of opened) {
+      if (refusal?.code !== 'log-rolled-back' || !assignment.startsWith(options.instance)) continue;
+      const open = entries.find((entry) => entry.type === 'open' && entry.assignment === assignment);
+      if (open?.type !== 'open') continue;
+      const [device, epoch] = [chat.credentialWithKey(open.key), chat.epochs.tipAt(open.position)?.epoch];
+      const isKnown = epoch?.id.startsWith(REPAIR_EPOCH) || this.open.some(({ id }) => id.startsWith('revert of all'));
+      if (!device || !epoch || isKnown || !chat.isUsable(device)) continue;
+      const { position, time, wallMs } = this.start;
+      const span = formatSpan(epoch.from > position ? time : 0, wallMs);
+      const seen = `a device of ${chat.nickOf(device.owner)} has seen ${open.position - epoch.from + 1} later messages and other events`;
+      const text = `the chat was rolled back to an older copy of its data: ${seen}. What was written ${span} is lost. ${UNDONE}`;
+      this.report({ id: `revert of all ${epoch.id}`, kind: 'revert', text });
+    }
+  }
+
+  tick(nowMs: number): void {
+    const { chat, options, files, propose } = this.context;
+    if (nowMs < this.dueMs) return;
+    this.dueMs = nowMs + options.limits.server.retryMs;
+    this.watchGap(nowMs);
+    if (this.survey === 'due') this.surveyLoss();
+    this.pending = this.unlogged();
+    if (this.hasNote && this.pending.length === 0) files.runOnce(call('writeNote', 'incidents'), () => {});
+    this.hasNote &&= this.pending.length > 0;
+    if (!chat.isEnabled(VERSION_0_5)) return;
+    const entries: Entry[] = this.pending.map((incident) => ({ type: 'incident', ...incident }));
+    // If this entry is lost, the scrubber finds the file again.
+    if (this.wantsCheckpoint) entries.push({ type: 'checkpoint' });
+    this.wantsCheckpoint = false;
+    propose(entries.map(encodeEntry));
+  }
+
+  /** Call with each new Paxos state. A new incarnation means that the peers know more than this server's disk. */
+  onState({ standing, incarnation }: HardState): void {
+    const { options } = this.context;
+    if (incarnation === this.incarnation || options.scrubMs === undefined) return;
+    this.incarnation = incarnation;
+    if (standing === 'recovering' && incarnation > 0) this.onRepair('has lost its data, and gets them from the others');
+    if (standing !== 'outdated') return;
+    const text = `the disk of server ${options.id} was reverted to an older state. The server gets what it lacks from the others`;
+    this.report({ id: `revert of ${options.id} ${incarnation}`, kind: 'revert', text });
+  }
+
+  private watchGap(nowMs: number): void {
+    const { gap, context } = this;
+    if (gap && context.view().committed >= gap.committed) {
+      this.gap = undefined;
+      this.onRepair(`has fetched from the others what its disk had lost: ${gap.text}`);
+    } else if (gap && nowMs >= gap.warnAtMs && context.state() !== 'restoring') {
+      gap.warnAtMs = Number.POSITIVE_INFINITY;
+      const advice =
+        'start all of them. If none has it, continue with synod backup --without-majority (docs/how-to/recover.md)';
+      context.log(
+        'error',
+        `this server cannot vote until another one sends round ${context.view().committed}: ${advice}`,
+      );
+    }
+  }
+
+  /** Reads the whole history, to count what is lost. */
+  private surveyLoss(): void {
+    this.survey = 'running';
+    const { checkpoints } = this;
+    const survey = function* () {
+      const snapshot = checkpoints.latest && (yield* unlessDamaged(openSnapshot(checkpoints.latest.file)));
+      if (!snapshot || 'bad' in snapshot) return undefined;
+      const check = yield* checkSegments(snapshot);
+      return { names: check.damaged.map(({ name }) => name), lost: summaryOfLost(lostMessagesOf(snapshot, check)) };
+    };
+    this.context.files.run(survey, (found) => {
+      if (this.survey === 'running') this.survey = 'done';
+      const { files, history } = this.context;
+      const isLost = (name: string) => files.isLost(name) || found?.names.includes(name);
+      const names = history.segments.map(({ name }) => name).filter(isLost);
+      if (names.length === 0) return;
+      const what = names.every((name) => found?.names.includes(name)) ? found?.lost : 'some of the latest messages';
+      const where = names.length === 1 ? `${names[0]} is` : `${names.length} files of the history are`;
+      const text = `${where} damaged or missing, and no server has a good copy. What cannot be read: ${what}`;
+      this.report({ id: `loss ${new Digest().row(names).hex()}`, kind: 'loss', text });
+    });
+  }
+
+  private report(incident: Incident): void {
+    if (this.add(incident)) this.context.log('error', incident.text);
+  }
+
+  /** @returns whether the incident is new */
+  private add(incident: Incident): boolean {
+    const isKnown =
+      this.pending.some(({ id }) => id === incident.id) || this.context.chat.table(Incidents).has(incident.id);
+    if (!isKnown) [this.pending, this.dueMs] = [[...this.pending, incident], 0];
+    return !isKnown;
+  }
+
+  private unlogged(): readonly Incident[] {
+    return this.pending.filter(({ id }) => !this.context.chat.table(Incidents).has(id));
+  }
+}

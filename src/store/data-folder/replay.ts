@@ -1,0 +1,174 @@
+/**
+ * Applies a single server's log although some of its rounds are lost (ADR 72). Later entries were made for a state that includes
+ * these rounds, so they are adjusted:
+ *
+ * - A session's lost commands are replaced by placeholders, or all its later ones would wait for them.
+ * - A room may have lost messages, so the numbers of later ones may be off. A command that names such a message is dropped,
+ *   because it could hit another one. A reply to one becomes a plain message.
+ * - What the clients say they have seen is ignored, and they are told that the log was rolled back.
+ */
+import {
+  type Batch,
+  type Command,
+  carriedBy,
+  countOfAll,
+  type Entry,
+  type Group,
+  type GroupCommand,
+  PLACEHOLDER,
+  unbatched,
+} from '../../chat/api/commands';
+import type { ChatMachine } from '../../chat/machine';
+import { roomOrConversation } from '../../chat/rules/preconditions';
+import { REPAIR_EPOCH } from '../../chat/values/epochs';
+import type { WhichRoom } from '../../chat/values/room-address';
+import type { AcceptedValue } from '../../paxos/messages';
+import { decodeBatch } from '../../protocol/wire/batch';
+import type { History } from '../history/history';
+
+/** The commands that only move a read marker. It does no harm if that is a few messages off. */
+const MARKERS = ['read', 'read-thread', 'close-conversation'];
+const NO_OP = PLACEHOLDER as GroupCommand;
+
+/** A message that was refused, for example because its room or its author's session began in a lost round. */
+export interface UnappliedMessage {
+  readonly room: WhichRoom;
+  /** The author's nick; '' if it is unknown. */
+  readonly nick: string;
+  readonly time: number;
+  readonly text: string;
+}
+
+export interface Replayed {
+  /** The times of the rounds before the first lost round and after the last one, in milliseconds since the epoch. */
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  readonly lostRounds: number;
+  /** How many messages and other commands the lost rounds are known to have had. */
+  readonly lostCommands: number;
+  /** How many later commands were dropped, and how many replies have left their threads. */
+  readonly dropped: number;
+  readonly unapplied: readonly UnappliedMessage[];
+}
+
+/** Applies `values`, which are the readable rounds from `first` on, to the chat and its history. */
+export function replay(chat: ChatMachine, history: History, first: number, values: readonly AcceptedValue[]): Replayed {
+  return new Replay(chat, history).run(first, values);
+}
+
+class Replay {
+  private readonly found = { sinceMs: 0, untilMs: 0, lostRounds: 0, lostCommands: 0 };
+  /** The number of messages in each room before the first lost round; undefined until then. */
+  private certain: ReadonlyMap<string, number> | undefined;
+  /** The readable commands, the dropped ones, and the messages that are not applied yet: all by session and sequence number. */
+  private readonly readable = new Set<string>();
+  private readonly dropped = new Set<string>();
+  private readonly unapplied = new Map<string, readonly UnappliedMessage[]>();
+
+  constructor(
+    private readonly chat: ChatMachine,
+    private readonly history: History,
+  ) {}
+
+  run(first: number, values: readonly AcceptedValue[]): Replayed {
+    const { chat, found } = this;
+    const rounds = values.map(({ round, value }) => ({ round, batch: decodeBatch(value) }));
+    for (const { batch } of rounds) for (const entry of 'bad' in batch ? [] : batch.entries) this.noteReadable(entry);
+    let [next, epochs] = [first, chat.epochs.list];
+    for (const { round, batch } of rounds) {
+      if (round > next && !this.certain) {
+        this.certain = new Map([...chat.roomsByKey.values()].map(({ key, messages }) => [key, messages]));
+        epochs = [...chat.epochs.list, { id: `${REPAIR_EPOCH}${next}`, from: chat.position + 1 }];
+        found.sinceMs = chat.time;
+      }
+      if (round > next) found.untilMs = 0;
+      found.lostRounds += round - next;
+      next = round + 1;
+      if ('bad' in batch) continue;
+      found.untilMs ||= batch.time;
+      if (this.certain) for (const entry of batch.entries) this.applyAdjusted(round, batch, entry);
+      else this.apply(round, batch, batch.entries);
+    }
+    if (this.certain) chat.epochs.list = epochs;
+    return { ...found, dropped: this.dropped.size, unapplied: [...this.unapplied.values()].flat() };
+  }
+
+  private apply(round: number, batch: Batch, entries: readonly Entry[]): void {
+    // Nothing is erased before the server runs again. A backup's snapshot does not know the last erasure, so no entry may cite it.
+    const erasedAt = this.chat.lastErasure.round;
+    const kept = entries.flatMap((one) => (one.type === 'erase' ? [] : 'erasedAt' in one ? { ...one, erasedAt } : one));
+    const applied = this.chat.apply(round, { ...batch, entries: kept });
+    this.history.onApplied(applied);
+    for (const { session, firstSeq, count, refusal } of applied.outcomes)
+      for (let seq = firstSeq; seq < firstSeq + count && !refusal; seq += 1) this.unapplied.delete(`${session} ${seq}`);
+  }
+
+  private applyAdjusted(round: number, batch: Batch, entry: Entry): void {
+    if (entry.type === 'open') return this.apply(round, batch, [{ ...entry, position: 0, epoch: '', settled: 0 }]);
+    const group = groupOf(entry);
+    if (!group) return this.apply(round, batch, [entry]);
+    const { session } = group;
+    const lastSeq = this.chat.sessions.get(session)?.lastSeq ?? group.firstSeq;
+    for (let seq = lastSeq + 1; seq < group.firstSeq && !this.readable.has(`${session} ${seq}`); seq += 1) {
+      this.found.lostCommands += 1;
+      this.apply(round, batch, [{ type: 'group', session, firstSeq: seq, settled: 0, commands: [NO_OP] }]);
+    }
+    const keyAt = (at: number) => `${session} ${group.firstSeq + at}`;
+    const commands = unbatched(group.commands).map((command, at) => {
+      const adjusted = this.adjust(session, command);
+      if (adjusted !== command) this.dropped.add(keyAt(at));
+      const isRepeated = group.firstSeq + at <= (this.chat.sessions.get(session)?.lastSeq ?? 0);
+      if (!isRepeated) this.unapplied.set(keyAt(at), this.messagesIn(session, command, batch.time));
+      return adjusted;
+    });
+    if (entry.type !== 'resolved') return this.apply(round, batch, [{ ...group, commands }]);
+    const resolved = entry.resolved.map((one) =>
+      this.dropped.has(`${session} ${one.seq}`) ? { ...one, thread: undefined, early: undefined } : one,
+    );
+    this.apply(round, batch, [{ ...entry, group: { ...group, commands }, resolved }]);
+  }
+
+  private adjust(session: string, command: GroupCommand): GroupCommand {
+    if (!carriedBy(command).some((one) => this.namesDoubtful(session, one))) return command;
+    const asPlain = <One extends GroupCommand | Command>(one: One) =>
+      'target' in one ? { ...one, target: undefined, inRoom: undefined } : undefined;
+    const inner = command.type === 'once' ? asPlain(command.command) : undefined;
+    return (inner && command.type === 'once' ? { ...command, command: inner } : asPlain(command)) ?? NO_OP;
+  }
+
+  /** Whether a command names a message that was posted after a lost round. */
+  private namesDoubtful(session: string, command: GroupCommand | Command): boolean {
+    const {
+      type,
+      room,
+      index = 0,
+      target = 0,
+    } = command as { type: string; room?: WhichRoom } & Partial<Record<'index' | 'target', number>>;
+    if (room === undefined || MARKERS.includes(type)) return false;
+    const person = this.personOf(session);
+    const key = person && roomOrConversation(this.chat, person, room)?.key;
+    return Math.max(index, target) > (this.certain?.get(key ?? '') ?? 0);
+  }
+
+  private messagesIn(session: string, command: GroupCommand, time: number): readonly UnappliedMessage[] {
+    const nick = this.personOf(session)?.nick ?? '';
+    return carriedBy(command).flatMap((one) => {
+      if (one.type === 'messages') return one.texts.toStrings().map((text) => ({ room: one.room, nick, time, text }));
+      return one.type === 'say' || one.type === 'share' ? { room: one.room, nick, time, text: one.text } : [];
+    });
+  }
+
+  private personOf(session: string) {
+    return this.chat.people.get(this.chat.sessions.get(session)?.person ?? '');
+  }
+
+  private noteReadable(entry: Entry): void {
+    const { session, firstSeq = 0, commands = [] } = groupOf(entry) ?? {};
+    for (let at = countOfAll(commands) - 1; at >= 0; at -= 1) this.readable.add(`${session} ${firstSeq + at}`);
+  }
+}
+
+function groupOf(entry: Entry): Group | undefined {
+  if (entry.type === 'resolved') return entry.group;
+  return entry.type === 'group' ? entry : undefined;
+}

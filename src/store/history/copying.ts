@@ -1,0 +1,35 @@
+/** Completes copies of files. Several damaged copies of a segment give a whole one, if each chunk is intact in one of them. */
+import { call, finish, unlessDamaged, type Work } from '../journal/file-tasks';
+import type { KeptFile, Storage } from '../journal/storage';
+import { Segment } from './segment';
+
+const TRANSFER_CHUNK_BYTES = 1024 * 1024;
+
+export function isSegment({ name }: Pick<KeptFile, 'name'>): boolean {
+  return name.startsWith('history/');
+}
+
+/** Like `Storage.complete`, but keeps the intact chunks of a damaged segment. */
+export function completeFile(file: KeptFile): Work<boolean> {
+  const offsetsIn = (directory: Uint8Array) => new Segment({ ...file, after: 0, through: 0 }, directory).offsets;
+  return call('complete', file, isSegment(file) ? offsetsIn : undefined);
+}
+
+/** A range of a file as it is sent to others. Zeros stand for what is cut off, so that the rest can be used. */
+export function* readForCopy({ name, bytes }: KeptFile, offset: number, maxLength: number) {
+  const length = Math.max(0, Math.min(maxLength, bytes - offset));
+  const range = yield* call('readRange', name, offset, length);
+  const isCutOff = range.length < length;
+  return { range: isCutOff ? Buffer.concat([range], length) : range, isCutOff };
+}
+
+/** Copies a file between two folders, unless it is there already. @returns whether the copy is whole @throws StorageError */
+export async function copyFile(file: KeptFile, from: Storage, to: Storage): Promise<boolean> {
+  if (await finish(completeFile(file), to)) return true;
+  for (let offset = 0; offset < file.bytes; offset += TRANSFER_CHUNK_BYTES) {
+    const read = await finish(unlessDamaged(readForCopy(file, offset, TRANSFER_CHUNK_BYTES)), from);
+    if (!read) break;
+    await to.receive(file.name, offset, read.range);
+  }
+  return finish(completeFile(file), to);
+}

@@ -1,0 +1,36 @@
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { watchFolder } from '../../../../src/cli/run/watch-folder';
+import { EXIT } from '../../../../src/lib/exit';
+
+// In a jest worker, the real function would send its message to jest.
+jest.mock('../../../../src/cli/common/supervise', () => ({ preventRestart: async () => {} }));
+
+function create(folder: string): void {
+  mkdirSync(folder);
+  writeFileSync(path.join(folder, 'lock'), '');
+}
+
+function replace(folder: string): void {
+  renameSync(folder, `${folder}-old`);
+  create(folder);
+}
+
+test.concurrent.each<[string, boolean, number, (folder: string) => void]>([
+  ['deleted', true, EXIT.disk, (folder) => rmSync(folder, { recursive: true })],
+  ['emptied', true, EXIT.disk, (folder) => rmSync(path.join(folder, 'lock'))],
+  ['replaced', false, EXIT.data, replace],
+])(
+  'a running server whose data folder is %s (it has peers: %s) fails with status %i',
+  async (_, hasPeers, status, harm) => {
+    const top = mkdtempSync(path.join(tmpdir(), 'synod-watch-'));
+    const dataDir = path.join(top, 'data');
+    create(dataDir);
+    const server = { failed: new Promise<Error>(() => {}), close: async () => {} };
+    const { failed } = watchFolder(server, dataDir, () => hasPeers);
+    harm(dataDir);
+    expect(await failed).toMatchObject({ status });
+    rmSync(top, { recursive: true });
+  },
+);
