@@ -46,7 +46,7 @@ export interface StoredState {
   readonly first: Round;
   /**
    * Every accepted value from `first` on, in order of rounds. There may be gaps above `state.committed`. If `mayHaveGaps`
-   * (memory.ts) allows it, a damaged disk may also leave out committed rounds, which the replica then fetches.
+   * (messages.ts) allows it, a damaged disk may also leave out committed rounds, which the replica then fetches.
    */
   readonly accepted: readonly AcceptedValue[];
 }

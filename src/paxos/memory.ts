@@ -22,14 +22,6 @@ import type { AcceptedValue, CrashVector, VoterStanding, VoteSummary } from './m
 
 const NO_VOTES: VoteSummary = { ballot: NO_BALLOT, votes: 0 };
 
-/**
- * Whether a server with this state may start with gaps among its committed rounds. In any other standing, peers may rely on
- * its report of accepted values before it votes (recovery.ts).
- */
-export function mayHaveGaps({ standing }: Pick<HardState, 'standing'>): boolean {
-  return standing === 'voter' || standing === 'starting';
-}
-
 export class Memory {
   readonly log: Log;
   private highestPromise: Ballot = NO_BALLOT;

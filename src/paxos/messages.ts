@@ -210,6 +210,14 @@ export type NotLeader = Of<typeof NotLeader>;
 export const VoterStanding = oneOf(['new', 'starting', 'outdated', 'recovering', 'voter']);
 export type VoterStanding = Of<typeof VoterStanding>;
 
+/**
+ * Whether a server with this state may start with gaps among its committed rounds. In any other standing, peers may rely on
+ * its report of accepted values before it votes (recovery.ts).
+ */
+export function mayHaveGaps({ standing }: { readonly standing: VoterStanding }): boolean {
+  return standing === 'voter' || standing === 'starting';
+}
+
 export const RecoverReply = typed('RecoverReply', {
   /** The incarnation in the Recover request. */
   incarnation: count,

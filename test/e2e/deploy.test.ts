@@ -39,6 +39,16 @@ test('each host gets only its own server key, a stopped host starts first, and t
   expect(steps).toEqual(['b server-2.key', 'b no-block', 'a server-1.key', 'a restart', 'c server-3.key', 'c restart']);
 });
 
+test('only the first installation of a host gets the permit to begin a chat', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('twice')]);
+  const permitsSent = () =>
+    deploy("*'[ -e /var/lib/synod/cluster.json ]'*) exit 1;;", 'twice').log.filter((line) =>
+      line.endsWith('founding-permit'),
+    );
+  expect(permitsSent()).toEqual(['a', 'b', 'c'].map((host, at) => `${host} gets server-${at + 1}/founding-permit`));
+  expect(permitsSent()).toEqual([]);
+});
+
 test.each([
   ['c*) echo no route >&2; exit 255;;', 'cannot log in as root (no route)'],
   ['c*) exit 102;;', 'has no Node'],

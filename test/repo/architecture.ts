@@ -107,7 +107,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'store/data-folder': {
     lib: 'all',
-    paxos: ['ballot'],
+    paxos: ['ballot', 'messages'],
     chat: 'all',
     'protocol/wire': 'all',
     'store/history': 'all',
@@ -201,7 +201,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'protocol/wire': ['client', 'frames'],
     'config/keys': ['holders', 'public-keys'],
     client: ['text/cluster'],
-    chat: ['values/log-id', 'features/notifications/health-notices'],
+    chat: ['values/log-id', 'values/incidents', 'features/notifications/health-notices'],
     config: ['schema'],
     'protocol/transport': ['lookup', 'names', 'security', 'transport'],
     server: 'types',

@@ -179,3 +179,20 @@ test('the code cites only decision records that exist', () => {
   const cited = filesIn('src', '.ts').flatMap((file) => read(file).match(/(?<=ADR )\d+/g) ?? []);
   expect(cited.filter((number) => !numbers.includes(Number(number)))).toEqual([]);
 });
+
+test('each row of the table of disk faults quotes the titles of tests that exist', () => {
+  const table = read('docs/explanation/safety.md').split('## Disk faults')[1]?.split('\n## ')[0] ?? '';
+  const rows = table.match(/^\| .*/gm)?.slice(2) ?? [];
+  const tests = filesIn('test', '.test.ts').map(read).join();
+  const quotes = rows.map((row) =>
+    Array.from(
+      row
+        .split('|')
+        .at(-2)
+        ?.matchAll(/"([^"]+)"/g) ?? [],
+      ([, quote = '']) => quote,
+    ),
+  );
+  expect([rows.length > 10, quotes.some(({ length }) => length === 0)]).toEqual([true, false]);
+  expect(quotes.flat().filter((quote) => !tests.includes(quote))).toEqual([]);
+});

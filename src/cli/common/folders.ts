@@ -1,11 +1,13 @@
 /** Checks that the servers' data folders match the configuration, and opens them for commands that read them. */
+
 import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
+import { encodeIncident, type Incident } from '../../chat/values/incidents';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
-import { ownerOf, refuseOldFormat } from '../../store/journal/folder';
+import { ownerOf, readNote, refuseOldFormat, writeNote } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import type { Storage, StorageIdentity } from '../../store/journal/storage';
 
@@ -54,6 +56,11 @@ export function withoutOwner(dataDir: string, cause: unknown): ExitError {
   const what = 'has files, but no owner.json that says whose data they are';
   const empty = 'An empty folder gets its data from the other servers, or from synod restore';
   return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
+}
+
+/** Leaves an incident in a data folder, for its server to report at the next start. @throws system errors */
+export async function noteIncident(disk: FolderDisk, incident: Incident): Promise<void> {
+  await writeNote(disk, 'incidents', ((await readNote(disk, 'incidents')) ?? '') + encodeIncident(incident));
 }
 
 /** Whether the folder does not exist. False on other `stat` errors, which are reported more clearly when it is opened. */

@@ -2,7 +2,7 @@
 
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
-import { formatSpan, UNDONE } from '../../chat/features/notifications/incidents';
+import { formatSpan, UNDONE } from '../../chat/values/incidents';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
@@ -10,7 +10,6 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { counted, shellWord } from '../../lib/format';
 import { systemClock } from '../../lib/machine';
 import { type LostMessages, summaryOfLost } from '../../store/data-folder/examine';
-import { noteIncident } from '../../store/data-folder/incident-note';
 import { loadStored } from '../../store/data-folder/load';
 import { mendSegments, planRepair, type Repair } from '../../store/data-folder/repair';
 import type { Replayed, UnappliedMessage } from '../../store/data-folder/replay';
@@ -21,7 +20,7 @@ import { restoreOwner } from '../../store/journal/server-storage';
 import { moveAside } from '../../store/journal/set-aside';
 import { type Storage, StorageError } from '../../store/journal/storage';
 import { type Backup, withBackup } from '../../tools/backup/folder';
-import { identityOf, openFolderOf, withoutOwner } from '../common/folders';
+import { identityOf, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
 
 export interface RepairFlags {
   /** The folder of a backup, from which damaged data are taken. */

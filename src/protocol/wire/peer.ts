@@ -4,9 +4,9 @@
  */
 
 import { Rescue } from '../../chat/features/accounts/people';
-import { Incident } from '../../chat/features/notifications/incidents';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
 import { Tip } from '../../chat/values/epochs';
+import { Incident } from '../../chat/values/incidents';
 import { LogId } from '../../chat/values/log-id';
 import { Refusal } from '../../chat/values/refusals';
 import {

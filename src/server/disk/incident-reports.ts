@@ -1,22 +1,15 @@
 /** Finds the words for what has happened to this server's data, and proposes them until the log has them (ADR 72). */
 
 import type { Entry } from '../../chat/api/commands';
-import {
-  formatSpan,
-  type Incident,
-  Incidents,
-  openIncidents,
-  REPAIR_SHOWN_MS,
-  UNDONE,
-} from '../../chat/features/notifications/incidents';
+import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/notifications/incidents';
 import type { Applied } from '../../chat/state/applied';
 import { VERSION_0_5 } from '../../chat/values/cluster';
 import { Digest } from '../../chat/values/digest';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
+import { formatSpan, type Incident, incidentsIn, UNDONE } from '../../chat/values/incidents';
 import type { HardState } from '../../paxos/effects';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
-import { incidentsIn } from '../../store/data-folder/incident-note';
 import type { StoredServer } from '../../store/data-folder/load';
 import { openSnapshot } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';

@@ -17,8 +17,8 @@ import { Digest } from '../../chat/values/digest';
 import { hasLogId, isRestored } from '../../chat/values/log-id';
 import type { Values } from '../../paxos/messages';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
-import { ADVICE } from '../../store/journal/failures';
 import { call } from '../../store/journal/file-tasks';
+import { ADVICE } from '../../store/journal/storage';
 import type { ServerContext } from '../state/context';
 import type { PeerLogs } from './peer-logs';
 

@@ -108,7 +108,7 @@ export class Restoring {
   repair(file: FileInfo): void {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
-    this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody', pauseMs: 0 });
+    this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody', pauseMs: this.backoffMs });
     this.context.log('warn', `${file.name} is damaged or missing: fetching it from another server`);
     this.fetching.add([file]);
   }
@@ -189,7 +189,8 @@ export class Restoring {
     // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
     for (const name of this.damaged.keys()) {
       this.onRepaired(name);
-      if (!this.checkpoints.find(name)) this.incidents.onRepair(`found ${name} damaged, and has fetched a newer file`);
+      const isReplaced = !snapshot.segments.some((segment) => segment.name === name);
+      if (isReplaced) this.incidents.onRepair(`found ${name} damaged, and has fetched a newer file`);
     }
     for (const file of snapshot.segments) if (isGivenUp(job, file)) this.repair(file);
   }
@@ -267,8 +268,8 @@ export class Restoring {
     if (!isSegment(damage.file) && this.checkpoints.find(name)) this.incidents.onLost(name);
     if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    const longerMs = this.context.files.isLost(name) ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : 0;
-    damage.pauseMs = Math.max(this.backoffMs, longerMs);
+    // Peers that have sent damaged copies are in backoff. The pause must outlast that, or nobody could be asked for a snapshot.
+    damage.pauseMs = isCertain ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
     damage.againAtMs = this.context.nowMs() + damage.pauseMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }

@@ -1,7 +1,7 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
 
 import type { HealthNotice } from '../../chat/features/notifications/health-notices';
-import type { Incident } from '../../chat/features/notifications/incidents';
+import type { Incident } from '../../chat/values/incidents';
 import { Durations } from '../../lib/durations';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';

@@ -4,9 +4,9 @@
  */
 
 import { Files } from '../../chat/features/files/uploads';
-import { formatSpan } from '../../chat/features/notifications/incidents';
 import { keyOfFile } from '../../chat/values/attachments';
 import { Digest } from '../../chat/values/digest';
+import { formatSpan } from '../../chat/values/incidents';
 import { counted } from '../../lib/format';
 import { type Ballot, NO_BALLOT } from '../../paxos/ballot';
 import type { StoredState } from '../../paxos/effects';

@@ -1,7 +1,7 @@
 /** Loads and checks a server's stored data at startup. */
 
 import type { StoredState } from '../../paxos/effects';
-import { mayHaveGaps } from '../../paxos/memory';
+import { mayHaveGaps } from '../../paxos/messages';
 import type { Bad } from '../../protocol/wire/msgpack';
 import { finish, unlessDamaged } from '../journal/file-tasks';
 import { type KeptFile, numberOf, type Storage, StorageError } from '../journal/storage';

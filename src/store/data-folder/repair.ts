@@ -106,6 +106,8 @@ export async function planRepair(storage: Storage, backup?: RepairSource): Promi
   // Remove the other snapshots, because the server would prefer a newer one to the chosen one.
   for (const { name } of files)
     if (mustReplay || !isWhole || (start !== latest && name !== snapshot?.file.name)) damaged.add(name);
+  // Segments that the backup's snapshot does not list may still have the only copy of a message, so they are set aside too.
+  if (start === ofBackup) for (const name of await storage.names('history')) damaged.add(name);
   const [chat, history] = [snapshot?.chat ?? new ChatMachine(), historyOf(snapshot)];
   const replayed = mustReplay ? replay(chat, history, first, later) : undefined;
   if (replayed && !hasLogId(chat.logId))

@@ -11,11 +11,12 @@ import { crc32 } from 'node:zlib';
 import { errorCode } from '../../lib/files';
 import { combine } from './combine';
 import { type Disk, type DiskFile, isUnreadable, readAround, using } from './disk';
-import { failure, systemFailure } from './failures';
+import { systemFailure } from './failures';
 import {
   CHUNK_EXTRA_BYTES,
   type ChunkOffsets,
   type FileKind,
+  failure,
   isDamagedFile,
   type KeptFile,
   TRAILER_BYTES,

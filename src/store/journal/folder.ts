@@ -17,8 +17,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Disk, isUnreadable, using } from './disk';
-import { failure, systemFailure } from './failures';
-import { type Note, StorageError, type StorageIdentity } from './storage';
+import { systemFailure } from './failures';
+import { failure, type Note, StorageError, type StorageIdentity } from './storage';
 
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
 export const FORMAT = 21;

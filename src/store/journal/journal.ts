@@ -15,7 +15,6 @@ import type { Round } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
 import type { AcceptedValue } from '../../paxos/messages';
 import { type Disk, type DiskFile, isUnreadable, readAround, using } from './disk';
-import { failure } from './failures';
 import {
   encodeFrame,
   encodeValues,
@@ -30,7 +29,7 @@ import {
 } from './frames';
 import { LAST_WRITE_MARKER, LastWriteMarker } from './last-write-marker';
 import { certainValues } from './lost-frames';
-import type { StorageError, StorageIdentity } from './storage';
+import { failure, type StorageError, type StorageIdentity } from './storage';
 
 export const JOURNAL = 'journal';
 const NAME = /^\d{9}$/;
@@ -213,18 +212,17 @@ export class Journal {
 
   /**
    * Whether the disk still has what was written. Writes may go on meanwhile.
-   * @param isThorough false: checks only that the files exist, and that the last write has reached the file of that name
+   * @param isThorough false: checks only that the files exist, and that the writes reach the file of that name
    */
   async isIntact(isThorough: boolean): Promise<boolean> {
     const written = this.parts.filter(({ frames }) => frames > 0).map((part) => ({ part, ...part }));
     if (written.length === 0) return true;
     const names = await this.disk.list(JOURNAL);
-    for (const { part, name, frames, lastAt, end } of written) {
-      const [from, expected] = isThorough ? [0, frames] : [lastAt, 1];
-      const isRead = isThorough || part === written.at(-1)?.part;
-      const found = isRead ? framesIn((await this.bytesOf(name, from, end, isThorough)).bytes, part).length : expected;
+    for (const one of written) {
+      const isRead = isThorough || one === written.at(-1);
+      const isThere = names.includes(one.name) && (!isRead || (await this.isOnDisk(one, isThorough)));
       // A write may have recycled the file meanwhile.
-      if ((found < expected || !names.includes(name)) && this.parts.includes(part)) return false;
+      if (!isThere && this.parts.includes(one.part)) return false;
     }
     const hasMarker = isThorough
       ? await LastWriteMarker.isIntact(this.disk)
@@ -235,6 +233,15 @@ export class Journal {
   async close(): Promise<void> {
     await this.file?.close();
     await this.lastWriteMarker?.close();
+  }
+
+  /** Whether a file has all its frames, or unless `isThorough`, its first bytes and its last frame. */
+  private async isOnDisk(part: Part, isThorough: boolean): Promise<boolean> {
+    const read = async (from: number, to: number) => (await this.bytesOf(part.name, from, to, isThorough)).bytes;
+    if (isThorough) return framesIn(await read(0, part.end), part).length === part.frames;
+    return (
+      part.seed.equals(await read(0, SEED_BYTES)) && framesIn(await read(part.lastAt, part.end), part).length === 1
+    );
   }
 
   private remember(accepted: readonly AcceptedValue[], first: Round): void {

@@ -10,8 +10,7 @@
  * fetch the chosen value. Otherwise it may have forgotten a vote that still matters.
  */
 import { compareBallots, type Round } from '../../paxos/ballot';
-import { mayHaveGaps } from '../../paxos/memory';
-import type { AcceptedValue } from '../../paxos/messages';
+import { type AcceptedValue, mayHaveGaps } from '../../paxos/messages';
 import { type Frame, logEndOf, type Metadata, metadataOf, valuesOf } from './frames';
 
 /**

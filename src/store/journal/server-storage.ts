@@ -8,7 +8,7 @@ import { thisMachine } from '../../lib/machine';
 import type { Round } from '../../paxos/ballot';
 import type { DurableWrite, StoredState } from '../../paxos/effects';
 import type { Disk } from './disk';
-import { failure, systemFailure } from './failures';
+import { systemFailure } from './failures';
 import { KeptFiles, KINDS } from './files';
 import {
   ERASED,
@@ -26,7 +26,7 @@ import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
 import { eraseAside } from './set-aside';
-import { type Note, type Storage, type StorageIdentity, valueBytesOf } from './storage';
+import { failure, type Note, type Storage, type StorageIdentity, valueBytesOf } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 

@@ -163,6 +163,25 @@ export class StorageError extends Error {
   }
 }
 
+/** The advice for damaged data. A server that starts while its peers run fetches the missing data from them. */
+const REPAIR = 'start the server while the others run, or, if it is the only one, run synod verify --repair';
+
+export const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
+  corrupt: REPAIR,
+  differs: REPAIR,
+  'damaged-file': REPAIR,
+  foreign: 'name another folder',
+  empty: 'mount the volume, correct "dataDir", or run synod restore. Only synod init begins a new chat',
+  locked: 'stop that server first',
+  'not-permitted': 'check its owner and mode, or name another folder',
+  failed: 'free space or replace the disk, then start again',
+};
+
+/** Builds a `StorageError` with the standard message format: the path, the problem, and advice. */
+export function failure(code: StorageErrorCode, path: string, what: string, details?: ErrorDetails): StorageError {
+  return new StorageError(code, `${path}: ${what}; ${ADVICE[code]}`, details);
+}
+
 /** Whether the error reports a missing or damaged immutable file. */
 export function isDamagedFile(error: unknown): error is StorageError {
   return error instanceof StorageError && error.code === 'damaged-file';

@@ -2,7 +2,7 @@
  * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
  * and the health notices to the admins all show its results.
  */
-import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/features/notifications/incidents';
+import { adviceOn, INCIDENT_KINDS, type Incident } from '../../chat/values/incidents';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
 import { type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../../config/schema';
 import { balancerName, baseUrlOf, formatBytes, formatDuration } from '../../lib/format';

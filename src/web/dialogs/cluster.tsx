@@ -1,7 +1,7 @@
 /** The dialogs about the cluster: the status of its servers and backups, and the audit log of admin actions. */
 
 import { useState } from 'preact/hooks';
-import { INCIDENT_PREFIX } from '../../chat/features/notifications/health-notices';
+import { INCIDENT_PREFIX } from '../../chat/values/incidents';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
 import { dateTimeOf } from '../../client/text/dates';

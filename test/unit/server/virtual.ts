@@ -43,6 +43,8 @@ interface Node {
 
 export interface VirtualOptions {
   readonly limits: Partial<ServerLimits>;
+  /** The cycle of the scrubbers; without it they do not run. */
+  readonly scrubMs?: number;
   /** By default three. */
   readonly servers?: number;
   /** The chat limits in the configuration of a server. */
@@ -67,9 +69,12 @@ export class VirtualCluster {
   private requests = 0;
   private readonly requested = new Map<number, number>();
   private lives = 0;
+  /** The servers that have used up their permit to begin a chat. */
+  private readonly hasStarted = new Set<number>();
   readonly told: { readonly server: number; readonly message: ServerMessage }[] = [];
   /** Servers that stopped because their data differs from that of the others, with the reason that they gave. */
   readonly damaged = new Map<number, string>();
+  readonly logged: string[] = [];
   /** The number of messages between servers, by type. */
   readonly sent = new Map<string, number>();
   /** How many chunks of files each server read for its peers. */
@@ -82,7 +87,6 @@ export class VirtualCluster {
   /** A cluster that has a leader, and a log with a log ID. */
   static async start(options: VirtualOptions): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(options);
-    for (const id of cluster.ids) await writeNote(cluster.disk(id), PERMIT, '');
     for (const id of cluster.ids) await cluster.startServer(id);
     await cluster.until('a log ID', () => cluster.ids.every((id) => cluster.core(id).status().logId !== ''));
     return cluster;
@@ -117,6 +121,8 @@ export class VirtualCluster {
   }
 
   async startServer(id: number): Promise<void> {
+    if (!this.hasStarted.has(id)) await writeNote(this.disk(id), PERMIT, '');
+    this.hasStarted.add(id);
     const storage = await this.storage(id);
     this.lives += 1;
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs };
@@ -131,6 +137,7 @@ export class VirtualCluster {
       randomBytes: () => NONCE,
       balancers: ['the balancer'],
       balancerKey: () => '',
+      scrubMs: this.options.scrubMs,
       access: { ...OPEN_TO_ALL, firstAdmin: personKey(1) },
       limits: {
         transport: LIMITS.transport,
@@ -228,11 +235,11 @@ export class VirtualCluster {
     this.perform(server, this.core(server).onBalancer({ type: 'assign', assignment: client }));
   }
 
-  async enter(server: number, client: number): Promise<void> {
+  async enter(server: number, client: number, seen: { readonly position?: number } = {}): Promise<void> {
     const core = this.core(server);
     this.assign(server, client);
     this.perform(server, core.onClient(client, { type: 'greet' }));
-    const open = openRequest(client, NONCE, { nick: `nick${client}` });
+    const open = openRequest(client, NONCE, { nick: `nick${client}`, ...seen });
     this.perform(server, core.onClient(client, open));
     await this.pass(500);
     const session = sessionId(client);
@@ -341,6 +348,9 @@ export class VirtualCluster {
         break;
       case 'toClients':
         for (const _ of effect.to) this.told.push({ server: id, message: effect.message });
+        break;
+      case 'log':
+        this.logged.push(`${id}: ${effect.text}`);
         break;
       case 'damaged':
         this.damaged.set(id, effect.reason);

@@ -10,15 +10,13 @@ import { tellAdmins } from '../../rules/notices';
 import { onlyAdminsMay } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
+import { INCIDENT_PREFIX } from '../../values/incidents';
 import { shorten } from '../../values/text';
 import { openIncidents } from './incidents';
 
 /** A health notice that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
 export const FORGET_MS = 12 * 3_600_000;
 export const MAX_ANNOUNCED = 64;
-
-/** How the query `health` begins the text of an incident, which an admin can acknowledge. */
-export const INCIDENT_PREFIX = 'Incident: ';
 
 const Label = textTo(1024);
 /** The failing checks that the admins know of; empty once they were told that it is over. */

@@ -3,33 +3,26 @@
  * outlives the server that saw it.
  */
 
-import { toDate } from '../../../lib/format';
-import { count, flag, type Of, oneOf, record, text, textTo, typed } from '../../../lib/schema';
+import { count, flag, record, typed } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { feature } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
+import { adviceOn, INCIDENT_FIELDS, type Incident } from '../../values/incidents';
 import { shorten } from '../../values/text';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 
 /** For how long a repair is a warning, unless an admin acknowledges it sooner. */
 export const REPAIR_SHOWN_MS = 24 * 3_600_000;
 const MAX_INCIDENTS = 64;
-export const INCIDENT_KINDS = ['loss', 'revert', 'repair'] as const;
-export const UNDONE = 'Removals of people, devices and tokens in that time are undone: repeat them';
 
-/** `id` is the same whichever server reports the incident, and however often. `text` is one or more sentences, without the last stop. */
-const FIELDS = { id: textTo(128), kind: oneOf(INCIDENT_KINDS), text };
-export const Incident = record(FIELDS);
-export type Incident = Of<typeof Incident>;
-
-export const ReportIncident = typed('incident', FIELDS);
+export const ReportIncident = typed('incident', INCIDENT_FIELDS);
 
 /** `at`: when it was reported, on the log's monotonic clock. Members can cause no rows but one open revert. */
 export const Incidents = table('incidents', {
-  row: record({ ...FIELDS, at: count, isAcknowledged: flag }),
+  row: record({ ...INCIDENT_FIELDS, at: count, isAcknowledged: flag }),
   key: ({ id }) => id,
   bounds: (limits) => ({ rows: MAX_INCIDENTS, text: limits.textBytes }),
   since: VERSION_0_5,
@@ -54,18 +47,6 @@ export function openIncidents(state: ChatState, now: number): readonly Incident[
     .rows()
     .filter(({ kind, at, isAcknowledged }) => !isAcknowledged && (kind !== 'repair' || now < at + REPAIR_SHOWN_MS))
     .map(({ id, kind, text }) => ({ id, kind, text }));
-}
-
-export function adviceOn(kind: Incident['kind']): string {
-  return kind === 'repair'
-    ? 'check that disk, and replace it if this happens again'
-    : 'see docs/how-to/recover.md, and then acknowledge it, with synod acknowledge or /cluster acknowledge';
-}
-
-/** A time span in UTC, because the text is the same for all readers. @param sinceMs 0 if the beginning is unknown */
-export function formatSpan(sinceMs: number, untilMs: number): string {
-  const moment = (ms: number) => toDate(ms).toISOString().slice(0, 19).replace('T', ' ');
-  return sinceMs === 0 ? `before ${moment(untilMs)} UTC` : `between ${moment(sinceMs)} and ${moment(untilMs)} UTC`;
 }
 
 const acknowledge = {

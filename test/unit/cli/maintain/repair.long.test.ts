@@ -1,4 +1,5 @@
 /** `synod verify --repair` on the data folder of the only server of a cluster, with real files. */
+
 import {
   cpSync,
   existsSync,
@@ -13,18 +14,24 @@ import os from 'node:os';
 import path from 'node:path';
 import { ChatMachine } from '../../../../src/chat/machine';
 import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
+import { incidentsIn } from '../../../../src/chat/values/incidents';
+import type { RepairFlags } from '../../../../src/cli/maintain/repair';
 import { verify } from '../../../../src/cli/maintain/verify';
 import { EXIT } from '../../../../src/lib/exit';
 import { seededRandom } from '../../../../src/lib/prng';
-import { decodeBatch } from '../../../../src/protocol/wire/batch';
+import { decodeBatch, encodeBatch, encodeEntry } from '../../../../src/protocol/wire/batch';
 import { loadStored } from '../../../../src/store/data-folder/load';
 import { snapshotChunks } from '../../../../src/store/data-folder/snapshot-file';
 import { History } from '../../../../src/store/history/history';
 import { readPage } from '../../../../src/store/history/reading';
 import { writeSegment } from '../../../../src/store/history/segment';
 import { finish } from '../../../../src/store/journal/file-tasks';
+import { readNote } from '../../../../src/store/journal/folder';
+import { FolderDisk } from '../../../../src/store/journal/folder-disk';
 import { openStorage } from '../../../../src/store/journal/server-storage';
 import { StorageError } from '../../../../src/store/journal/storage';
+import { withBackup } from '../../../../src/tools/backup/folder';
+import { copyStopped } from '../../../../src/tools/backup/from-data-folder';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 
 const MESSAGES = 600;
@@ -63,14 +70,17 @@ beforeAll(async () => {
   await storage.close();
 });
 
-async function run(repair: boolean): Promise<{ readonly status: number; readonly lines: readonly string[] }> {
+async function run(
+  repair: boolean,
+  flags: RepairFlags = {},
+): Promise<{ readonly status: number; readonly lines: readonly string[] }> {
   let written = '';
   const spy = jest.spyOn(process.stdout, 'write').mockImplementation((text) => {
     written += text;
     return true;
   });
   try {
-    const status = await verify({ config, repair });
+    const status = await verify({ config, repair, ...flags });
     return { status, lines: written.split('\n').slice(0, -1) };
   } finally {
     spy.mockRestore();
@@ -187,7 +197,7 @@ test('without any snapshot, repair fails, advises a restore and changes nothing'
   damaged('snapshots', (file) => rmSync(file, { recursive: true }));
   const refusal = await run(true).catch((error) => error);
   expect(refusal).toBeInstanceOf(StorageError);
-  expect(refusal.message).toMatch(/no snapshot .*; restore a backup/);
+  expect(refusal.message).toMatch(/no snapshot .*; name a backup with --from, or restore one/);
   expect(existsSync(path.join(folder, 'damaged'))).toBe(false);
 });
 
@@ -208,22 +218,104 @@ test('owner.json that is damaged or missing is written again, but not in the fol
   expect(existsSync(path.join(folder, 'owner.json'))).toBe(false);
 });
 
-test('repair of a damaged journal keeps the messages before the damage, at least up to the last snapshot', async () => {
+test('repair of a damaged journal loses only what it reports, and nothing before the last snapshot', async () => {
   const random = seededRandom(1);
   const names = ['last-write', ...readdirSync(path.join(good, 'journal')).map((name) => `journal/${name}`)];
   let refused = 0;
   for (let time = 0; time < 30; time += 1) {
     const [, damage] = DAMAGE[time % DAMAGE.length] as (typeof DAMAGE)[number];
     const name = names[Math.floor(random.next() * names.length)] as string;
-    damaged(name, time % 2 === 0 ? damage : flip(random.next() * 0.1));
+    damaged(name, time % 2 === 0 ? damage : flip(random.next() * 0.8));
     if ((await run(false)).status === EXIT.ok) continue;
     refused += 1;
     const { status, lines } = await run(true);
-    expect([status, lines.join()]).toEqual([EXIT.ok, expect.stringContaining('may be lost')]);
-    const left = texts(await messagesOf());
-    expect(left).toEqual(ALL.slice(0, left.length));
-    // The last snapshot has the first 498 messages.
-    expect(left.length).toBeGreaterThanOrEqual(497);
+    const left = (await messagesOf()).map(({ text }) => text);
+    const lostRounds = Number(/has lost (\d+) round/.exec(lines.join())?.[1] ?? 0);
+    expect([status, left]).toEqual([EXIT.ok, TEXTS.filter((text) => left.includes(text))]);
+    if (!lines.join().includes('may be lost')) expect(left).toHaveLength(MESSAGES - lostRounds);
+    // The last snapshot has the first 497 messages.
+    expect(left.slice(0, 497)).toEqual(TEXTS.slice(0, 497));
   }
   expect(refused).toBeGreaterThan(5);
+});
+
+const TEXTS = ALL.map(([, text]) => text as string);
+
+function flipText(text: string) {
+  return (file: string) => {
+    const bytes = readFileSync(file);
+    writeFileSync(file, bytes.fill(0, bytes.indexOf(text), bytes.indexOf(text) + 1));
+  };
+}
+
+async function notedIncidents() {
+  return incidentsIn(await readNote(new FolderDisk(folder), 'incidents'));
+}
+
+test('one damaged write in the journal of a single server costs only that write', async () => {
+  damaged(fileIn('journal', 0), flipText('line 520 '));
+  const { status, lines } = await run(true);
+  expect([status, lines[0]]).toEqual([
+    EXIT.ok,
+    expect.stringMatching(/lost 1 round .* 2023-11-14 .* at least 1\. .* undone/),
+  ]);
+  expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(519, 1));
+  expect(await notedIncidents()).toMatchObject([{ kind: 'loss', text: lines[0] }]);
+});
+
+describe('with a backup', () => {
+  const from = path.join(root, 'backup');
+
+  async function backUp(before?: number): Promise<void> {
+    const storage = await openStorage(folder, IDENTITY);
+    try {
+      const server = { id: 1, dataDir: folder, storage, log: await storage.load() };
+      await withBackup(from, 'write', (backup) => copyStopped(backup, server, before));
+    } finally {
+      await storage.close();
+    }
+  }
+
+  beforeEach(async () => {
+    rmSync(from, { recursive: true, force: true });
+    damaged('', () => {});
+    await backUp(550);
+  });
+
+  test('repair takes the damaged blocks of a history file from the backup, even if that is damaged elsewhere', async () => {
+    damaged(fileIn('history', 0), flip(0.1));
+    flip(0.9)(path.join(from, fileIn('history', 0)));
+    expect((await run(true, { from })).lines[0]).toContain('nothing is lost');
+    expect(texts(await messagesOf())).toEqual(ALL);
+  });
+
+  test.each([
+    ['a write of the journal is damaged', 'journal', flipText('line 520 ')],
+    ['both snapshots are gone', 'snapshots', (file: string) => rmSync(path.dirname(file), { recursive: true })],
+  ])('repair continues from the backup and loses nothing if %s', async (_, kind, damage) => {
+    damaged(fileIn(kind, 0), damage);
+    expect((await run(true, { from })).lines[0]).toContain('nothing is lost');
+    expect(texts(await messagesOf())).toEqual(ALL);
+  });
+
+  test('repair gives up no messages that a recorded backup may have, unless it is told to', async () => {
+    damaged(fileIn('history', 0), rmSync);
+    const storage = await openStorage(folder, IDENTITY);
+    const value = encodeBatch({ time: 2e12, monotonicTime: 2e12 }, [encodeEntry({ type: 'backed-up', round: 550 })]);
+    await storage.load();
+    await storage.write([{ accepted: [{ round: rounds.length, ballot: BALLOT, value }] }]);
+    await storage.close();
+    await expect(run(true)).rejects.toThrow(/nothing was changed.*add --from/);
+    expect(lostIn((await run(true, { acceptLoss: true })).lines).size).toBe(197);
+  });
+
+  test('a backup refuses to replace its messages with the placeholders of a repair', async () => {
+    damaged(fileIn('history', 0), rmSync);
+    await run(true);
+    await expect(backUp()).rejects.toThrow('has messages that the cluster has lost');
+    expect((await withBackup(from, 'read', (backup) => backup.load())).round).toBe(550);
+    rmSync(from, { recursive: true });
+    await backUp();
+    await backUp();
+  });
 });

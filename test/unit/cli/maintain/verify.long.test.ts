@@ -197,7 +197,7 @@ test('synod verify finds a committed round whose value is missing', async () => 
   for (const id of SERVERS) {
     await fill(folder, id, id === 2 ? accepted(OLDER, 250).concat(accepted(251, rounds.length)) : undefined);
   }
-  expect((await verified()).problems).toEqual(['server 2: round 250 is committed, but its value is missing']);
+  expect((await verified()).problems).toEqual(['server 2: the journal is damaged, and lacks the committed round 250']);
 });
 
 const others = rounds.map((value, at) => (at === 350 ? (rounds[351] as Uint8Array) : value));
@@ -247,10 +247,7 @@ test('repair is refused in a cluster of several servers, which recover from each
   rmSync(fileOf(folder, 2, 'history', 0));
   const before = readdirSync(path.join(folder, '2'), { recursive: true }).sort();
   const { status, written } = await run(false, true);
-  expect([status, written]).toEqual([
-    EXIT.data,
-    expect.stringContaining('they replace damaged files with copies from each other'),
-  ]);
+  expect([status, written]).toEqual([EXIT.data, expect.stringContaining('they repair each other')]);
   expect(readdirSync(path.join(folder, '2'), { recursive: true }).sort()).toEqual(before);
 });
 

@@ -28,7 +28,6 @@ test("the first start refuses another host's folder and an unknown name, and a l
     'folder of b, but this host is a; use the folder a here',
   );
   await expect(refuseWrongHost(configIn('c'))).rejects.toThrow('folder of c, but this host does not know that name');
-  mkdirSync(at('c/server-3'));
   writeFileSync(at('c/server-3/owner.json'), '{}');
   await refuseWrongHost(configIn('c'));
 });

@@ -249,7 +249,8 @@ describe('in synod init for several hosts,', () => {
       const out = next();
       const told = await init({ ...flags, out });
       for (const [at, host] of flags.hosts.split(',').entries()) {
-        const files = '.env Caddyfile cluster.json compose.yaml keys synod.service this-host';
+        const files = `.env Caddyfile cluster.json compose.yaml keys server-${at + 1} synod.service this-host`;
+        expect(readdirSync(path.join(out, host, `server-${at + 1}`))).toEqual(['founding-permit']);
         expect(readdirSync(path.join(out, host)).sort().join(' ')).toBe(files);
         const parts = partsOf(loadConfig(path.join(out, host, 'cluster.json')), {});
         expect(parts.map(({ name }) => name)).toEqual([`server ${at + 1}`, `balancer ${at + 1}`, 'gateway']);

@@ -3,7 +3,7 @@ import type { ServerContext, ServerEffect } from '../../../../src/server/state/c
 import { FileWork } from '../../../../src/server/state/file-work';
 import { History } from '../../../../src/store/history/history';
 import { hashOf } from '../../../../src/store/history/segment';
-import { failure } from '../../../../src/store/journal/failures';
+import { failure } from '../../../../src/store/journal/storage';
 import { eventsFrom } from '../../store/history/events';
 import { filled } from '../../store/history/store';
 

@@ -91,10 +91,11 @@ test('a snapshot that lacks segments is ignored if the log still has all rounds'
   expect(await load()).toMatchObject({ snapshot: undefined, missing: [] });
 });
 
-test('a gap between the last snapshot and the start of the log is reported as corruption', async () => {
+test('without a snapshot from the start of the log on, the truncated rounds count as missing', async () => {
   const { load } = await storeWith([3], { first: 5 });
-  await expect(load()).rejects.toMatchObject({
-    code: 'corrupt',
-    message: expect.stringContaining('the log begins at round 5, and no snapshot from there on can be used'),
+  expect(await load()).toMatchObject({
+    log: { first: 0 },
+    snapshot: undefined,
+    gap: expect.stringContaining('the log begins at round 5, and no snapshot from there on can be used'),
   });
 });

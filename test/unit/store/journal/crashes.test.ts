@@ -196,7 +196,7 @@ describe('erasing deleted data from the journal', () => {
     await next.load();
     await next.write([{ state: hardState(0) }]);
     expect([await next.readNote('erased'), await next.erase(0, 'first'), files.paths('damaged').length > 0]).toEqual([
-      '',
+      undefined,
       true,
       true,
     ]);

@@ -1,6 +1,6 @@
 /**
  * Any damage to any file of a cleanly closed data folder: the server either refuses the folder, or loads exactly what
- * was written. An immutable file is either intact or reported as damaged.
+ * was written, except for committed rounds, which it can fetch. An immutable file is either intact or reported as damaged.
  */
 import type { StoredState } from '../../../../src/paxos/effects';
 import { openDisk } from '../../../../src/store/journal/server-storage';
@@ -20,7 +20,7 @@ const randomBytes = () => seeds[next++ % seeds.length] as Buffer;
 /** The folder after each write, the latest last. */
 const copies: FolderCopy[] = [];
 let stored: StoredState | undefined;
-let kept: KeptFile;
+let file: KeptFile;
 
 const open = (files: VirtualFiles) =>
   openDisk(diskOf(files), { identity: IDENTITY, place: 'disk', journalFileBytes: FILE_BYTES, randomBytes });
@@ -29,7 +29,7 @@ beforeAll(async () => {
   const files = new VirtualFiles();
   let storage = await open(files);
   await storage.load();
-  kept = await storage.keep('history', 1, WORDS);
+  file = await storage.keep('history', 1, WORDS);
   for (let round = 0; round < WRITES; round += 1) {
     const cut = round % 5 === 4 && round > 8 ? { cut: round - 8 } : {};
     await storage.write([{ state: hardState(1, round), accepted: [value(round, `${round} `.repeat(20))], ...cut }]);
@@ -48,9 +48,14 @@ async function outcome(damage: (files: VirtualFiles) => void): Promise<string> {
   try {
     const storage = await open(files);
     const found = await storage.load();
-    if (JSON.stringify(found) !== JSON.stringify(stored)) return `wrong: ${JSON.stringify(found?.state)}`;
+    const { state, accepted } = stored as StoredState;
+    const kept = accepted.filter(
+      ({ round }) => round >= state.committed || found?.accepted.some((one) => one.round === round),
+    );
+    if (JSON.stringify(found) !== JSON.stringify({ ...stored, accepted: kept }))
+      return `wrong: ${JSON.stringify(found?.state)}`;
     await storage.write([{ accepted: [value(WRITES, 'later')] }]);
-    const words = await storage.readLast(kept.name);
+    const words = await storage.readLast(file.name);
     return String(words) === 'three' ? 'right' : 'wrong words';
   } catch (error) {
     return error instanceof StorageError ? error.code : String(error);

@@ -1,0 +1,178 @@
+/** The rows of the table of disk faults in docs/explanation/safety.md that servers handle by themselves. */
+import { PERMIT, readNote } from '../../../../src/store/journal/folder';
+import { VirtualCluster } from '../virtual';
+
+const SCRUB_MS = 4000;
+const MESSAGES = 11_000;
+
+/** A cluster with several segments of several chunks each, and a journal that has later rounds. */
+async function filled(servers: number, snapshotBytes = 50_000): Promise<VirtualCluster> {
+  const cluster = await VirtualCluster.start({ servers, scrubMs: SCRUB_MS, limits: { snapshotBytes } });
+  await cluster.enter(1, 1);
+  await cluster.say(1, 1, 2, MESSAGES);
+  await cluster.pass(2000);
+  return cluster;
+}
+
+async function fileOf(cluster: VirtualCluster, id: number, folder: string, at = 0) {
+  const name = `${folder}/${(await cluster.disk(id).list(folder)).at(at)}`;
+  const file = await cluster.disk(id).open(name, false);
+  const bytes = await file.read(0, await file.size());
+  /** @param where a text, or a share of the file's length */
+  const spoil = (where: string | number) => {
+    const offset = typeof where === 'string' ? bytes.indexOf(where) : Math.floor(where * bytes.length);
+    return file.write(offset, [Uint8Array.of(~(bytes[offset] as number))]);
+  };
+  return { name, bytes, spoil };
+}
+
+const incidentsOf = (cluster: VirtualCluster, id = 1) => cluster.core(id).figures().incidents;
+const kindsOf = (cluster: VirtualCluster) => [...new Set(incidentsOf(cluster).map(({ kind }) => kind))];
+const votes = (cluster: VirtualCluster, id: number) => ['follower', 'leader'].includes(cluster.core(id).status().state);
+const untilAllVote = (cluster: VirtualCluster) =>
+  cluster.until('all vote', () => cluster.ids.every((id) => votes(cluster, id)) && cluster.equal());
+
+/** Stops all servers, lets `harm` work on each disk, and starts them again. */
+async function whileStopped(cluster: VirtualCluster, harm: (id: number) => unknown): Promise<void> {
+  for (const id of cluster.ids) cluster.kill(id);
+  for (const id of cluster.ids) await harm(id);
+  for (const id of cluster.ids) await cluster.startServer(id);
+}
+
+test('servers whose folders are all empty begin no new chat, and say what to do', async () => {
+  const cluster = await filled(3);
+  expect(await readNote(cluster.disk(1), PERMIT)).toBeUndefined();
+  await whileStopped(cluster, (id) => cluster.wipe(id));
+  await cluster.pass(20_000);
+  expect(cluster.ids.map((id) => cluster.core(id).status().logId)).toEqual(['', '', '']);
+  expect(cluster.logged.at(-1)).toMatch(/has no data.*mount the volume/);
+});
+
+test('one empty server catches up without a permit, and that is reported as a repair', async () => {
+  const cluster = await filled(3);
+  await whileStopped(cluster, (id) => id === 2 && cluster.wipe(id));
+  await untilAllVote(cluster);
+  await cluster.pass(5000);
+  expect(incidentsOf(cluster)).toMatchObject([
+    { kind: 'repair', text: expect.stringContaining('server 2 has lost its data') },
+  ]);
+});
+
+test('a history file that is damaged at different places on all servers becomes whole on all, though nobody reads it', async () => {
+  const cluster = await filled(3);
+  const { bytes } = await fileOf(cluster, 1, 'history');
+  for (const id of cluster.ids)
+    await (await fileOf(cluster, id, 'history')).spoil([0.01, 0.5, 0.9999][id - 1] as number);
+  await cluster.pass(4 * SCRUB_MS);
+  for (const id of cluster.ids) expect((await fileOf(cluster, id, 'history')).bytes.equals(bytes)).toBe(true);
+  expect(kindsOf(cluster)).toEqual(['repair']);
+});
+
+test.each([1, 3])(
+  'a block that is damaged on all %d servers is reported once, with its messages, until it is acknowledged',
+  async (servers) => {
+    const cluster = await filled(servers);
+    for (const id of cluster.ids) await (await fileOf(cluster, id, 'history')).spoil('line 9line');
+    await cluster.until('a loss', () => kindsOf(cluster).includes('loss'));
+    await cluster.pass(30_000);
+    const text = expect.stringMatching(/cannot be read: [1-9]\d+ messages, posted .*2023-11-14/);
+    expect(incidentsOf(cluster)).toMatchObject([{ kind: 'loss', text }]);
+    await cluster.do(1, 1, MESSAGES + 2, { type: 'acknowledge-incidents' });
+    await whileStopped(cluster, () => {});
+    await cluster.pass(30_000);
+    expect(incidentsOf(cluster)).toEqual([]);
+  },
+);
+
+test('a wiped server catches up although a block is lost everywhere, and gets the rest of that file', async () => {
+  const cluster = await filled(3);
+  await whileStopped(cluster, async (id) =>
+    id === 3 ? cluster.wipe(id) : (await fileOf(cluster, id, 'history')).spoil(0.01),
+  );
+  await untilAllVote(cluster);
+  expect((await fileOf(cluster, 3, 'history')).bytes).toEqual((await fileOf(cluster, 1, 'history')).bytes);
+});
+
+test('journals that are damaged in different old writes on all servers fill each other', async () => {
+  const cluster = await filled(3, 1e7);
+  const { position } = cluster.core(1).status();
+  await whileStopped(cluster, async (id) => (await fileOf(cluster, id, 'journal')).spoil(`line ${1000 * id}`));
+  await untilAllVote(cluster);
+  await cluster.pass(5000);
+  expect([cluster.core(1).status().position >= position, kindsOf(cluster)]).toEqual([true, ['repair']]);
+  expect(cluster.logged.join()).not.toContain('has lost its data');
+});
+
+test('if the same write is damaged in all journals, nobody votes, and the log names the way out', async () => {
+  const cluster = await filled(3, 1e7);
+  await whileStopped(cluster, async (id) => (await fileOf(cluster, id, 'journal')).spoil('line 1000'));
+  await cluster.pass(20_000);
+  expect([cluster.leader(), cluster.logged.at(-1)]).toEqual([0, expect.stringContaining('backup --without-majority')]);
+});
+
+test('two servers whose snapshots are all damaged get one from the third', async () => {
+  const cluster = await filled(3);
+  await whileStopped(cluster, async (id) => {
+    for (const at of id === 3 ? [] : [0, -1]) await (await fileOf(cluster, id, 'snapshots', at)).spoil(0.5);
+  });
+  await untilAllVote(cluster);
+});
+
+test.each([1, 3])('a snapshot that is damaged on all %d running servers is replaced by a new one', async (servers) => {
+  const cluster = await filled(servers);
+  for (const id of cluster.ids) for (const at of [0, -1]) await (await fileOf(cluster, id, 'snapshots', at)).spoil(0.5);
+  await cluster.pass(6 * SCRUB_MS);
+  expect(kindsOf(cluster)).toEqual(['repair']);
+  await whileStopped(cluster, () => {});
+  await untilAllVote(cluster);
+});
+
+test.each([1, 3])(
+  'journals that are deleted on all %d running servers are written anew within seconds',
+  async (servers) => {
+    const cluster = await filled(servers, 1e7);
+    const { position } = cluster.core(1).status();
+    for (const id of cluster.ids) await cluster.disk(id).remove('journal');
+    await cluster.pass(1500);
+    await whileStopped(cluster, () => {});
+    await untilAllVote(cluster);
+    expect(cluster.core(1).status().position).toBeGreaterThanOrEqual(position);
+  },
+);
+
+test('one reverted disk is reported, and its server gets what it lacks', async () => {
+  const cluster = await filled(3);
+  const revert = await cluster.save(2);
+  await cluster.say(1, 1, MESSAGES + 2, 100);
+  await cluster.pass(2000);
+  cluster.kill(2);
+  revert();
+  await cluster.startServer(2);
+  await untilAllVote(cluster);
+  await cluster.pass(5000);
+  expect(incidentsOf(cluster)).toMatchObject([{ kind: 'revert', text: expect.stringContaining('server 2') }]);
+});
+
+test.each([1, 3])(
+  'a client that has seen more than all %d servers have reveals their revert; a stranger does not',
+  async (servers) => {
+    const cluster = await filled(servers);
+    await whileStopped(cluster, () => {});
+    await untilAllVote(cluster);
+    const position = cluster.core(1).status().position + 40;
+    await cluster.enter(1, 9, { position });
+    expect(incidentsOf(cluster)).toEqual([]);
+    for (let time = 0; time < 2; time += 1) await cluster.enter(1, 1, { position: position + time });
+    const text = expect.stringMatching(/rolled back.*nick1 has seen 40 later.* between 2023.* Removals .* undone/);
+    expect(incidentsOf(cluster)).toMatchObject([{ kind: 'revert', text }]);
+  },
+);
+
+test('the scrubber goes on after a restart with the file after the last one', async () => {
+  const cluster = await filled(1);
+  const { name } = await fileOf(cluster, 1, 'history');
+  while ((await readNote(cluster.disk(1), 'scrubbed')) !== name) await cluster.pass(10);
+  await whileStopped(cluster, () => {});
+  await cluster.pass(10);
+  expect(await readNote(cluster.disk(1), 'scrubbed')).toBe((await fileOf(cluster, 1, 'history', 1)).name);
+});

@@ -1,0 +1,122 @@
+/** A journal with damaged writes: what a starting server keeps of it, and how a running one mends it. */
+import type { DurableWrite } from '../../../../src/paxos/effects';
+import { openDisk } from '../../../../src/store/journal/server-storage';
+import type { Storage } from '../../../../src/store/journal/storage';
+import { hardState, value } from '../../../support/contract/storage';
+import { diskOf, VirtualFiles } from '../../../support/virtual-files';
+import { IDENTITY } from './identity';
+
+const FIRST_FILE = 'journal/000000001';
+const textOf = (round: number) => `round ${round} `.repeat(200);
+
+/** One write for each round. It has the earlier rounds as committed. */
+const inOrder = (rounds: number): DurableWrite[] =>
+  Array.from({ length: rounds }, (_, round) => ({
+    state: hardState(1, round),
+    accepted: [value(round, textOf(round))],
+  }));
+
+async function journalWith(writes: readonly DurableWrite[]) {
+  const files = new VirtualFiles();
+  const sector = { path: '', offset: 0, error: {} };
+  const open = () => {
+    const disk = diskOf(files);
+    const failing = async (path: string, create: boolean) => {
+      const file = await disk.open(path, create);
+      const isBad = (from: number, length: number) =>
+        path === sector.path && from <= sector.offset && sector.offset < from + length;
+      return {
+        ...file,
+        read: (from: number, length: number) =>
+          isBad(from, length) ? Promise.reject(sector.error) : file.read(from, length),
+      };
+    };
+    const randomBytes = () => Buffer.from('seed');
+    return openDisk(
+      { ...disk, open: failing },
+      { identity: IDENTITY, place: 'disk', journalFileBytes: 1e6, randomBytes },
+    );
+  };
+  const running: Storage = await open();
+  await running.load();
+  for (const write of writes) await running.write([write]);
+  const spoil = (text: string) => {
+    const file = files.get(FIRST_FILE);
+    file.write(file.read(0, file.size).indexOf(text), Buffer.from('?'));
+  };
+  const rounds = async () => (await (await open()).load())?.accepted.map(({ round }) => round);
+  return { files, running, sector, spoil, rounds, open };
+}
+
+test('a damaged write of a committed round leaves a gap, and the promise and all other rounds are kept', async () => {
+  const { spoil, open } = await journalWith(inOrder(5));
+  spoil('round 2');
+  expect(await (await open()).load()).toMatchObject({
+    state: hardState(1, 4),
+    accepted: [0, 1, 3, 4].map((round) => ({ round })),
+  });
+});
+
+test('damage to the first bytes of a file costs only its first write', async () => {
+  const { files, rounds } = await journalWith(inOrder(4));
+  files.get(FIRST_FILE).write(0, Buffer.alloc(512));
+  expect(await rounds()).toEqual([1, 2, 3]);
+});
+
+test('a value of an earlier ballot is not taken for the committed one that the damaged write replaced it with', async () => {
+  const chosen = { ...value(0, 'chosen'), ballot: hardState(2).promised };
+  const { spoil, rounds } = await journalWith([
+    ...inOrder(1),
+    { state: hardState(2), accepted: [chosen] },
+    { state: hardState(2, 1) },
+  ]);
+  spoil('chosen');
+  expect(await rounds()).toEqual([]);
+});
+
+test.each([
+  ['it held a vote for an undecided round', hardState(1, 2)],
+  ['the server is still recovering', { ...hardState(1, 3), standing: 'recovering' as const }],
+])('a journal with a damaged write is refused if %s', async (_, state) => {
+  const { spoil, rounds } = await journalWith([...inOrder(3), { state }]);
+  spoil('round 2');
+  await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
+});
+
+test.each([{ code: 'EIO' }, { code: 'Unknown system error -117', errno: -117 }])(
+  'an unreadable sector (%j) costs only the writes in it',
+  async (error) => {
+    const { sector, rounds } = await journalWith(inOrder(9));
+    Object.assign(sector, { path: FIRST_FILE, offset: 5000, error });
+    expect(await rounds()).toEqual([0, 1, 5, 6, 7, 8]);
+  },
+);
+
+test('an unreadable sector after the last write is not taken for the end of the journal', async () => {
+  const { sector, rounds } = await journalWith(inOrder(2));
+  Object.assign(sector, { path: FIRST_FILE, offset: 5000, error: { code: 'EIO' } });
+  await expect(rounds()).rejects.toMatchObject({ code: 'corrupt' });
+});
+
+test.each<[string, boolean, (files: VirtualFiles) => void]>([
+  ['its file is deleted', false, (files) => files.remove(FIRST_FILE)],
+  ['its folder is deleted', false, (files) => files.remove('journal')],
+  ['its file is emptied', false, (files) => files.get(FIRST_FILE).cut(0)],
+  ['its marker is deleted', false, (files) => files.remove('last-write')],
+  ['its marker is damaged', true, (files) => files.get('last-write').write(0, Buffer.alloc(600, 1))],
+  ['an old write is damaged', true, (files) => files.get(FIRST_FILE).write(100, Buffer.from('?'))],
+])('a running server writes its journal anew if %s', async (_, isThorough, harm) => {
+  const { files, running, rounds } = await journalWith(inOrder(3));
+  expect(await running.scrubJournal(true)).toBe(true);
+  harm(files);
+  // The next write of the marker would mend it.
+  if (!isThorough) await running.write([{ state: hardState(1, 3) }]);
+  expect([await running.scrubJournal(isThorough), await running.scrubJournal(true)]).toEqual([false, true]);
+  expect(await rounds()).toEqual([0, 1, 2]);
+});
+
+test('an erasure succeeds in a damaged journal, and mends it', async () => {
+  const { running, spoil, rounds } = await journalWith(inOrder(3));
+  spoil('round 1');
+  expect([await running.erase(0, 'mark'), await rounds()]).toEqual([true, [0, 1, 2]]);
+});
