@@ -21,6 +21,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { permitFounding } from '../../src/store/journal/server-storage';
 import { Cluster, type FaultyDisk, type ServerReport, synod } from '../support/harness/cluster';
 import type { JsonClient } from '../support/harness/json-client';
 import { checkTranscripts, Load } from '../support/harness/load';
@@ -102,6 +103,7 @@ withMounts(
     const folder = path.join(cluster.folder, `server-${full}`);
     mkdirSync(folder, { recursive: true });
     expect(mount(folder, `size=${SMALL}`)).toBe(true);
+    await permitFounding(folder);
     cluster.startAll();
     await cluster.untilServing();
     const load = await Load.start(cluster);
@@ -206,10 +208,10 @@ function isIn({ state }: ServerReport): boolean {
 }
 
 /** What may happen to a journal. */
-const DAMAGES: readonly (readonly [string, (file: string) => void])[] = [
-  ['has a torn last write', (file) => truncateSync(file, endOf(file) - 5)],
-  ['has a flipped bit', (file) => flip(file, endOf(file) >> 1)],
-  ['is gone', (file) => rmSync(file)],
+const DAMAGES: readonly (readonly [string, string, (file: string) => void])[] = [
+  ['has a torn last write', 'moved it to', (file) => truncateSync(file, endOf(file) - 5)],
+  ['has a flipped bit in an old write', 'written it anew', (file) => flip(file, 30)],
+  ['is gone', 'moved it to', (file) => rmSync(file)],
 ];
 
 function newestJournal(folder: string): string {
@@ -250,7 +252,7 @@ describe('a server whose journal', () => {
     return { id, folder: cluster.dataDir(id) };
   }
 
-  test.each(DAMAGES)('%s sets its data aside and recovers from its peers', async (_, damage) => {
+  test.each(DAMAGES)('%s recovers from its peers, and logs "%s"', async (_, logged, damage) => {
     load.resume();
     await load.acks(200);
     const { id, folder } = await stopFollower();
@@ -262,8 +264,8 @@ describe('a server whose journal', () => {
     await load.stop();
     checkTranscripts(load.clients);
     await cluster.untilEqual();
-    expect(cluster.logs.get(`server ${id}`)).toContain(`moved it to ${folder}/damaged`);
-    expect(existsSync(`${folder}/damaged/owner.json`)).toBe(true);
+    expect(cluster.logs.get(`server ${id}`)).toContain(logged);
+    expect(existsSync(`${folder}/damaged/owner.json`)).toBe(logged === 'moved it to');
   });
 
   test('is missing exits without touching its folder if no peers are running', async () => {

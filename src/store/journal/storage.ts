@@ -171,7 +171,8 @@ export const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
   differs: REPAIR,
   'damaged-file': REPAIR,
   foreign: 'name another folder',
-  empty: 'mount the volume, correct "dataDir", or run synod restore. Only synod init begins a new chat',
+  empty:
+    'mount the volume, correct "dataDir", or run synod restore. A new chat needs the file founding-permit, from synod init',
   locked: 'stop that server first',
   'not-permitted': 'check its owner and mode, or name another folder',
   failed: 'free space or replace the disk, then start again',

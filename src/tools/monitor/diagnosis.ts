@@ -56,6 +56,7 @@ export function diagnose(examination: Examination): readonly Finding[] {
       ...checked.filter(({ isServer }) => isServer).flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
       ...about('disks'),
     ],
+    data: about('data'),
     cluster: ofProcesses(checks, hosts),
     gateways: about('gateways'),
     web: webApp ? [ofWebApp(webApp)] : [],
