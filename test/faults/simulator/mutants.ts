@@ -201,6 +201,11 @@ export const mutants: readonly Mutant[] = [
     from: 'known === memory.incarnation && !memory.remembers(voteSummary)',
     to: 'known < 0 && !memory.remembers(voteSummary)',
   }),
+  mutant('votes-with-gaps', {
+    path: 'src/paxos/identity.ts',
+    from: 'if (this.context.memory.hasGaps) return;',
+    to: '',
+  }),
   mutant('forgets-what-others-said', {
     path: 'src/paxos/memory.ts',
     from: '    for (const [position, voteSummary] of state.voteSummary.entries()) this.voteSummary[position] = voteSummary;\n',
