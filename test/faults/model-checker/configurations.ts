@@ -10,8 +10,12 @@ export const DEFAULT_BOUNDS = {
   restarts: 0,
   wipes: 0,
   rollbacks: 0,
+  /** How often a server restarts without one of its committed rounds. */
+  damages: 0,
   /** The servers that may lose their disks. Server 1 is the lowest bit. */
   faulty: 0,
+  /** The servers that may be damaged. */
+  damaged: 0b1111,
   /** The servers that may take ballot 1. One is enough for each group of interchangeable servers. */
   firstCandidates: 0b011,
   /** 1: one reply at a time may be delayed. */
@@ -28,7 +32,7 @@ export const DEFAULT_BOUNDS = {
 export type Bounds = Partial<typeof DEFAULT_BOUNDS>;
 
 /** A situation that a search must reach, lest it pass because nothing happens. They are defined at the end of paxos.pml. */
-type Witness = 'adopted' | 'gap' | 'recovered' | 'outdated' | 'trusted' | 'joined';
+type Witness = 'adopted' | 'gap' | 'recovered' | 'outdated' | 'trusted' | 'joined' | 'repaired' | 'two-faulty';
 
 export interface Search {
   readonly bounds: Bounds;
@@ -40,6 +44,7 @@ const ROLLBACK = { rollbacks: 1, faulty: 0b001 };
 const CHANGE = { ballots: 1, newBallots: 2, rounds: 2, onlyChange: 1, firstCandidates: 0b100 };
 const AFTER_WIPE: readonly Witness[] = ['adopted', 'recovered'];
 const AFTER_ROLLBACK: readonly Witness[] = [...AFTER_WIPE, 'outdated', 'trusted'];
+const AFTER_DAMAGE: readonly Witness[] = ['adopted', 'repaired', 'two-faulty'];
 
 /** Exhaustive searches that must find no violation. docs/explanation/safety.md has their sizes. */
 export const SEARCHES: Readonly<Record<string, Search>> = {
@@ -62,6 +67,10 @@ export const SEARCHES: Readonly<Record<string, Search>> = {
   'wipe-old-replies': { bounds: { ...WIPE, late: 1, outliving: 1 }, witnesses: AFTER_WIPE },
   'rollback-old-replies': { bounds: { ...ROLLBACK, outliving: 1 }, witnesses: AFTER_ROLLBACK },
   'two-wipes-old-replies': { bounds: { ...WIPE, wipes: 2, incarnations: 3, outliving: 1 }, witnesses: AFTER_WIPE },
+  'two-damages': { bounds: { damages: 2, firstCandidates: 0b001 }, witnesses: AFTER_DAMAGE },
+  'damage-wipe': { bounds: { ...WIPE, damages: 1, damaged: 0b110 }, witnesses: [...AFTER_DAMAGE, 'recovered'] },
+  'damage-rounds': { bounds: { rounds: 2, damages: 1, firstCandidates: 0b001 }, witnesses: ['adopted', 'repaired'] },
+  'change-damage': { bounds: { ...CHANGE, damages: 1 }, witnesses: ['joined', 'repaired'] },
 };
 
 /** Mutants of test/faults/simulator/mutants.ts that paxos.pml has as well. Each must break agreement under the allowed faults. */
@@ -73,6 +82,7 @@ export const PLANTED_BUGS: Readonly<Record<string, Bounds>> = {
   'an-older-copy-is-not-noticed': ROLLBACK,
   'members-begin-afresh-with-another-disk': { ...CHANGE, ...WIPE },
   'believes-replies-to-an-earlier-process': { ...ROLLBACK, outliving: 1 },
+  'votes-with-gaps': { damages: 1 },
 };
 
 /** Faults that the safety rules exclude. Each must break agreement without any bug. The first is the case of ADR 15. */
@@ -81,7 +91,7 @@ export const EXCEPTIONS: Readonly<Record<string, Bounds>> = {
   'silent-peer': ROLLBACK,
 };
 
-const WIDE = { rounds: 2, incarnations: 7, late: 1, outliving: 1, pruned: 0, firstCandidates: 0b111 };
+const WIDE = { rounds: 2, incarnations: 7, damages: 3, late: 1, outliving: 1, pruned: 0, firstCandidates: 0b111 };
 
 /** Bounds that are too wide to search. In random runs within them, the real code must be in the model's state after each step. */
 export const WALKS: readonly Bounds[] = [

@@ -1,7 +1,8 @@
 /*
  * src/paxos for the model checker Spin: Multi-Paxos on three members, with restarts, wiped disks (ADR 3), rolled-back disks
- * (ADR 15) and a change of members (ADR 25). The property is agreement, asserted in commitNext. Start reading at `Replica`,
- * near the end. configurations.ts sets the bounds and planted bugs. Each step prints a line that replay.ts runs on the real code.
+ * (ADR 15), damaged journals (ADR 72) and a change of members (ADR 25). The property is agreement, asserted in commitOne. Start
+ * reading at `Replica`, near the end. configurations.ts sets the bounds and planted bugs. Each step prints a line that replay.ts
+ * runs on the real code.
  *
  * Abstractions, and why they hide no violation:
  * - Broadcasts and requests stay in the network for ever, and arrive at any time, often or never, also at a later process.
@@ -18,15 +19,17 @@
  * - A refused Prepare gets no reply. That could only end a candidacy, or pass on a vector as a RecoverReply does.
  * - An incarnation does not repeat a vote. The first is still in the network, and counts whenever the second would.
  * - Vote summaries are kept only of FAULTY servers. Any other server remembers all that a peer can have recorded.
+ * - The values behind a gap stay in the log. Only a voter or an outdated server reads them, and neither has gaps.
  *
  * With OUTLIVING, replies reach later processes too: the delayed one, and at any time those that a server's first process got.
  *
  * PRUNED is a bound, not an abstraction. It leaves out two kinds of steps, which make up most of the states:
- * - committing the last round's chosen value a second time (committing another value stays possible);
+ * - committing the last round's chosen value a second time (committing another value stays possible), and so damage to that round.
+ *   This does not apply if DAMAGES have no other round to hit;
  * - the use of vote summaries while no rollback is left to detect, when they can only cause a needless recovery.
  *
  * Left to the simulator: five or more members, a cluster's first start, pages, snapshots, progress, a late reply to a voter's
- * Recover, and steps that a server takes while its previous write is unfinished.
+ * Recover, steps that a server takes while its previous write is unfinished, and which rounds a damaged frame held.
  */
 
 #if NEW_BALLOTS
@@ -40,6 +43,7 @@
 #define FLOOR (BALLOTS + 1)                               /* floorOf(1): the new members' ballots are above it */
 #define LAST_BALLOT (BALLOTS + SERVERS - 3 + NEW_BALLOTS)
 #define generationOf(ballot) ((ballot) >= FLOOR)
+#define IS_LAST_PRUNED (PRUNED && (!DAMAGES || ROUNDS > 1))
 #define NOP 98
 #define CHANGE 99
 #define max(a, b) ((a) > (b) -> (a) : (b))
@@ -59,6 +63,7 @@ typedef VoteSummaries { byte ballot[SERVERS]; byte votes[SERVERS] }
 typedef Memory {
   short vector; mtype standing; byte incarnation; byte promised; byte committed;
   byte log[ROUNDS];                     /* the ballot of the value held; 0: none */
+  byte storedCommitted;                 /* how many rounds were committed at the last damage */
   VoteSummaries voteSummary;
   bool hasTicket                        /* the change names this disk */
 }
@@ -113,7 +118,7 @@ byte lateTo = NOBODY;
 /* ---- What no server sees ---- */
 
 byte chosen[ROUNDS];                       /* the first value that any server committed */
-byte restarts = RESTARTS, wipes = WIPES, rollbacks = ROLLBACKS;   /* how many are left */
+byte restarts = RESTARTS, wipes = WIPES, rollbacks = ROLLBACKS, damages = DAMAGES;   /* how many are left */
 byte lost = NOBODY, saved = NOBODY;        /* who lost data and does not vote yet; whose disk the backup is */
 bool isRolledBack, mustHearAll, isChangeProposed;
 byte lastVote[SERVERS];                    /* a recordOf */
@@ -127,6 +132,8 @@ Reply reply;
 #define M memory[me]
 #define P process[me]
 #define generation(s) generationOf(memory[s].promised)
+#define hasGaps(s) (memory[s].committed < memory[s].storedCommitted)
+#define hasNextCommitted (hasGaps(me) && M.log[M.committed] > 0)
 #define takesPart(s, g) (generation(s) == (g) && isMember(s, g))
 #define latestGeneration (chosen[0] == CHANGE)
 #define isTracked(s) (isFaulty(s) && (!PRUNED || rollbacks > 0 || isRolledBack && !process[s].becoming && memory[s].standing != outdated))
@@ -160,6 +167,7 @@ inline merge(other) {
 #define countOf(holds) (holds(0) + holds(1) + holds(2) + (SERVERS > 3 && holds(SERVERS - 1)))
 #define hasReported(s) (P.reports[s].standing != 0)
 #define reportedAsVoter(s) (P.reports[s].standing == voter)
+#define mayConclude(s) (!hasGaps(s) || VOTES_WITH_GAPS)
 #define isComplete (countOf(reportedAsVoter) >= 2 - VOTES_AGAIN_AFTER_F_ANSWERS || M.standing == outdated && countOf(hasReported) == 2)
 
 inline dropReport(s) { P.reports[s].standing = 0; P.reports[s].incarnation = 0; P.reports[s].known = 0; P.reports[s].promised = 0 }
@@ -208,10 +216,13 @@ inline onRecoverReply() {
       report.standing = reply.standing; report.incarnation = at(reply.vector, reply.from);
       if
       :: P.inRecovery -> collect(); when(isComplete, takeOver())
-      :: P.becoming -> report.known = reply.known; when(countOf(hasReported) == 2, startAs())
-      :: else -> report.promised = reply.promised; when(countOf(hasReported) == 2, trustDisk())
+      :: P.becoming -> report.known = reply.known; conclude()
+      :: else -> report.promised = reply.promised; conclude()
       fi)
   fi
+}
+inline conclude() {
+  when(countOf(hasReported) == 2 && mayConclude(me), if :: P.becoming -> startAs() :: else -> trustDisk() fi)
 }
 inline trustDisk() { each(p, SERVERS) { promise(P.reports[p].promised) }; becomeVoter() }
 inline startAs() {
@@ -293,11 +304,17 @@ inline onValues(b) {
   commitNext()
 }
 inline commitNext() {
+  do
+  :: commitOne(); if :: hasNextCommitted :: else -> break fi
+  od;
+  skip
+}
+inline commitOne() {
   n = heldValue;
   when(chosen[M.committed] == 0, chosen[M.committed] = n);
   assert(chosen[M.committed] == n);   /* AGREEMENT */
   M.committed++;
-  when(NEW_BALLOTS && n == CHANGE, enter())
+  when(NEW_BALLOTS && n == CHANGE && generation(me) == 0, enter())
 }
 inline enter() {
   each(r, ROUNDS) { when(r >= M.committed, M.log[r] = 0) }
@@ -312,6 +329,7 @@ inline enter() {
 
 /* ---- replica.ts ---- */
 
+inline onAccept(b, round) { acceptValue(b, round); when(hasNextCommitted, commitNext()) }
 inline onAnswer() {
   when(takesPart(me, generationOf(reply.promised)) && (!reply.isForOtherProcess || BELIEVES_REPLIES_TO_AN_EARLIER_PROCESS),
     merge(reply.vector);
@@ -334,7 +352,7 @@ inline finish() {
   persist();
   each(r, ROUNDS) {
     when(unsentVotes >> r & 1, sendVote(r));
-    when(r < M.committed && r < ROUNDS - PRUNED, values[r] = values[r] | 1 << M.log[r])
+    when(r < M.committed && r < ROUNDS - IS_LAST_PRUNED, values[r] = values[r] | 1 << M.log[r])
   }
   P.next = (P.role == leader -> max(P.next, M.committed) : 0);
   when(P.role == leader, heartbeats[M.promised] = M.committed);
@@ -347,7 +365,7 @@ inline finish() {
   }
 #endif
   printf(" => %e, promised %d, vector %d%d%d%d, committed %d, log", M.standing, M.promised, digits(M.vector), M.committed);
-  each(r, ROUNDS) { when(M.log[r] > 0, printf(" %d:%d=%d", r, M.log[r], valueOf(M.log[r], r))) }
+  each(r, ROUNDS) { when(M.log[r] > 0 && (r <= M.committed || !hasGaps(me)), printf(" %d:%d=%d", r, M.log[r], valueOf(M.log[r], r))) }
   printf("\n");
   me = 0; x = 0; y = 0; p = 0; r = 0; n = 0; vote = 0; unsentVotes = 0
 }
@@ -369,6 +387,9 @@ inline dropReply() {
 #define mayRollBack (mayLose && isMember(self, latestGeneration) && countOf(isSettled) == SERVERS \
   && (countOf(hasRecorded) > 0 || UNRECORDED_VOTE))
 #define mayRestart (restarts > 0 && !isRolledBack)
+#define mayHaveGaps (I.standing == voter || I.standing == starting)
+#define hasCommitted(k) (k < ROUNDS - IS_LAST_PRUNED && k < max(I.committed, I.storedCommitted) && I.log[k] > 0)
+#define mayDamage(k) (damages > 0 && DAMAGED >> self & 1 && !isRolledBack && mayHaveGaps && hasCommitted(k))
 #define highestPromise max(max(memory[0].promised, memory[1].promised), memory[2 + latestGeneration].promised)
 #define knowsAll(s) (hasRecorded(s) && memory[s].promised == highestPromise)
 #define mayMissPeer (!(mustHearAll && lost == self) || SILENT_PEER)
@@ -388,8 +409,14 @@ inline firstReply(s, t) {
   reply.type = RecoverReply; reply.from = s; reply.to = t; reply.vector = firstVector(0); reply.known = 1;
   reply.standing = (s < t -> voter : starting); reply.isForOtherProcess = true
 }
+/* The disk has the hints too, and loses one committed round. The fetched value may have a lower ballot than the lost one. */
+inline damage(round) {
+  M.storedCommitted = max(M.committed, M.storedCommitted); M.log[round] = 0;
+  when(round < M.committed, M.committed = round)
+}
 inline wipe() {
-  M.standing = recovering; M.incarnation = 0; M.vector = 0; M.promised = 0; M.committed = 0; M.hasTicket = false;
+  M.standing = recovering; M.incarnation = 0; M.vector = 0; M.promised = 0; M.hasTicket = false;
+  M.committed = 0; M.storedCommitted = 0;
   each(r, ROUNDS) { M.log[r] = 0 }
   each(p, SERVERS) { forgetVotes(p) }
 }
@@ -397,8 +424,8 @@ inline wipe() {
 /* ---- The steps of server `self`, whose memory is I. Guards also skip messages that would change nothing ---- */
 
 /* `any8(x, may)` chooses any x below 8 for which may(x) holds. */
-#if LAST_BALLOT > 7 || (LAST_BALLOT + 1) * ROUNDS > 16 || INCARNATIONS > 7
-#error the bounds exceed what any8 and any16 choose from
+#if LAST_BALLOT > 7 || (LAST_BALLOT + 1) * ROUNDS > 16 || INCARNATIONS > 7 || ROUNDS > 4
+#error the bounds exceed what any4, any8 and any16 choose from
 #endif
 #define four(x, may, k) :: may((k)) -> x = k :: may((k + 1)) -> x = k + 1 :: may((k + 2)) -> x = k + 2 :: may((k + 3)) -> x = k + 3
 #define any4(x, may) if four(x, may, 0) fi
@@ -410,7 +437,7 @@ inline wipe() {
 #define mayTake(b) ((prepares[b] == NOBODY || prepares[b] == self) && (b > 1 || FIRST_CANDIDATES >> self & 1))
 #define mayStand(b) (isOfGeneration(b) && I.standing == voter && b > I.promised && mayTake(b))
 #define mayPropose (process[self].role == leader && process[self].next < ROUNDS)
-#define mayLearn(b) (I.committed < ROUNDS && !(PRUNED && I.committed == ROUNDS - 1 && valueOf(b, I.committed) == chosen[I.committed]))
+#define mayLearn(b) (I.committed < ROUNDS && !(IS_LAST_PRUNED && I.committed == ROUNDS - 1 && valueOf(b, I.committed) == chosen[I.committed]))
 #define isPeerBallot(b) (isOfGeneration(b) && prepares[b] != NOBODY && prepares[b] != self)
 #define raises(s, b, count) (isTracked(s) && (b > I.voteSummary.ballot[s] || count > I.voteSummary.votes[s]))
 #define exceeds(u, w) (at(u, 0) > at(w, 0) || at(u, 1) > at(w, 1) || at(u, 2) > at(w, 2) || at(u, 3) > at(w, 3))
@@ -432,7 +459,9 @@ inline wipe() {
 #define hasRecover(i) (i == 0 && requested(x) == 0 && generation(x) == generation(self) || recovers[x] >> 8 * generation(self) + i & 1)
 #define hasFirstReply(s) (process[self].hasPredecessor && s != self && isMember(s, 0) && isMember(self, 0))
 #define isRemembering(s) (process[self].reports[s].incarnation > 0 && process[self].reports[s].standing != recovering)
-#define hasWaited (I.standing == starting && !process[self].becoming && countOf(isRemembering) > 0)
+#define hasWaited (I.standing == starting && !process[self].becoming && countOf(isRemembering) > 0 && mayConclude(self))
+#define hasAnswered(s) (process[self].reports[s].standing != 0)
+#define hasFilledGaps (I.storedCommitted > 0 && !hasGaps(self) && I.standing == starting && countOf(hasAnswered) == 2)
 
 proctype Replica() {
 end:
@@ -442,7 +471,7 @@ end:
       :: any8(x, mayStand); step(printf("stand %d", x); promise(x); P.role = candidate; prepares[x] = me)
       :: any8(x, hasPrepare); step(printf("Prepare %d", x); onPrepare(x))
       :: mayPropose && (generation(self) > 0 || !ONLY_CHANGE); step(printf("propose %d", M.promised); proposeNext(M.promised))
-      :: any16(x, hasAccept); step(y = x % ROUNDS; x = x / ROUNDS; printf("Accept %d %d", x, y); acceptValue(x, y))
+      :: any16(x, hasAccept); step(y = x % ROUNDS; x = x / ROUNDS; printf("Accept %d %d", x, y); onAccept(x, y))
       :: any16(x, hasPeerVote); step(printf("Accepted"); onAccepted(x))
       :: any16(x, isFirstVote);   /* two votes for the value that it holds for its next round */
          if :: any16(y, isSecondVote) :: else -> x = 0; goto done fi;
@@ -453,9 +482,11 @@ end:
          if :: any8(y, hasRecover) :: else -> x = 0; goto done fi;
          step(printf("Recover %d %d", x + 1, y); onRecover(x, y))
       :: hasWaited && mayMissPeer; step(printf("timeout"); trustDisk())
+      :: hasFilledGaps; step(printf("tick"); conclude())
       :: lateTo == self; d_step { late?reply; lateTo = NOBODY; printf("%d late-reply", self + 1) }; goto arrives
       :: any4(x, hasFirstReply); d_step { firstReply(x, self); printf("%d first-reply %d", self + 1, x + 1); x = 0 }; goto arrives
       :: wipes > 0 && mayLose; step(printf("wipe"); wipes--; lost = me; voted[me] = 0; wipe(); newProcess())
+      :: any4(x, mayDamage); step(printf("damage %d", x); damages--; voted[me] = 0; damage(x); newProcess())
 #if RESTARTS
       :: restarts > 0; step(printf("saveHints"); mustWrite = true)
       :: mayRestart; step(printf("restart"); restarts--; disk[me]?<M>; newProcess())
@@ -500,11 +531,12 @@ done:
 }
 
 /* A witness is printed when the search first reaches it, after all faults. A configuration fails without those that it names. */
-#define witness(name, condition) :: d_step { restarts + wipes + rollbacks == 0 && condition -> c_code { static int n; if (!n++) puts(name); } }
+#define witness(name, condition) :: d_step { restarts + wipes + rollbacks + damages == 0 && condition -> c_code { static int n; if (!n++) puts(name); } }
 #define hasLed(s) (process[s].role == leader && memory[s].committed == ROUNDS && memory[s].log[ROUNDS - 1] == LAST_BALLOT)
 #define hasRecovered(s) (hasLed(s) && memory[s].incarnation > 1)
 #define hasKeptIncarnation(s) (hasLed(s) && isFaulty(s) && memory[s].incarnation == 1)
 #define isOutdated(s) (memory[s].standing == outdated)
+#define hasVotedAgain(s) (memory[s].storedCommitted > 0 && voted[s] > 0)
 
 init {
   d_step {
@@ -527,6 +559,8 @@ end:
   witness("witness outdated", countOf(isOutdated) > 0)
   witness("witness trusted", countOf(hasKeptIncarnation) > 0)
   witness("witness joined", SERVERS > 3 && hasLed(SERVERS - 1))
+  witness("witness repaired", countOf(hasVotedAgain) > 0)
+  witness("witness two-faulty", countOf(hasGaps) + (lost != NOBODY && !hasGaps(lost)) > 1)
   od
 #endif
 }

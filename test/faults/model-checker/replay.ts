@@ -8,6 +8,7 @@
  *   first-reply FROM                                          the reply that its first process got at its start arrives again
  *   Accept, Heartbeat or Values BALLOT ROUND                  it gets that message
  *   Accepted FROM/BALLOT/ROUND/VECTOR/COUNT…                  it counts two votes, or only takes note of one
+ *   damage ROUND, tick                                        it restarts without that committed round; it sees that no gap is left
  *   restart, wipe, save, rollback                             faults; `STEP unwritten`: it restarts before the step's write
  *
  * Messages are those that the replicas sent, split as in the model. Only what timers decide is made up here: pre-votes are
@@ -17,6 +18,7 @@ import { seededRandom } from '../../../src/lib/prng';
 import { type Ballot, floorOf, generationOf, NO_BALLOT } from '../../../src/paxos/ballot';
 import type { Effect } from '../../../src/paxos/effects';
 import type { Change, Ticket } from '../../../src/paxos/members';
+import { mayHaveGaps } from '../../../src/paxos/memory';
 import type { Accepted, CrashVector, PaxosMessage, Recover } from '../../../src/paxos/messages';
 import { DEFAULT_PAXOS_LIMITS } from '../../../src/paxos/options';
 import { Replica } from '../../../src/paxos/replica';
@@ -158,6 +160,9 @@ class Run {
         replica.context.nowMs = NOW_MS + LIMITS.requestTimeoutMs;
         replica.identity.tick();
         return this.finish(server);
+      case 'tick':
+        replica.identity.tick();
+        return this.finish(server);
       case 'saveHints':
       case 'save':
         server.memory.saveHints();
@@ -166,6 +171,8 @@ class Run {
         return;
       case 'restart':
         return this.restart(server);
+      case 'damage':
+        return this.damage(server, Number(args[0]));
       case 'wipe':
         return this.replaceDisk(server, new Disk(), 'wiped');
       case 'rollback':
@@ -195,6 +202,14 @@ class Run {
       server.disk.load(),
     );
     this.carry(server, server.replica.start(NOW_MS));
+  }
+
+  private damage(server: Server, round: number): void {
+    this.act(server, 'saveHints', []);
+    const state = server.disk.load()?.state;
+    this.isAllowed &&= state !== undefined && mayHaveGaps(state) && round < state.committed;
+    server.disk.lose(round);
+    this.restart(server);
   }
 
   private replaceDisk(server: Server, disk: Disk, loss: Server['loss']): void {

@@ -35,6 +35,11 @@ export class Disk {
     for (const round of this.accepted.keys()) if (round < cut) this.accepted.delete(round);
   }
 
+  /** Damage: the value of this round is gone, and everything else stays. */
+  lose(round: number): void {
+    this.accepted.delete(round);
+  }
+
   load(): StoredState | undefined {
     if (!this.state) return undefined;
     const { state, first } = this;
