@@ -169,11 +169,12 @@ export class Replica {
 
   /**
    * Commits a value as the next round, without a vote. Use it only to seed a new log: every server must have committed the same
-   * value before it receives any message.
+   * value before it receives any message. Does nothing if the disk has lost the next round, whose value is chosen already.
    */
   beginWith(value: Uint8Array, nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
-    this.learner.onValues([{ round: this.context.memory.committed, ballot: NO_BALLOT, value }]);
+    const { committed, hasGaps } = this.context.memory;
+    if (!hasGaps) this.learner.onValues([{ round: committed, ballot: NO_BALLOT, value }]);
     return this.finish();
   }
 

@@ -216,6 +216,15 @@ export class Cluster {
     this.replaceDisk(id, new Disk());
   }
 
+  /** The process crashes, and its disk loses these committed rounds. */
+  damage(id: number, ...rounds: readonly number[]): void {
+    this.crash(id);
+    for (const round of rounds) {
+      this.node(id).disk.lose(round);
+      this.node(id).votedAloud.delete(round);
+    }
+  }
+
   /** Makes a backup of the disk. */
   save(id: number): void {
     this.node(id).saved = this.node(id).disk.copy();
