@@ -33,6 +33,8 @@ export interface ReplicaView {
   readonly leader: ServerId;
   /** All rounds below this one are committed. */
   readonly committed: Round;
+  /** Whether the disk has lost rounds that were committed here, and catch-up has not brought them back yet. */
+  readonly hasGaps: boolean;
   /** The lowest round in the log. Lower rounds were truncated after a snapshot. */
   readonly first: Round;
   /**
@@ -65,6 +67,7 @@ export function viewOf(
     ballot: role === 'candidate' ? election.ballot : followed,
     leader: followed.server,
     committed: memory.committed,
+    hasGaps: memory.hasGaps,
     first: memory.log.first,
     majority: election.majority && (role === 'leader' || reachesLeader),
     behind,

@@ -20,6 +20,8 @@ test('a cluster of the latest release is upgraded one process at a time under lo
   // Until this build has a protocol of its own, a renumbered copy of it shows the switch.
   const next = PROTOCOL_VERSION > release.protocol ? BIN : installNextVersion(cluster.folder);
   cluster.bin = release.bin;
+  // The release's own `init` leaves the data folders empty.
+  for (const id of cluster.serverIds) cluster.wipe(id);
   cluster.startAll();
   await cluster.untilServing();
   const load = await Load.start(cluster, 1);

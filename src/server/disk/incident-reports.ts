@@ -32,8 +32,8 @@ export class IncidentReports {
   private wantsCheckpoint = false;
   /** Where the log ended when this process began, and when that was. */
   private start = { position: 0, time: 0, wallMs: 0 };
-  /** What `loadStored` found missing, and how many rounds were committed, until this server has them again. */
-  private gap: { readonly text: string; readonly committed: number; warnAtMs: number } | undefined;
+  /** What `loadStored` found missing, until this server has it again. */
+  private gap: { readonly text: string; warnAtMs: number } | undefined;
   private incarnation: number;
 
   constructor(
@@ -44,7 +44,7 @@ export class IncidentReports {
     this.pending = incidentsIn(incidents);
     this.hasNote = incidents !== undefined;
     this.incarnation = log?.state.incarnation ?? 0;
-    if (gap && log) this.gap = { text: gap, committed: log.state.committed, warnAtMs: context.nowMs() + GAP_MS };
+    if (gap) this.gap = { text: gap, warnAtMs: context.nowMs() + GAP_MS };
   }
 
   /** Call once the stored rounds are applied. */
@@ -129,7 +129,7 @@ export class IncidentReports {
 
   private watchGap(nowMs: number): void {
     const { gap, context } = this;
-    if (gap && context.view().committed >= gap.committed) {
+    if (gap && !context.view().hasGaps) {
       this.gap = undefined;
       this.onRepair(`has fetched from the others what its disk had lost: ${gap.text}`);
     } else if (gap && nowMs >= gap.warnAtMs && context.state() !== 'restoring') {

@@ -73,9 +73,11 @@ export class Founding {
     if (this.isWaiting) this.requestRounds();
     if (hasLogId(this.logs.logId) || this.context.nowMs() < this.announceDueMs) return;
     this.announceDueMs = this.context.nowMs() + 2 * this.context.options.limits.paxos.heartbeatMs;
-    this.context.send({ type: 'broadcast', message: { type: 'NoLogId', disk: this.offer } });
+    // A folder that has lost rounds has joined a log already.
+    const disk = this.context.view().hasGaps ? '' : this.offer;
+    this.context.send({ type: 'broadcast', message: { type: 'NoLogId', disk } });
     this.maybeWarn();
-    if (this.offer !== '') this.maybeFound();
+    if (disk !== '') this.maybeFound();
   }
 
   /** The data folder ID that this server announces to help start a new log; '' unless `synod restore` created the folder. */

@@ -99,6 +99,22 @@ test('a restored server ignores a peer from an earlier restore, and waits for a 
   expect(factsOf(cluster, 1).logId).not.toBe(first.logId);
 });
 
+test('a restored server whose journal has lost the founding round helps to found no second log', async () => {
+  const cluster = new VirtualCluster({ limits: {} });
+  await restore(cluster, cluster.ids);
+  await start(cluster, [2, 3]);
+  await talk(cluster, 2, 5);
+  const { logId } = factsOf(cluster, 3);
+  for (const id of [2, 3]) cluster.kill(id);
+  const file = await cluster.disk(2).open('journal/000000001', false);
+  await file.write((await file.read(0, await file.size())).indexOf(logId), [Buffer.from('?')]);
+  await start(cluster, [1, 2]);
+  await cluster.pass(10_000);
+  expect(hasLogId(cluster.core(1).logId)).toBe(false);
+  await cluster.startServer(3);
+  await cluster.until('all have the log', () => cluster.equal() && factsOf(cluster, 1).logId === logId);
+});
+
 test.each([0, 40])('a restored server that starts %i rounds late joins the others with its data', async (rounds) => {
   const cluster = new VirtualCluster({ limits: LIMITS });
   await restore(cluster, cluster.ids);
