@@ -217,12 +217,18 @@ export class Journal {
   async isIntact(isThorough: boolean): Promise<boolean> {
     const written = this.parts.filter(({ frames }) => frames > 0).map((part) => ({ part, ...part }));
     if (written.length === 0) return true;
+    const unused = this.free.map((part) => ({ part, name: part.name, end: 0 }));
     const names = await this.disk.list(JOURNAL);
     for (const one of written) {
       const isRead = isThorough || one === written.at(-1);
       const isThere = names.includes(one.name) && (!isRead || (await this.isOnDisk(one, isThorough)));
       // A write may have recycled the file meanwhile.
       if (!isThere && this.parts.includes(one.part)) return false;
+    }
+    // A bad sector where the next writes will go would keep the server from starting, because it might hide some.
+    for (const { name, end, part } of isThorough ? [...written, ...unused] : []) {
+      const { unreadableEnd } = await this.bytesOf(name, end, Number.POSITIVE_INFINITY, true);
+      if (unreadableEnd > 0 && names.includes(name) && [...this.parts, ...this.free].includes(part)) return false;
     }
     const hasMarker = isThorough
       ? await LastWriteMarker.isIntact(this.disk)
