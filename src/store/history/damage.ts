@@ -8,7 +8,16 @@ import { call, unlessDamaged, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
 import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
-import { CHUNK_BYTES, Events, inOrder, keepSegment, openSegment, type Segment, type SegmentInfo } from './segment';
+import {
+  CHUNK_BYTES,
+  Events,
+  inOrder,
+  keepSegment,
+  openSegment,
+  type Segment,
+  type SegmentInfo,
+  segmentBytesOf,
+} from './segment';
 import { NOBODY } from './target-index';
 
 /** An upper bound on the size of a chunk. */
@@ -41,6 +50,14 @@ export function* readBlocks(info: SegmentInfo, onBlock: (block: Block) => void):
   if (segment) return yield* readInSteps(segment, 0, segment.chunks, CHUNKS_AT_ONCE, onBlock);
   yield* readWithoutDirectory(info, onBlock);
   return false;
+}
+
+/** Writes a segment again if only its directory is damaged, without which no message can be found. @returns whether it did */
+export function* rebuildDirectory(info: SegmentInfo): Work<boolean> {
+  const blocks: Block[] = [];
+  const isWhole = yield* readBlocks(info, (block) => blocks.push(block));
+  if (isWhole || segmentBytesOf(info.after, blocks) !== info.bytes) return false;
+  return (yield* keepSegment(info, blocks)).info.name === info.name;
 }
 
 /** Reads `step` chunks at a time, and retries a damaged batch chunk by chunk. @returns whether all were readable */

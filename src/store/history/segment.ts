@@ -20,7 +20,7 @@ import { lowest } from '../../lib/binary-search';
 import { addCount } from '../../lib/multimap';
 import { count, type Of, record, text } from '../../lib/schema';
 import { call, type Work } from '../journal/file-tasks';
-import { CHUNK_EXTRA_BYTES } from '../journal/storage';
+import { CHUNK_EXTRA_BYTES, TRAILER_BYTES } from '../journal/storage';
 import {
   BLOCK_BYTES,
   BLOCK_EVENTS,
@@ -357,6 +357,13 @@ export function* keepSegment(
   const targets = new TargetCache();
   const { name, bytes } = yield* call('keep', 'history', after, chunksOf(after, blocks, targets));
   return new Segment({ name, bytes, after, through }, yield* call('readLast', name), targets);
+}
+
+/** The size of the file that `keepSegment` would write. */
+export function segmentBytesOf(after: number, blocks: Iterable<Block>): number {
+  let bytes = TRAILER_BYTES;
+  for (const { length } of chunksOf(after, blocks, new TargetCache())) bytes += CHUNK_EXTRA_BYTES + length;
+  return bytes;
 }
 
 /** Encodes a segment, directory last. The buffer is reused, so each chunk is valid only until the next is requested. */
