@@ -279,7 +279,11 @@ export class Memory {
       if (!isVoid) this.behindGap.set(entry.round, entry);
     }
     this.storedCommitted = state.committed;
-    for (this.advanceBehindGap(); this.hasNextCommitted; this.advanceBehindGap()) this.log.commitNext();
+    this.advanceBehindGap();
+    while (this.hasNextCommitted) {
+      this.log.commitNext();
+      this.advanceBehindGap();
+    }
   }
 
   /** Moves the stored value of the next round into the log, and once no committed round is missing, all later ones. */

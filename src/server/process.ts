@@ -489,7 +489,7 @@ class ServerProcess implements RunningServer {
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);
     await this.options.index.close();
-    if (isClean && !(await this.options.storage.scrubJournal(true)))
+    if (isClean && (await this.options.storage.scrubJournal(true)))
       this.options.log.warn('the journal was damaged or deleted, and is written anew');
     await this.options.storage.close();
   }

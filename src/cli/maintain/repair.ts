@@ -2,13 +2,15 @@
 
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
+import type { Entry } from '../../chat/api/commands';
 import { formatSpan, UNDONE } from '../../chat/values/incidents';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
-import { counted, shellWord } from '../../lib/format';
-import { systemClock } from '../../lib/machine';
+import { counted, hexOf, shellWord } from '../../lib/format';
+import { systemClock, thisMachine } from '../../lib/machine';
+import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { type LostMessages, summaryOfLost } from '../../store/data-folder/examine';
 import { loadStored } from '../../store/data-folder/load';
 import { mendSegments, planRepair, type Repair } from '../../store/data-folder/repair';
@@ -51,8 +53,8 @@ export async function repair(
   });
   const repairWith = async (backup?: Backup) => {
     const snapshot = backup && ((await backup.openSnapshot()) ?? (await backup.load()));
-    const plan = await planRepair(storage, snapshot && { files: backup.files, snapshot });
-    if (plan && !backup && !flags.acceptLoss) refuseWithoutBackup(dataDir, plan);
+    const plan = await planRepair(storage, foundingEntry(config), snapshot && { files: backup.files, snapshot });
+    if (plan && !flags.acceptLoss) refuseNeedlessLoss(dataDir, plan, backup !== undefined);
     return plan ? carryOut(plan, storage, dataDir) : [];
   };
   try {
@@ -80,10 +82,19 @@ export async function mendFromBackup(
   }
 }
 
-/** @throws ExitError if the plan gives up something that is older than the last backup */
-function refuseWithoutBackup(dataDir: string, { lost, replayed, lastBackupMs }: Repair): void {
-  if (![...lost, ...(replayed ? [replayed] : [])].some(({ sinceMs }) => sinceMs < lastBackupMs)) return;
-  const what = `nothing was changed, because the backup of ${momentOf(lastBackupMs)} may have what is damaged`;
+function foundingEntry({ access }: ClusterConfig): Entry {
+  return { type: 'log-id', id: hexOf(thisMachine.randomBytes(8)), version: PROTOCOL_VERSION, access };
+}
+
+/** @throws ExitError if the plan gives up something that a backup, or a newer one, may have */
+function refuseNeedlessLoss(dataDir: string, plan: Repair, hasBackup: boolean): void {
+  const { lost, replayed, dropsHistory, lastBackupMs } = plan;
+  if (dropsHistory) {
+    const what = 'nothing was given up yet: no snapshot is intact, and the history after this backup would be lost';
+    throw new ExitError(EXIT.data, `${dataDir}: ${what}; name a newer one, or copy this folder and add --accept-loss`);
+  }
+  if (hasBackup || ![...lost, ...(replayed ? [replayed] : [])].some(({ sinceMs }) => sinceMs < lastBackupMs)) return;
+  const what = `nothing was given up yet, because the backup of ${momentOf(lastBackupMs)} may have what is damaged`;
   throw new ExitError(EXIT.data, `${dataDir}: ${what}; add --from and its folder, or --accept-loss`);
 }
 
@@ -118,12 +129,21 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
   ];
 }
 
-function formatReplayed({ sinceMs, untilMs, lostRounds, lostCommands, dropped }: Replayed): string {
-  const rounds = `${counted(lostRounds, 'round')} of the log, written ${formatSpan(sinceMs, untilMs)}`;
-  const known = lostCommands > 0 ? `. Messages and other commands in it: at least ${lostCommands}` : '';
-  const later =
-    dropped > 0 ? `, but ${dropped} reactions, edits, deletions or replies no longer refer to their messages` : '';
-  return `the damaged journal has lost ${rounds}${known}. Later messages are kept${later}. ${UNDONE}`;
+function formatReplayed(replayed: Replayed): string {
+  const { sinceMs, untilMs, lostRounds, lostCommands, dropped, unapplied, refusedAtMs } = replayed;
+  const refusedSpan = formatSpan(refusedAtMs[0] ?? 0, refusedAtMs.at(-1) ?? 0);
+  return [
+    `the damaged journal has lost ${counted(lostRounds, 'round')} of the log, written ${formatSpan(sinceMs, untilMs)}`,
+    lostCommands > 0 && `Messages and other commands in it: at least ${lostCommands}`,
+    unapplied.length > 0
+      ? `Later messages are kept, but ${unapplied.length} only in the file ${UNAPPLIED}`
+      : 'Later messages are kept',
+    dropped > 0 && `Later reactions, edits, deletions and replies that have lost their messages: ${dropped}`,
+    refusedAtMs.length > 0 && `Later commands that could not be applied: ${refusedAtMs.length}, sent ${refusedSpan}`,
+    UNDONE,
+  ]
+    .filter(Boolean)
+    .join('. ');
 }
 
 /** Writes messages as input for `synod chat --json`. @returns what to tell the operator */

@@ -1,12 +1,12 @@
 /** Finds the words for what has happened to this server's data, and proposes them until the log has them (ADR 72). */
 
-import type { Entry } from '../../chat/api/commands';
+import type { Entry, Open } from '../../chat/api/commands';
 import { Incidents, openIncidents, REPAIR_SHOWN_MS } from '../../chat/features/notifications/incidents';
 import type { Applied } from '../../chat/state/applied';
 import { VERSION_0_5 } from '../../chat/values/cluster';
 import { Digest } from '../../chat/values/digest';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
-import { formatSpan, type Incident, incidentsIn, UNDONE } from '../../chat/values/incidents';
+import { encodeIncident, formatSpan, type Incident, incidentsIn, UNDONE } from '../../chat/values/incidents';
 import type { HardState } from '../../paxos/effects';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
@@ -20,11 +20,14 @@ import type { Checkpoints } from './checkpoints';
 
 /** A server that still lacks committed rounds after this long logs what to do, milliseconds. */
 const GAP_MS = 10_000;
+/** How the ID of an incident begins that a client has revealed. */
+const REVERT_OF_ALL = 'revert of all ';
 
 export class IncidentReports {
   /** The incidents that the log does not have yet. */
   private pending: readonly Incident[];
-  private hasNote: boolean;
+  /** The note `incidents` on the disk, which keeps `pending` over a restart. */
+  private note: string;
   private dueMs = 0;
   /** The segments that no server has, and whether it is known what is lost with them. */
   private readonly lost = new Set<string>();
@@ -43,7 +46,7 @@ export class IncidentReports {
     { incidents, gap, log }: StoredServer,
   ) {
     this.pending = incidentsIn(incidents);
-    this.hasNote = incidents !== undefined;
+    this.note = incidents ?? '';
     this.incarnation = log?.state.incarnation ?? 0;
     if (gap) this.gap = { text: gap, warnAtMs: context.nowMs() + GAP_MS };
   }
@@ -84,20 +87,29 @@ export class IncidentReports {
 
   /** Reports a client that has seen more than the log has, which proves that all servers were reverted. */
   onApplied(entries: readonly Entry[], { opened }: Applied): void {
-    const { chat, options } = this.context;
+    const { options } = this.context;
     for (const { assignment, refusal } of opened) {
       if (refusal?.code !== 'log-rolled-back' || !assignment.startsWith(options.instance)) continue;
       const open = entries.find((entry) => entry.type === 'open' && entry.assignment === assignment);
-      if (open?.type !== 'open') continue;
-      const [device, epoch] = [chat.credentialWithKey(open.key), chat.epochs.tipAt(open.position)?.epoch];
-      const isKnown = epoch?.id.startsWith(REPAIR_EPOCH) || this.open.some(({ id }) => id.startsWith('revert of all'));
-      if (!device || !epoch || isKnown || !chat.isUsable(device)) continue;
-      const { position, time, wallMs } = this.start;
-      const span = formatSpan(epoch.from > position ? time : 0, wallMs);
-      const seen = `a device of ${chat.nickOf(device.owner)} has seen ${open.position - epoch.from + 1} later messages and other events`;
-      const text = `the chat was rolled back to an older copy of its data: ${seen}. What was written ${span} is lost. ${UNDONE}`;
-      this.report({ id: `revert of all ${epoch.id}`, kind: 'revert', text });
+      if (open?.type === 'open') this.onSeenMore(open);
     }
+  }
+
+  private onSeenMore({ key, position }: Open): void {
+    const { chat } = this.context;
+    const device = chat.credentialWithKey(key);
+    const epochs = chat.epochs.list.filter(({ from }) => from <= position).slice(-2);
+    const epoch = epochs.at(-1);
+    // `synod verify --repair` has reported its own loss.
+    if (!device || !chat.isUsable(device) || !epoch || epochs.some(({ id }) => id.startsWith(REPAIR_EPOCH))) return;
+    // Clients return for weeks after a revert. Only one that contradicts this very process can reveal another revert.
+    const isSinceStart = epoch.from > this.start.position;
+    const known = isSinceStart ? this.open : [...chat.table(Incidents).rows(), ...this.pending];
+    if (known.some(({ id }) => id.startsWith(REVERT_OF_ALL))) return;
+    const seen = `a device of ${chat.nickOf(device.owner)} has seen ${position - epoch.from + 1} later messages and other events`;
+    const span = isSinceStart ? formatSpan(this.start.time, this.start.wallMs) : 'after that copy was made';
+    const text = `the chat was rolled back to an older copy of its data: ${seen}. What was written ${span} is lost. ${UNDONE}`;
+    this.report({ id: `${REVERT_OF_ALL}${epoch.id}`, kind: 'revert', text });
   }
 
   tick(nowMs: number): void {
@@ -107,8 +119,9 @@ export class IncidentReports {
     this.watchGap(nowMs);
     if (this.survey === 'due') this.surveyLoss();
     this.pending = this.unlogged();
-    if (this.hasNote && this.pending.length === 0) files.runOnce(call('writeNote', 'incidents'), () => {});
-    this.hasNote &&= this.pending.length > 0;
+    const note = this.pending.map(encodeIncident).join('');
+    if (note !== this.note) files.runOnce(call('writeNote', 'incidents', note || undefined), () => {});
+    this.note = note;
     if (!chat.isEnabled(VERSION_0_5)) return;
     const entries: Entry[] = this.pending.map((incident) => ({ type: 'incident', ...incident }));
     // If this entry is lost, the scrubber finds the file again.

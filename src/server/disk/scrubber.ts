@@ -38,9 +38,9 @@ export class Scrubber {
     const isThorough = nowMs >= this.thoroughDueMs;
     if (isThorough) this.thoroughDueMs = nowMs + cycleMs / JOURNAL_READS;
     this.journalDueMs = Number.POSITIVE_INFINITY;
-    this.context.files.runOnce(call('scrubJournal', isThorough), (isIntact) => {
+    this.context.files.runOnce(call('scrubJournal', isThorough), (isRewritten) => {
       this.journalDueMs = this.context.nowMs() + JOURNAL_MS;
-      if (!isIntact) this.incidents.onRepair('found its journal damaged or deleted, and has written it anew');
+      if (isRewritten) this.incidents.onRepair('found its journal damaged or deleted, and has written it anew');
     });
   }
 

@@ -6,15 +6,16 @@
  * server regenerates all later files from it, and loses none of their content. If the log has gaps, replay.ts applies the rest.
  */
 
-import type { Batch } from '../../chat/api/commands';
+import type { Batch, Entry } from '../../chat/api/commands';
 import { LastBackup } from '../../chat/features/notifications/health-notices';
 import { ChatMachine } from '../../chat/machine';
-import { areSameLog, hasLogId } from '../../chat/values/log-id';
+import { areSameLog } from '../../chat/values/log-id';
 import type { StoredState } from '../../paxos/effects';
 import { decodeBatch } from '../../protocol/wire/batch';
 import type { HistoryCheck } from '../history/check';
 import { copyFile } from '../history/copying';
 import { withoutDamage } from '../history/damage';
+import type { History } from '../history/history';
 import { type SegmentInfo, writeSegment } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
@@ -30,6 +31,8 @@ export interface Repair {
   readonly keptUntilMs: number | undefined;
   /** What became of the rounds after a lost one; undefined if none is lost. */
   readonly replayed: Replayed | undefined;
+  /** Whether the repair starts from a backup that ends before the log begins, and so gives up the history in between. */
+  readonly dropsHistory: boolean;
   /** When the last backup was made, in epoch milliseconds; 0 if none is recorded. */
   readonly lastBackupMs: number;
   /** Whether `apply` starts a new journal. */
@@ -54,90 +57,119 @@ interface Start {
   readonly check: HistoryCheck | undefined;
   /** The first round that cannot be replayed: the log is complete from the snapshot up to, but not including, this round. */
   readonly end: number;
+  /** The files of the backup, if the snapshot is its. */
+  readonly source?: Storage;
+}
+
+/** What the data folder has to start from. */
+interface Inventory {
+  /** The newest first. */
+  readonly starts: readonly Start[];
+  /** The names of the damaged snapshots and segments. */
+  readonly damaged: readonly string[];
+  /** Whether a damaged file was replaced from another copy. */
+  readonly hasMended: boolean;
 }
 
 /**
- * Plans a repair. It only adds good data: from the other copy of a snapshot's part, and from the backup.
+ * Plans a repair. Meanwhile it only adds good data: from the other copy of a snapshot's part, and from the backup.
+ * @param founding the entry that begins the log, in case the original is lost
  * @returns undefined if nothing is damaged @throws StorageError if it is beyond repair
  */
-export async function planRepair(storage: Storage, backup?: RepairSource): Promise<Repair | undefined> {
+export async function planRepair(
+  storage: Storage,
+  founding: Entry,
+  backup?: RepairSource,
+): Promise<Repair | undefined> {
   const { log, damage } = await loadLog(storage);
   if (!log) return undefined;
   const isLogWhole = damage === undefined && gapIn(log, log.first) === undefined;
-  const files = (await storage.list('snapshots')).toReversed();
-  const damaged = new Set<string>();
-  const snapshots: (Snapshot | undefined)[] = [];
-  let hasReplaced = false;
-  for (const file of files) {
-    const snapshot = await openStored(storage, file, 'salvage');
-    if ('bad' in snapshot) damaged.add(file.name);
-    else {
-      if (await repairParts(storage, snapshot)) hasReplaced = true;
-      snapshots.push(snapshot);
-    }
-  }
-  if (backup) refuseOtherChat(backup.snapshot, snapshots[0], log);
-  if (log.first === 0 && log.accepted.length > 0) snapshots.push(undefined);
-  const starts: Start[] = [];
-  for (const snapshot of snapshots) {
-    if (backup && snapshot && (await mendSegments(storage, snapshot, backup.files)).length > 0) hasReplaced = true;
-    const check = snapshot && (await finish(checkSegments(snapshot), storage));
-    for (const { name } of check?.damaged ?? []) damaged.add(name);
-    starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
-    // With this snapshot nothing is lost, so an older one cannot be better.
-    if (isLogWhole && lostIn(check) === 0 && check?.damaged.length === 0) break;
-  }
-  const [latest] = starts;
-  if (isLogWhole && damaged.size === 0 && !hasReplaced && (latest || log.first === 0)) return undefined;
-  const own = bestOf(starts);
-  const ofBackup = backup && (await startFrom(backup, log));
-  const start = bestOf([own, ofBackup].filter((one) => one !== undefined));
+  const { starts, damaged, hasMended } = await inventoryOf(storage, log, isLogWhole, backup);
+  if (isLogWhole && damaged.length === 0 && !hasMended && (starts.length > 0 || log.first === 0)) return undefined;
+  const [snapshots, segments] = [await storage.names('snapshots'), await storage.names('history')];
+  if (backup) refuseOtherChat(backup.snapshot, starts[0]?.snapshot, log, segments);
+  const start = bestOf([...starts, ...(backup ? await startFrom(backup, log) : [])]);
   if (!start) {
     const advice = 'name a backup with --from, or restore one';
     throw new StorageError('corrupt', `no snapshot is intact, and the log alone is not enough; ${advice}`);
   }
-  const { snapshot, check } = start;
-  const isWhole = !check || check.damaged.length === 0;
+  const { snapshot, check, source } = start;
   const first = snapshot?.round ?? 0;
   const later = log.accepted.filter(({ round }) => round >= first);
-  const mustReplay = start === ofBackup || later.some(({ round }) => round > start.end);
-  const lost = snapshot && check ? lostMessagesOf(snapshot, check) : [];
   const keptUntilMs = damage === undefined ? undefined : (batchesIn(later).at(-1)?.time ?? snapshot?.chat.time ?? 0);
-  // Remove the other snapshots, because the server would prefer a newer one to the chosen one.
-  for (const { name } of files)
-    if (mustReplay || !isWhole || (start !== latest && name !== snapshot?.file.name)) damaged.add(name);
-  // Segments that the backup's snapshot does not list may still have the only copy of a message, so they are set aside too.
-  if (start === ofBackup) for (const name of await storage.names('history')) damaged.add(name);
+  const lost = snapshot && check ? lostMessagesOf(snapshot, check) : [];
   const [chat, history] = [snapshot?.chat ?? new ChatMachine(), historyOf(snapshot)];
-  const replayed = mustReplay ? replay(chat, history, first, later) : undefined;
-  if (replayed && !hasLogId(chat.logId))
-    throw new StorageError('corrupt', 'the first round of the log is lost; name a backup with --from, or restore one');
+  const mustReplay = source !== undefined || later.some(({ round }) => round > start.end);
+  const replayed = mustReplay ? replay(chat, history, first, later, founding) : undefined;
   const round = replayed ? 1 + (later.at(-1)?.round ?? first - 1) : first;
+  const writesSnapshot = mustReplay || (check?.damaged.length ?? 0) > 0;
+  const unneeded = [
+    ...damaged,
+    // The server would prefer a newer snapshot to the chosen one.
+    ...snapshots.filter((name) => writesSnapshot || (start !== starts[0] && name !== snapshot?.file.name)),
+    ...(source ? segments : []),
+  ];
   const replacesJournal = mustReplay || !isLogWhole;
-  const writeFiles = async (): Promise<readonly string[]> => {
-    for (const segment of start === ofBackup ? (snapshot?.segments ?? []) : [])
-      await copyFile(segment, (backup as RepairSource).files, storage);
-    const segments = snapshot && check ? await withoutDamagedSegments(snapshot, check, storage) : [];
-    const events = history.takeSegment();
-    if (events) segments.push((await finish(writeSegment(events), storage)).info);
-    const since = snapshot && !replayed ? snapshot.since : chat.position;
-    const head = { size: 0, ...snapshot, round, position: chat.position, segments, since };
-    const file = await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
-    return [file, ...segments].map(({ name }) => name);
-  };
   return {
     lost,
     keptUntilMs,
     replayed: replayed?.lostRounds ? replayed : undefined,
+    dropsHistory: source !== undefined && first < log.first,
     lastBackupMs: lastBackupOf(chat, later),
     replacesJournal,
     apply: async () => {
-      const written = mustReplay || !isWhole ? await writeFiles() : [];
+      const written = writesSnapshot ? await writeFiles(start, chat, history, round, storage) : [];
       if (replacesJournal) await writeLog(log, round, storage);
       // Do not delete a file that was just written: names are content hashes, so a full repair reuses the damaged file's name.
-      return [...damaged].filter((name) => !written.includes(name));
+      return unneeded.filter((name) => !written.includes(name));
     },
   };
+}
+
+async function inventoryOf(
+  storage: Storage,
+  log: StoredState,
+  isLogWhole: boolean,
+  backup?: RepairSource,
+): Promise<Inventory> {
+  const [damaged, snapshots, starts]: [string[], (Snapshot | undefined)[], Start[]] = [[], [], []];
+  let hasMended = false;
+  for (const file of (await storage.list('snapshots')).toReversed()) {
+    const snapshot = await openStored(storage, file, 'salvage');
+    if ('bad' in snapshot) damaged.push(file.name);
+    else {
+      if (await repairParts(storage, snapshot)) hasMended = true;
+      snapshots.push(snapshot);
+    }
+  }
+  if (log.first === 0 && log.accepted.length > 0) snapshots.push(undefined);
+  for (const snapshot of snapshots) {
+    if (backup && snapshot && (await mendSegments(storage, snapshot, backup.files)).length > 0) hasMended = true;
+    const check = snapshot && (await finish(checkSegments(snapshot), storage));
+    damaged.push(...(check?.damaged ?? []).map(({ name }) => name));
+    starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
+    // With this snapshot nothing is lost, so an older one cannot be better.
+    if (isLogWhole && lostIn(check) === 0 && check?.damaged.length === 0) break;
+  }
+  return { starts, damaged, hasMended };
+}
+
+/** Writes the segments and the snapshot of the repaired state. @returns the names of all files now in use */
+async function writeFiles(
+  { snapshot, check, source }: Start,
+  chat: ChatMachine,
+  history: History,
+  round: number,
+  storage: Storage,
+): Promise<readonly string[]> {
+  if (snapshot && source) await mendSegments(storage, snapshot, source);
+  const segments = snapshot && check ? await withoutDamagedSegments(snapshot, check, storage) : [];
+  const events = history.takeSegment();
+  if (events) segments.push((await finish(writeSegment(events), storage)).info);
+  const since = snapshot?.round === round ? snapshot.since : chat.position;
+  const head = { size: 0, ...snapshot, round, position: chat.position, segments, since };
+  const file = await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+  return [file, ...segments].map(({ name }) => name);
 }
 
 /** Takes what is damaged in a snapshot's segments from a backup. @returns the names of the segments that are whole again */
@@ -153,18 +185,33 @@ export async function mendSegments(
   return mended;
 }
 
-/** @throws StorageError unless the backup is of the chat whose snapshot or log this is */
-function refuseOtherChat({ chat }: Snapshot, own: Snapshot | undefined, { accepted }: StoredState): void {
-  const first = batchesIn(accepted)
-    .flatMap(({ entries }) => entries)
-    .find((entry) => entry.type === 'log-id');
-  if (own ? areSameLog(own.chat, chat) : (first?.id ?? chat.logId) === chat.logId) return;
-  throw new StorageError('foreign', 'the backup is of another chat, or from before a restore; name another one');
+/**
+ * Without a snapshot of its own, a folder is known by a segment or a session that it has in common with the backup.
+ * @throws StorageError unless the backup is of this chat
+ */
+function refuseOtherChat(
+  backup: Snapshot,
+  own: Snapshot | undefined,
+  log: StoredState,
+  segments: readonly string[],
+): void {
+  const isKnown = (entry: Entry) =>
+    entry.type === 'log-id'
+      ? entry.id === backup.chat.logId
+      : 'session' in entry && backup.chat.sessions.has(entry.session);
+  const hasCommon = () =>
+    backup.segments.some(({ name }) => segments.includes(name)) ||
+    batchesIn(log.accepted).some(({ entries }) => entries.some(isKnown));
+  if (own ? areSameLog(own.chat, backup.chat) : hasCommon()) return;
+  throw new StorageError(
+    'foreign',
+    'the backup has nothing in common with this data folder; name another one, or restore it',
+  );
 }
 
-async function startFrom({ files, snapshot }: RepairSource, log: StoredState): Promise<Start | undefined> {
+async function startFrom({ files, snapshot }: RepairSource, log: StoredState): Promise<readonly Start[]> {
   const check = await finish(checkSegments(snapshot), files);
-  return check.damaged.length === 0 ? { snapshot, check, end: endOf(log, snapshot.round) } : undefined;
+  return check.damaged.length === 0 ? [{ snapshot, check, end: endOf(log, snapshot.round), source: files }] : [];
 }
 
 function lastBackupOf(chat: ChatMachine, rounds: StoredState['accepted']): number {

@@ -7,6 +7,7 @@
  *   because it could hit another one. A reply to one becomes a plain message.
  * - What the clients say they have seen is ignored, and they are told that the log was rolled back.
  */
+
 import {
   type Batch,
   type Command,
@@ -21,6 +22,7 @@ import {
 import type { ChatMachine } from '../../chat/machine';
 import { roomOrConversation } from '../../chat/rules/preconditions';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
+import { hasLogId } from '../../chat/values/log-id';
 import type { WhichRoom } from '../../chat/values/room-address';
 import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
@@ -29,6 +31,8 @@ import type { History } from '../history/history';
 /** The commands that only move a read marker. It does no harm if that is a few messages off. */
 const MARKERS = ['read', 'read-thread', 'close-conversation'];
 const NO_OP = PLACEHOLDER as GroupCommand;
+/** The commands that nobody misses if they are refused. */
+const HARMLESS = [...MARKERS, NO_OP.type, 'close'];
 
 /** A message that was refused, for example because its room or its author's session began in a lost round. */
 export interface UnappliedMessage {
@@ -49,25 +53,37 @@ export interface Replayed {
   /** How many later commands were dropped, and how many replies have left their threads. */
   readonly dropped: number;
   readonly unapplied: readonly UnappliedMessage[];
+  /** The times of the later commands, other than messages, that were refused. Some may have been refused the first time too. */
+  readonly refusedAtMs: readonly number[];
 }
 
-/** Applies `values`, which are the readable rounds from `first` on, to the chat and its history. */
-export function replay(chat: ChatMachine, history: History, first: number, values: readonly AcceptedValue[]): Replayed {
-  return new Replay(chat, history).run(first, values);
+/**
+ * Applies `values`, which are the readable rounds from `first` on, to the chat and its history.
+ * @param founding the entry that begins the log, in case the original is lost
+ */
+export function replay(
+  chat: ChatMachine,
+  history: History,
+  first: number,
+  values: readonly AcceptedValue[],
+  founding: Entry,
+): Replayed {
+  return new Replay(chat, history, founding).run(first, values);
 }
 
 class Replay {
   private readonly found = { sinceMs: 0, untilMs: 0, lostRounds: 0, lostCommands: 0 };
   /** The number of messages in each room before the first lost round; undefined until then. */
   private certain: ReadonlyMap<string, number> | undefined;
-  /** The readable commands, the dropped ones, and the messages that are not applied yet: all by session and sequence number. */
+  /** The readable commands, the dropped ones, and those that are not applied yet: all by session and sequence number. */
   private readonly readable = new Set<string>();
   private readonly dropped = new Set<string>();
-  private readonly unapplied = new Map<string, readonly UnappliedMessage[]>();
+  private readonly unapplied = new Map<string, { readonly time: number; readonly messages: UnappliedMessage[] }>();
 
   constructor(
     private readonly chat: ChatMachine,
     private readonly history: History,
+    private readonly founding: Entry,
   ) {}
 
   run(first: number, values: readonly AcceptedValue[]): Replayed {
@@ -86,11 +102,19 @@ class Replay {
       next = round + 1;
       if ('bad' in batch) continue;
       found.untilMs ||= batch.time;
+      if (this.certain && !hasLogId(chat.logId)) this.apply(round, batch, [this.founding]);
       if (this.certain) for (const entry of batch.entries) this.applyAdjusted(round, batch, entry);
       else this.apply(round, batch, batch.entries);
     }
     if (this.certain) chat.epochs.list = epochs;
-    return { ...found, dropped: this.dropped.size, unapplied: [...this.unapplied.values()].flat() };
+    const refused = [...this.unapplied.values()];
+    const refusedAtMs = refused.flatMap(({ time, messages }) => (messages.length === 0 ? time : []));
+    return {
+      ...found,
+      dropped: this.dropped.size,
+      unapplied: refused.flatMap(({ messages }) => messages),
+      refusedAtMs,
+    };
   }
 
   private apply(round: number, batch: Batch, entries: readonly Entry[]): void {
@@ -118,7 +142,9 @@ class Replay {
       const adjusted = this.adjust(session, command);
       if (adjusted !== command) this.dropped.add(keyAt(at));
       const isRepeated = group.firstSeq + at <= (this.chat.sessions.get(session)?.lastSeq ?? 0);
-      if (!isRepeated) this.unapplied.set(keyAt(at), this.messagesIn(session, command, batch.time));
+      const { time } = batch;
+      if (!isRepeated && !HARMLESS.includes(adjusted.type))
+        this.unapplied.set(keyAt(at), { time, messages: this.messagesIn(session, command, time) });
       return adjusted;
     });
     if (entry.type !== 'resolved') return this.apply(round, batch, [{ ...group, commands }]);
@@ -150,7 +176,7 @@ class Replay {
     return Math.max(index, target) > (this.certain?.get(key ?? '') ?? 0);
   }
 
-  private messagesIn(session: string, command: GroupCommand, time: number): readonly UnappliedMessage[] {
+  private messagesIn(session: string, command: GroupCommand, time: number): UnappliedMessage[] {
     const nick = this.personOf(session)?.nick ?? '';
     return carriedBy(command).flatMap((one) => {
       if (one.type === 'messages') return one.texts.toStrings().map((text) => ({ room: one.room, nick, time, text }));

@@ -48,6 +48,8 @@ export class KeptFiles {
   private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
   /** The latest pending call of `complete` for each file name. */
   private readonly completing = new Map<string, Promise<boolean>>();
+  /** The calls of `replace` in progress. */
+  private readonly replacements = new Set<{ readonly name: string; isWanted: boolean }>();
   /** The file operations in progress, which `stop` waits for. */
   private readonly running = new Set<Promise<unknown>>();
   private isStopping = false;
@@ -99,10 +101,11 @@ export class KeptFiles {
 
   async scrub({ name, bytes }: KeptFile): Promise<'intact' | 'rewritten' | 'damaged'> {
     if (await this.hasItsHash(name, true)) return 'intact';
-    const cached = await this.contentOf(name, bytes);
-    if (!cached || !isContentOf(name, cached)) return 'damaged';
-    await this.writing(() => this.replace(name, cached));
-    return 'rewritten';
+    const fromCache = async () => {
+      const cached = await this.contentOf(name, bytes);
+      return cached && isContentOf(name, cached) ? cached : undefined;
+    };
+    return (await this.writing(() => this.replace(name, fromCache))) ? 'rewritten' : 'damaged';
   }
 
   hasItsChecksum(name: string): Promise<boolean> {
@@ -165,14 +168,14 @@ export class KeptFiles {
   }
 
   /** Adds the intact chunks of the received copy to this disk's copy. @returns whether that is whole now */
-  private async mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
-    const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
-    if (!received) return false;
-    const combined = own ? combine(own, received, sumOf(name), offsetsIn) : received;
-    const isWhole = isContentOf(name, combined);
-    // A whole file is written even if the bytes are the same, because this disk's copy may be too long or have a bad sector.
-    if (isWhole || !own?.equals(combined)) await this.replace(name, combined);
-    return isWhole;
+  private mend({ name, bytes }: KeptFile, offsetsIn: ChunkOffsets): Promise<boolean> {
+    return this.replace(name, async () => {
+      const [own, received] = [await this.contentOf(name, bytes), await this.contentOf(name + PART, bytes)];
+      if (!own || !received) return received;
+      const combined = combine(own, received, sumOf(name), offsetsIn);
+      // A whole file is written even if the bytes are the same, because this disk's copy may be too long or have a bad sector.
+      return isContentOf(name, combined) || !own.equals(combined) ? combined : undefined;
+    });
   }
 
   /** What is readable of a file, filled with zeros up to its right size; undefined if it is missing. */
@@ -181,8 +184,19 @@ export class KeptFiles {
     return file && Buffer.concat([(await using(file, () => readAround(file, 0, bytes))).bytes], bytes);
   }
 
-  private async replace(name: string, content: Buffer): Promise<void> {
-    await this.create(kindOf(name), [content], () => name);
+  /** Replaces a file with what `read` returns, if anything. @returns whether that matches the name */
+  private async replace(name: string, read: () => Promise<Buffer | undefined>): Promise<boolean> {
+    const replacement = { name, isWanted: true };
+    this.replacements.add(replacement);
+    try {
+      const content = await read();
+      if (content) await this.create(kindOf(name), [content], () => name);
+      // An erasure has removed the file meanwhile, so its deleted messages must not come back.
+      if (!replacement.isWanted) await this.disk.remove(name);
+      return content !== undefined && replacement.isWanted && isContentOf(name, content);
+    } finally {
+      this.replacements.delete(replacement);
+    }
   }
 
   /** Writes a file under a temporary name, and renames it once it is durable. */
@@ -209,6 +223,7 @@ export class KeptFiles {
         const isLeftOver = UNNAMED.test(path) && !this.making.has(path);
         if (!isLeftOver && (!NAME.test(name) || names.has(name))) continue;
         this.received.delete(name);
+        for (const one of this.replacements) if (one.name === name) one.isWanted = false;
         await this.disk.remove(path);
       }
     });

@@ -32,6 +32,7 @@ import { certainValues } from './lost-frames';
 import { failure, type StorageError, type StorageIdentity } from './storage';
 
 export const JOURNAL = 'journal';
+const UNFINISHED = `${JOURNAL}/new`;
 const NAME = /^\d{9}$/;
 /** A journal file is preallocated with zeros in steps of this size, because an overwrite syncs faster than an append. */
 const STEP = Buffer.alloc(256 * 1024);
@@ -153,16 +154,18 @@ export class Journal {
     return last && storedOf(new Map(frames.flatMap(valuesOf).map((value) => [value.round, value])), metadataOf(last));
   }
 
-  /** Appends `writes` as one durable frame. @throws system errors */
+  /** Appends `writes` durably and atomically. @throws system errors */
   async write(writes: readonly DurableWrite[]): Promise<void> {
     const accepted = writes.flatMap((write) => write.accepted ?? []);
     this.logEnd = Math.max(this.logEnd, highestOf(accepted) + 1);
-    const values = encodeValues(accepted, this.logEnd);
     const newest = writes.findLast((write) => write.state)?.state;
     const state = newest ?? this.metadata.state;
     const { members } = newest ?? this.metadata;
     invariant(state, 'the first write to a journal must include the Paxos state');
     const first = Math.max(this.metadata.first, ...writes.map(({ cut = 0 }) => cut));
+    const isWholeLog = this.parts.length === 0 && accepted.length > 1;
+    if (isWholeLog) await this.beginWith(accepted, { state, members, first, oldest: this.number + 1 });
+    const values = encodeValues(isWholeLog ? [] : accepted, this.logEnd);
     const number = this.number + 1;
     const current = this.parts.at(-1);
     // The size check ignores the frame's metadata: it is small, and the file size limit is approximate.
@@ -185,7 +188,7 @@ export class Journal {
     this.lastWriteMarker ??= await LastWriteMarker.create(this.disk);
     this.lastWriteMarker.note(number, part.seed);
     // Make the last write's number durable after starting a new file, so that a restart notices if that file is missing.
-    if (isFull) await this.lastWriteMarker.sync();
+    if (isFull || isWholeLog) await this.lastWriteMarker.sync();
     if (this.uncommittedAtRewrite.size > 0 && accepted.some(({ round }) => this.uncommittedAtRewrite.has(round)))
       await this.rewrite();
   }
@@ -197,7 +200,7 @@ export class Journal {
   async rewrite(): Promise<void> {
     const { state } = this.metadata;
     invariant(state, 'a journal cannot be rewritten before its first write');
-    const old = (await this.disk.list(JOURNAL)).filter((name) => NAME.test(name));
+    const old = await this.disk.list(JOURNAL);
     if (!(await LastWriteMarker.isIntact(this.disk))) {
       await this.lastWriteMarker?.close();
       this.lastWriteMarker = undefined;
@@ -233,7 +236,7 @@ export class Journal {
     const hasMarker = isThorough
       ? await LastWriteMarker.isIntact(this.disk)
       : (await this.disk.list('')).includes(LAST_WRITE_MARKER);
-    return hasMarker && !this.lacksFrames;
+    return hasMarker && (!this.lacksFrames || this.hasGaps);
   }
 
   async close(): Promise<void> {
@@ -256,29 +259,64 @@ export class Journal {
     for (const value of accepted) if (value.round >= first) this.values.set(value.round, value);
   }
 
+  /** Starts a journal with a frame for each value, so that later damage costs only one. The rename makes that atomic. */
+  private async beginWith(accepted: readonly AcceptedValue[], metadata: Metadata): Promise<void> {
+    const part = this.newPart(metadata.oldest);
+    const frames = accepted.map((value, at) =>
+      Buffer.concat(encodeFrame(part, part.first + at, metadata, encodeValues([value], this.logEnd))),
+    );
+    await this.listFolder();
+    await this.disk.remove(UNFINISHED);
+    await using(await this.disk.open(UNFINISHED, true), (file) => file.writeDurably(0, frames));
+    await this.disk.rename(UNFINISHED, `${JOURNAL}/${part.name}`);
+    const end = lengthOf(frames);
+    const lastAt = end - lengthOf(frames.slice(-1));
+    await this.switchTo({ ...part, frames: frames.length, lastAt, highest: highestOf(accepted), end }, false);
+    this.number += frames.length;
+  }
+
   /** Switches to the next journal file, recycling an unused one if possible. */
   private async nextPart(number: number): Promise<Part> {
-    this.highestName += 1;
-    const name = String(this.highestName).padStart(9, '0');
-    const path = `${JOURNAL}/${name}`;
-    // The folder or its unused files may have been deleted while the server ran.
-    const present = await this.disk.list(JOURNAL);
-    if (present.length === 0) await this.disk.makeFolder(JOURNAL);
+    const next = this.newPart(number);
+    const present = await this.listFolder();
     const isLarge = ({ size }: Part) => size > 2 * this.options.journalFileBytes;
     const old = this.free.find((part) => !isLarge(part) && present.includes(part.name));
     const others = this.free.filter((part) => part !== old);
     this.free = others.filter((part) => !isLarge(part)).slice(-MAX_FREE);
     for (const part of others) if (!this.free.includes(part)) await this.disk.remove(`${JOURNAL}/${part.name}`);
-    if (old) await this.disk.rename(`${JOURNAL}/${old.name}`, path);
-    const file = await this.disk.open(path, !old);
+    if (old) await this.disk.rename(`${JOURNAL}/${old.name}`, `${JOURNAL}/${next.name}`);
+    return this.switchTo(next, !old);
+  }
+
+  private newPart(first: number): Part {
+    this.highestName += 1;
+    const name = String(this.highestName).padStart(9, '0');
+    // All files get the same seed, so that the marker's copy of it finds the frames of a file whose beginning is damaged.
+    const key = this.keyOf(name, this.lastWriteMarker?.seed ?? this.parts.at(-1)?.seed ?? this.newSeed());
+    return { name, ...key, first, frames: 0, lastAt: 0, highest: -1, end: 0, size: 0 };
+  }
+
+  private async switchTo(part: Part, create: boolean): Promise<Part> {
+    const file = await this.disk.open(`${JOURNAL}/${part.name}`, create);
     await this.disk.syncFolder(JOURNAL);
     await this.file?.close();
-    this.file = file;
-    // All files get the same seed, so that the marker's copy of it finds the frames of a file whose beginning is damaged.
-    const key = this.keyOf(name, this.lastWriteMarker?.seed ?? this.newSeed());
-    const part = { name, ...key, first: number, frames: 0, lastAt: 0, highest: -1, end: 0, size: await file.size() };
+    [this.file, part.size] = [file, await file.size()];
     this.parts.push(part);
     return part;
+  }
+
+  /** The names in the journal's folder, which is created again if it was deleted while the server ran. */
+  private async listFolder(): Promise<readonly string[]> {
+    const names = await this.disk.list(JOURNAL);
+    if (names.length === 0) await this.disk.makeFolder(JOURNAL);
+    return names;
+  }
+
+  /** Whether a committed round is missing. Until it is fetched, the damaged frames may have the last trace of it. */
+  private get hasGaps(): boolean {
+    const { first, state } = this.metadata;
+    for (let round = first; round < (state?.committed ?? 0); round += 1) if (!this.values.has(round)) return true;
+    return false;
   }
 
   private newSeed(): Buffer {

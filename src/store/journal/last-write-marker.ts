@@ -25,6 +25,8 @@ export class LastWriteMarker {
     private readonly file: DiskFile,
     /** The sequence number of the last journal write that is known to be durable. */
     public number: number,
+    /** The index of the slot that has it. */
+    private slot: number,
     /** Undefined before the journal's first write, and in a marker of 0.4.0. */
     public seed?: Buffer,
   ) {}
@@ -32,7 +34,7 @@ export class LastWriteMarker {
   /** @throws system errors */
   static async create(disk: Disk): Promise<LastWriteMarker> {
     await disk.remove(LAST_WRITE_MARKER);
-    const lastWriteMarker = new LastWriteMarker(await disk.open(LAST_WRITE_MARKER, true), 0);
+    const lastWriteMarker = new LastWriteMarker(await disk.open(LAST_WRITE_MARKER, true), 0, 1);
     lastWriteMarker.note(0);
     return lastWriteMarker;
   }
@@ -41,8 +43,8 @@ export class LastWriteMarker {
   static async open(disk: Disk): Promise<LastWriteMarker | undefined> {
     if (!(await disk.list('')).includes(LAST_WRITE_MARKER)) return undefined;
     const file = await disk.open(LAST_WRITE_MARKER, false);
-    const slot = await newestSlot(file);
-    if (slot) return new LastWriteMarker(file, slot.number, slot.seed);
+    const newest = await newestSlot(file);
+    if (newest) return new LastWriteMarker(file, newest.number, newest.slot, newest.seed);
     await file.close();
     return undefined;
   }
@@ -55,12 +57,13 @@ export class LastWriteMarker {
 
   /** Updates the marker in the background, because a busy disk may delay the write. The next `sync` throws any error. */
   note(number: number, seed?: Buffer): void {
-    [this.number, this.seed] = [number, seed];
+    [this.number, this.slot, this.seed] = [number, 1 - this.slot, seed];
+    const offset = SLOT_OFFSETS[this.slot] as number;
     const bytes = Buffer.alloc(BYTES);
     bytes.writeUIntBE(number, 0, 6);
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 6)), 6);
     seed?.copy(bytes, SEED_AT);
-    this.written = this.written.then(() => this.file.write(SLOT_OFFSETS[number % 2] as number, [bytes]));
+    this.written = this.written.then(() => this.file.write(offset, [bytes]));
     this.written.catch(() => {});
   }
 
@@ -81,10 +84,11 @@ export class LastWriteMarker {
 
 async function newestSlot(file: DiskFile) {
   const { bytes } = await readAround(file, 0, Math.max(...SLOT_OFFSETS) + BYTES);
-  const slots = SLOT_OFFSETS.map((at) => bytes.subarray(at, at + BYTES))
-    .filter((slot) => slot.length >= SEED_AT && slot.readUInt32BE(6) === crc32(slot.subarray(0, 6)))
-    .map((slot) => ({ number: slot.readUIntBE(0, 6), seed: slot.subarray(SEED_AT) }));
-  const [newest] = slots.sort((a, b) => b.number - a.number);
-  const hasSeed = newest?.seed.length === SEED_BYTES && newest.seed.some((byte) => byte !== 0);
-  return newest && { number: newest.number, seed: hasSeed ? newest.seed : undefined };
+  const slots = SLOT_OFFSETS.flatMap((at, slot) => {
+    const [checked, seed] = [bytes.subarray(at, at + SEED_AT), bytes.subarray(at + SEED_AT, at + BYTES)];
+    if (checked.length < SEED_AT || checked.readUInt32BE(6) !== crc32(checked.subarray(0, 6))) return [];
+    const hasSeed = seed.length === SEED_BYTES && seed.some((byte) => byte !== 0);
+    return { number: checked.readUIntBE(0, 6), slot, seed: hasSeed ? seed : undefined };
+  });
+  return slots.sort((a, b) => b.number - a.number)[0];
 }

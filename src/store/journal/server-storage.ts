@@ -1,8 +1,10 @@
 /** Implements `Storage`, the journal and the immutable files, on any `Disk`. */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { tryLock } from 'fs-native-extensions';
 import { invariant } from '../../lib/assert';
+import { attempt } from '../../lib/attempt';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { thisMachine } from '../../lib/machine';
 import type { Round } from '../../paxos/ballot';
@@ -30,6 +32,13 @@ import { failure, type Note, type Storage, type StorageIdentity, valueBytesOf } 
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
+interface FolderLock {
+  unlock(): void;
+  /** Whether the folder's path still leads to the locked folder. If that was moved or unmounted, nothing may be mended there. */
+  isInPlace(): boolean;
+}
+const NO_LOCK: FolderLock = { unlock: () => {}, isInPlace: () => true };
+
 /** Opens or creates a data folder, and locks it until it is closed or the process exits. @throws StorageError */
 export async function openStorage(folder: string, identity: StorageIdentity): Promise<Storage> {
   const disk = new FolderDisk(folder);
@@ -38,7 +47,8 @@ export async function openStorage(folder: string, identity: StorageIdentity): Pr
   const lock = lockFolder(folder);
   const unlock = () => fs.closeSync(lock);
   try {
-    return await openDisk(disk, optionsFor(folder, identity), unlock);
+    const isInPlace = () => attempt(() => fs.statSync(path.join(folder, LOCK)).ino === fs.fstatSync(lock).ino) ?? false;
+    return await openDisk(disk, optionsFor(folder, identity), { unlock, isInPlace });
   } catch (error) {
     unlock();
     throw error;
@@ -58,7 +68,7 @@ export async function createStorage<Result>(
   const disk = new FolderDisk(folder);
   const lock = lockFolder(folder);
   const journal = new Journal(disk, optionsFor(folder, identity));
-  const storage = new ServerStorage(disk, folder, journal, () => fs.closeSync(lock));
+  const storage = new ServerStorage(disk, folder, journal, { ...NO_LOCK, unlock: () => fs.closeSync(lock) });
   try {
     await writeOwner(disk, folder, identity, 'restoring');
     for (const name of [JOURNAL, ...KINDS]) await disk.makeFolder(name);
@@ -108,7 +118,7 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
   const lock = lockFolder(folder, mode === 'read');
   try {
     if (mode === 'write') for (const kind of KINDS) await disk.makeFolder(kind);
-    return new ServerStorage(disk, folder, undefined, () => fs.closeSync(lock));
+    return new ServerStorage(disk, folder, undefined, { ...NO_LOCK, unlock: () => fs.closeSync(lock) });
   } catch (cause) {
     fs.closeSync(lock);
     throw systemFailure(folder, 'cannot be written', cause);
@@ -138,7 +148,7 @@ export function memoryStorage(disk: Disk = new MemoryDisk()): Storage {
 }
 
 /** Opens a server's storage on any `Disk`, and initializes it if it is new. @throws StorageError */
-export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: () => void): Promise<Storage> {
+export async function openDisk(disk: Disk, options: StorageOptions, lock?: FolderLock): Promise<Storage> {
   const { identity, place } = options;
   const state = await examineFolder(disk, place, identity);
   try {
@@ -151,7 +161,7 @@ export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: (
     }
     // The previous process may have died after renaming owner.json or another file, but before syncing the folder. Sync it now.
     for (const folder of ['', JOURNAL, ...KINDS]) await disk.syncFolder(folder);
-    return new ServerStorage(disk, place, new Journal(disk, options), onClosed);
+    return new ServerStorage(disk, place, new Journal(disk, options), lock);
   } catch (error) {
     throw systemFailure(place, 'cannot be read', error);
   }
@@ -166,7 +176,7 @@ class ServerStorage extends KeptFiles implements Storage {
     disk: Disk,
     place: string,
     private readonly journal?: Journal,
-    private readonly onClosed = () => {},
+    private readonly lock = NO_LOCK,
   ) {
     super(disk, place);
   }
@@ -206,13 +216,11 @@ class ServerStorage extends KeptFiles implements Storage {
   }
 
   scrubJournal(isThorough: boolean): Promise<boolean> {
-    const { disk, journal } = this;
+    const { journal, lock } = this;
     return this.writing(async () => {
-      if (!journal || (await journal.isIntact(isThorough))) return true;
-      // If the whole folder was moved or unmounted, the journal is still with it, and a second one must not begin here.
-      if (!(await disk.list('')).some(isOfServer)) return true;
+      if (!journal || (await journal.isIntact(isThorough)) || !lock.isInPlace()) return false;
       await this.inTurn(() => journal.rewrite());
-      return false;
+      return true;
     });
   }
 
@@ -221,8 +229,8 @@ class ServerStorage extends KeptFiles implements Storage {
     return note === PERMIT && !this.journal ? '' : readNote(this.disk, note);
   }
 
-  writeNote(note: Note, text?: string): Promise<void> {
-    return this.writing(() => writeNote(this.disk, note, text)).catch(() => {});
+  async writeNote(note: Note, text?: string): Promise<void> {
+    if (this.lock.isInPlace()) await this.writing(() => writeNote(this.disk, note, text)).catch(() => {});
   }
 
   async raiseFormat(): Promise<void> {
@@ -239,7 +247,7 @@ class ServerStorage extends KeptFiles implements Storage {
     } catch (cause) {
       throw systemFailure(this.place, 'cannot be closed', cause);
     } finally {
-      this.onClosed();
+      this.lock.unlock();
     }
   }
 

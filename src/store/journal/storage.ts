@@ -76,7 +76,7 @@ export interface Storage {
   /**
    * Checks that the disk still has the journal, and otherwise writes it anew from memory.
    * @param isThorough whether to read all of it, instead of only looking for its files and its last write
-   * @returns whether it was intact @throws StorageError `failed`
+   * @returns whether it was written anew @throws StorageError `failed`
    */
   scrubJournal(isThorough: boolean): Promise<boolean>;
   /** The text of a note; undefined if it is missing or unreadable. */

@@ -18,8 +18,13 @@ import { seededRandom } from '../../../src/lib/prng';
 import { type Ballot, floorOf, generationOf, NO_BALLOT } from '../../../src/paxos/ballot';
 import type { Effect } from '../../../src/paxos/effects';
 import type { Change, Ticket } from '../../../src/paxos/members';
-import { mayHaveGaps } from '../../../src/paxos/memory';
-import type { Accepted, CrashVector, PaxosMessage, Recover } from '../../../src/paxos/messages';
+import {
+  type Accepted,
+  type CrashVector,
+  mayHaveGaps,
+  type PaxosMessage,
+  type Recover,
+} from '../../../src/paxos/messages';
 import { DEFAULT_PAXOS_LIMITS } from '../../../src/paxos/options';
 import { Replica } from '../../../src/paxos/replica';
 import { judgeRollback, mayLoseDisk, type RollbackVerdict } from '../../unit/paxos/allowed-faults';

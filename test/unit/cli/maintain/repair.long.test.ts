@@ -305,8 +305,30 @@ describe('with a backup', () => {
     await storage.load();
     await storage.write([{ accepted: [{ round: rounds.length, ballot: BALLOT, value }] }]);
     await storage.close();
-    await expect(run(true)).rejects.toThrow(/nothing was changed.*add --from/);
+    await expect(run(true)).rejects.toThrow(/nothing was given up.*add --from/);
     expect(lostIn((await run(true, { acceptLoss: true })).lines).size).toBe(197);
+  });
+
+  test('without a snapshot, repair gives up the history after an old backup only if it is told to', async () => {
+    rmSync(from, { recursive: true });
+    await withBackup(from, 'write', (backup) => {
+      const [{ chat, runs }, history] = [played(rounds.slice(0, 100)), new History([], 0)];
+      history.append(runs);
+      return backup.commit(chat, history, 100);
+    });
+    damaged('snapshots', (file) => rmSync(file, { recursive: true }));
+    await expect(run(true, { from })).rejects.toThrow(/history after this backup would be lost/);
+    expect((await run(true, { from, acceptLoss: true })).lines[0]).toContain('lost 300 rounds');
+    expect((await messagesOf()).map(({ text }) => text)).toEqual(TEXTS.toSpliced(97, 300));
+  });
+
+  test('without a snapshot, repair refuses the backup of another chat', async () => {
+    rmSync(from, { recursive: true });
+    await withBackup(from, 'write', (backup) =>
+      backup.commit(played(rounds.slice(0, 1)).chat, new History([], 0), 500),
+    );
+    damaged('snapshots', (file) => rmSync(file, { recursive: true }));
+    await expect(run(true, { from })).rejects.toThrow('nothing in common');
   });
 
   test('a backup refuses to replace its messages with the placeholders of a repair', async () => {

@@ -27,6 +27,10 @@ function send(person: number, firstSeq: number, command: Command): Entry {
 
 /** Replays a log in which person 1 has joined and posted "first", with one entry in each later round. */
 function replayed(...later: readonly (Entry | typeof LOST)[]) {
+  return replayedFrom(0, later);
+}
+
+function replayedFrom(lostAtFirst: number, later: readonly (Entry | typeof LOST)[]) {
   const id: Entry = { type: 'log-id', id: '0123456789abcdef', version: PROTOCOL_VERSION };
   const entries = [id, open(1), send(1, 1, { type: 'join', room: 'lobby' }), send(1, 2, say('first')), ...later];
   const values = entries.flatMap((entry, round) => {
@@ -37,7 +41,7 @@ function replayed(...later: readonly (Entry | typeof LOST)[]) {
   });
   const [chat, history] = [new ChatMachine(), new History([], 0)];
   const append = jest.spyOn(history, 'append');
-  const result = replay(chat, history, 0, values);
+  const result = replay(chat, history, 0, values.slice(lostAtFirst), id);
   const events = eventsOf(append.mock.calls.flatMap(([runs]) => runs)).filter(({ kind }) => kind !== 'join');
   return { ...result, chat, events: events.map(({ kind, text, target }) => [kind, text, target].join(' ').trim()) };
 }
@@ -84,4 +88,12 @@ test('a session that had seen the lost events opens, and a client that has seen 
   const { chat } = replayed(LOST, open(2, { ...NOTHING_SEEN, position: 3 }), send(1, 4, say('third')));
   expect(chat.sessions.has(sessionId(2))).toBe(true);
   expect([2, 3].map((position) => chat.epochs.has({ position, epoch: 'x' }, chat.position))).toEqual([true, false]);
+});
+
+test('other commands of a session that began in the lost round are counted, because one may be a removal', () => {
+  expect(replayed(LOST, send(2, 1, { type: 'remove-person', who: 'nick1', text: '' })).refusedAtMs).toEqual([6000]);
+});
+
+test('if the round that began the log is lost, a new one takes its place', () => {
+  expect(replayedFrom(1, [])).toMatchObject({ events: ['message first'], lostRounds: 1 });
 });

@@ -148,7 +148,7 @@ test('a backup of a stopped server uses the other copy of a lost part, and does 
 test('planning a repair hashes each snapshot part only once', async () => {
   const { storage, part } = await stopped();
   const hashing = jest.spyOn(storage, 'hasItsHash');
-  expect(await planRepair(storage)).toBeUndefined();
+  expect(await planRepair(storage, { type: 'sweep' })).toBeUndefined();
   expect(hashing.mock.calls.filter(([name]) => name === part)).toHaveLength(1);
 });
 
@@ -161,9 +161,9 @@ test("a snapshot part that holds another part's content is detected and repaired
   );
   await disk.rename(other?.name ?? '', part);
   expect((await examine(storage)).problems[0]).toContain(`${part} is missing or damaged`);
-  expect(await planRepair(storage)).toMatchObject({ lost: [] });
+  expect(await planRepair(storage, { type: 'sweep' })).toMatchObject({ lost: [] });
   expect((await examine(storage)).problems).toEqual([]);
-  expect(await planRepair(storage)).toBeUndefined();
+  expect(await planRepair(storage, { type: 'sweep' })).toBeUndefined();
 });
 
 test('an obsolete snapshot without its parts, left by an abandoned transfer, is not reported as damage', async () => {

@@ -1,9 +1,12 @@
 /** A journal with damaged writes: what a starting server keeps of it, and how a running one mends it. */
+
+import { renameSync } from 'node:fs';
 import type { DurableWrite } from '../../../../src/paxos/effects';
-import { openDisk } from '../../../../src/store/journal/server-storage';
+import { memoryStorage, openDisk } from '../../../../src/store/journal/server-storage';
 import type { Storage } from '../../../../src/store/journal/storage';
 import { hardState, value } from '../../../support/contract/storage';
 import { diskOf, VirtualFiles } from '../../../support/virtual-files';
+import { Folders, writeRounds } from './folders';
 import { IDENTITY } from './identity';
 
 const FIRST_FILE = 'journal/000000001';
@@ -40,8 +43,8 @@ async function journalWith(writes: readonly DurableWrite[]) {
   const running: Storage = await open();
   await running.load();
   for (const write of writes) await running.write([write]);
-  const spoil = (text: string) => {
-    const file = files.get(FIRST_FILE);
+  const spoil = (text: string, path = FIRST_FILE) => {
+    const file = files.get(path);
     file.write(file.read(0, file.size).indexOf(text), Buffer.from('?'));
   };
   const rounds = async () => (await (await open()).load())?.accepted.map(({ round }) => round);
@@ -107,11 +110,11 @@ test.each<[string, boolean, (files: VirtualFiles) => void]>([
   ['an old write is damaged', true, (files) => files.get(FIRST_FILE).write(100, Buffer.from('?'))],
 ])('a running server writes its journal anew if %s', async (_, isThorough, harm) => {
   const { files, running, rounds } = await journalWith(inOrder(3));
-  expect(await running.scrubJournal(true)).toBe(true);
+  expect(await running.scrubJournal(true)).toBe(false);
   harm(files);
   // The next write of the marker would mend it.
   if (!isThorough) await running.write([{ state: hardState(1, 3) }]);
-  expect([await running.scrubJournal(isThorough), await running.scrubJournal(true)]).toEqual([false, true]);
+  expect([await running.scrubJournal(isThorough), await running.scrubJournal(true)]).toEqual([true, false]);
   expect(await rounds()).toEqual([0, 1, 2]);
 });
 
@@ -119,4 +122,50 @@ test('an erasure succeeds in a damaged journal, and mends it', async () => {
   const { running, spoil, rounds } = await journalWith(inOrder(3));
   spoil('round 1');
   expect([await running.erase(0, 'mark'), await rounds()]).toEqual([true, [0, 1, 2]]);
+});
+
+test('after a journal was written anew, a damaged write still costs only one round', async () => {
+  const { files, running, spoil, rounds } = await journalWith(inOrder(4));
+  files.remove(FIRST_FILE);
+  await running.scrubJournal(false);
+  spoil('round 1', 'journal/000000002');
+  expect(await rounds()).toEqual([0, 2, 3]);
+});
+
+test('a damaged write stays on the disk until its round is fetched', async () => {
+  const { spoil, open } = await journalWith(inOrder(4));
+  spoil('round 1');
+  const storage = await open();
+  await storage.load();
+  expect(await storage.scrubJournal(true)).toBe(false);
+  await storage.write([{ accepted: [value(1, textOf(1))] }]);
+  expect(await storage.scrubJournal(false)).toBe(true);
+});
+
+test('a server whose folder was swapped for a copy leaves the journal of that copy alone', async () => {
+  const folders = new Folders();
+  const folder = await folders.filled(2);
+  const copy = folders.killed(folder);
+  const storage = await folders.open(folder);
+  await storage.load();
+  await writeRounds(storage, 2, 3);
+  renameSync(folder, folders.next());
+  renameSync(copy, folder);
+  expect(await storage.scrubJournal(true)).toBe(false);
+  await folders.remove();
+});
+
+test('a file that is removed while it is mended does not come back', async () => {
+  const [files, other] = [new VirtualFiles(), memoryStorage()];
+  const file = await other.keep('history', 0, [Buffer.from('deleted text')]);
+  const storage: Storage = memoryStorage(
+    diskOf(files, async (call) => {
+      if (call.type === 'sync' && call.path.includes('new-')) await storage.removeOthers('history', new Set());
+      return call.run();
+    }),
+  );
+  files.makeFolder('history');
+  await storage.receive(file.name, 0, (await other.readRange(file.name, 0, file.bytes)).fill(0, 0, 1));
+  await storage.complete(file, () => []);
+  expect(files.paths()).toEqual([]);
 });
