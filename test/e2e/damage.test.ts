@@ -70,6 +70,16 @@ test('after a repair of the journal, later messages are there, and the loss fail
   });
 });
 
+test('a chat that has lost a block of its history can still be backed up, and the backup says what it lacks', async () => {
+  const history = path.join(folder, 'history');
+  const [file, bytes] = [path.join(history, readdirSync(history)[0] as string), Buffer.from('?')];
+  const intact = readFileSync(file);
+  writeFileSync(file, Buffer.concat([bytes, intact.subarray(1)]));
+  const { status, stderr } = await run('backup', `${folder}-backup`);
+  expect([status, stderr]).toEqual([0, expect.stringMatching(/only placeholders .* \d+ messages?/)]);
+  writeFileSync(file, intact);
+});
+
 test('a client reveals that the disk was reverted, and the checks say so', async () => {
   const ann = cluster.client('ann');
   await ann.joined();

@@ -51,6 +51,16 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
   return undefined;
 }
 
+/** Mends an owner.json in which damage has changed a name or a number. @returns what to report, if it did @throws StorageError */
+export async function correctOwner(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {
+  const { dataDir } = server;
+  if (config.storage === 'memory' || !(await ownerOf(new FolderDisk(dataDir)))) return [];
+  const { restoreOwner } = await import('../../store/journal/server-storage');
+  return (await restoreOwner(dataDir, identityOf(config, server)))
+    ? [`${dataDir}/owner.json was damaged, and is written again`]
+    : [];
+}
+
 /** The error for a data folder that has files but no owner.json. Repair must not touch it, as the files may be unrelated data. */
 export function withoutOwner(dataDir: string, cause: unknown): ExitError {
   const what = 'has files, but no owner.json that says whose data they are';

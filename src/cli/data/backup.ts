@@ -54,7 +54,10 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const { withoutMajority = false } = flags;
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
-    const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
+    const { snapshot, server, fetchedBytes, lost } = await withBackup(folder, 'write', (into) =>
+      copyCluster(into, options),
+    );
+    if (lost) tell(`the backup has only placeholders for what no server could supply: ${lost}`);
     if (withoutMajority)
       tell(`the backup has only what server ${server} knows; later messages may have been acknowledged`);
     else await recordBackup(config, transport, server, snapshot.round);

@@ -1,12 +1,13 @@
 /** `synod verify --repair`: mends the data folder of a single-server cluster, and says what is lost. */
 
-import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Entry } from '../../chat/api/commands';
+import { Digest } from '../../chat/values/digest';
 import { formatSpan, UNDONE } from '../../chat/values/incidents';
 import { isConversation } from '../../chat/values/names';
 import { clockOf, dateOf } from '../../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { replaceFile } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { counted, hexOf, shellWord } from '../../lib/format';
 import { systemClock, thisMachine } from '../../lib/machine';
@@ -14,7 +15,7 @@ import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { type LostMessages, summaryOfLost } from '../../store/data-folder/examine';
 import { loadStored } from '../../store/data-folder/load';
 import { mendSegments, planRepair, type Repair } from '../../store/data-folder/repair';
-import type { Replayed, UnappliedMessage } from '../../store/data-folder/replay';
+import type { Replayed } from '../../store/data-folder/replay';
 import { ownerOf, SEARCH } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { JOURNAL } from '../../store/journal/journal';
@@ -22,7 +23,8 @@ import { restoreOwner } from '../../store/journal/server-storage';
 import { moveAside } from '../../store/journal/set-aside';
 import { type Storage, StorageError } from '../../store/journal/storage';
 import { type Backup, withBackup } from '../../tools/backup/folder';
-import { identityOf, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
+import { usageOf } from '../../tools/backup/restore';
+import { identityOf, isMissing, noteIncident, openFolderOf, withoutOwner } from '../common/folders';
 
 export interface RepairFlags {
   /** The folder of a backup, from which damaged data are taken. */
@@ -30,9 +32,6 @@ export interface RepairFlags {
   /** Whether to give up damaged messages without trying a backup. */
   readonly acceptLoss?: boolean;
 }
-
-/** The file in the data folder with the messages that could not be applied. It is not among what an erasure deletes. */
-const UNAPPLIED = 'unapplied.jsonl';
 
 /** @returns one line for each action taken; empty if nothing is damaged @throws ExitError, StorageError if repair is impossible */
 export async function repair(
@@ -70,6 +69,8 @@ export async function mendFromBackup(
   server: ServerConfig,
   from: string,
 ): Promise<readonly string[]> {
+  // The other servers may be on other hosts, or still running.
+  if (isMissing(server.dataDir) || (await usageOf(server.dataDir, identityOf(config, server))) === 'running') return [];
   const storage = await openFolderOf(config, server);
   try {
     const { snapshot } = await loadStored(storage);
@@ -112,9 +113,13 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
         ]),
   ];
   // Save the messages and the report first, because a repair that is interrupted may find nothing wrong when it is run again.
-  const saved = replayed ? saveUnapplied(path.join(dataDir, UNAPPLIED), replayed.unapplied) : [];
+  const saved = replayed ? saveUnapplied(dataDir, replayed) : [];
   const text = losses.join('. ') || 'synod verify --repair has restored damaged files, and nothing is lost';
-  await noteIncident(disk, { id: `verify ${systemClock.wallMs()}`, kind: losses.length > 0 ? 'loss' : 'repair', text });
+  await noteIncident(disk, {
+    id: `verify ${losses.length > 0 ? new Digest().text(text).hex() : systemClock.wallMs()}`,
+    kind: losses.length > 0 ? 'loss' : 'repair',
+    text,
+  });
   // The events after a lost round have new positions.
   if (replayed) await disk.remove(SEARCH);
   const unneeded = await plan.apply();
@@ -124,6 +129,9 @@ async function carryOut(plan: Repair, storage: Storage, dataDir: string): Promis
   return [
     ...lost.map(formatLost),
     ...(losses.length > 0 ? losses : ['nothing is lost: all that was in the damaged files could be restored']),
+    ...(plan.hasBorrowed
+      ? ['messages from the backup may lack later edits, and some that were deleted since may be back']
+      : []),
     ...saved,
     ...(aside ? [`what was damaged is in ${dataDir}/${aside} now`] : []),
   ];
@@ -136,7 +144,7 @@ function formatReplayed(replayed: Replayed): string {
     `the damaged journal has lost ${counted(lostRounds, 'round')} of the log, written ${formatSpan(sinceMs, untilMs)}`,
     lostCommands > 0 && `Messages and other commands in it: at least ${lostCommands}`,
     unapplied.length > 0
-      ? `Later messages are kept, but ${unapplied.length} only in the file ${UNAPPLIED}`
+      ? `Later messages are kept, but ${unapplied.length} only in the file ${recoveredName(replayed)}.jsonl`
       : 'Later messages are kept',
     dropped > 0 && `Later reactions, edits, deletions and replies that have lost their messages: ${dropped}`,
     refusedAtMs.length > 0 && `Later commands that could not be applied: ${refusedAtMs.length}, sent ${refusedSpan}`,
@@ -146,18 +154,30 @@ function formatReplayed(replayed: Replayed): string {
     .join('. ');
 }
 
-/** Writes messages as input for `synod chat --json`. @returns what to tell the operator */
-function saveUnapplied(file: string, messages: readonly UnappliedMessage[]): readonly string[] {
-  if (messages.length === 0) return [];
-  const lines = messages.map(({ room, nick, time, text }) => {
-    const post = { type: 'post', room, text: `[${nick || 'somebody'}, ${momentOf(time)}] ${text}` };
-    return `${JSON.stringify(post)}\n`;
+/** The name of the file with the messages that could not be applied, and of the room for those that are not public. */
+function recoveredName({ untilMs }: Replayed): string {
+  return `recovered-${Math.floor(untilMs / 1000)}`;
+}
+
+/** Writes the messages as input for `synod chat --json`, to a file that no erasure deletes. @returns what to tell the operator */
+function saveUnapplied(dataDir: string, replayed: Replayed): readonly string[] {
+  const { unapplied } = replayed;
+  if (unapplied.length === 0) return [];
+  const name = recoveredName(replayed);
+  const posts = unapplied.map(({ room, isPublic, nick, time, text }) => {
+    const quote = `[${nick || 'somebody'}${isPublic ? '' : ` in ${room}`}, ${momentOf(time)}] ${text}`;
+    return { type: 'post', room: isPublic ? room : name, text: quote };
   });
-  appendFileSync(file, lines.join(''), { mode: 0o600, flush: true });
-  const command = `synod chat --json < ${shellWord(file)}`;
-  return [
-    `${counted(lines.length, 'later message')} could not be applied. Read the file, post them as quotes with ${command}, and delete it`,
-  ];
+  const joins = [...new Set(posts.map(({ room }) => room))].map((room) => ({ type: 'join', room }));
+  const options = unapplied.every(({ isPublic }) => isPublic)
+    ? []
+    : [{ type: 'set-room-option', room: name, option: 'invite-only' }];
+  const file = path.join(dataDir, `${name}.jsonl`);
+  replaceFile(file, [...joins, ...options, ...posts].map((line) => `${JSON.stringify(line)}\n`).join(''), {
+    flush: true,
+  });
+  const steps = `Read the file, post them as quotes with synod chat --json < ${shellWord(file)}, and delete it`;
+  return [`${counted(posts.length, 'later message')} could not be applied. ${steps}`];
 }
 
 /** Describes which messages of a room are lost, and when they were posted. */

@@ -7,7 +7,7 @@ import { examine, NOTHING_EXAMINED } from '../../store/data-folder/examine';
 import { StorageError, type StorageErrorCode } from '../../store/journal/storage';
 import { configOf, print, type ReportFlags } from '../common/context';
 import { toExitError, usageError } from '../common/errors';
-import { checkDataFolders, isMissing, openFolderOf } from '../common/folders';
+import { checkDataFolders, correctOwner, isMissing, openFolderOf } from '../common/folders';
 import { formatLost, mendFromBackup, type RepairFlags, repair } from './repair';
 
 export interface VerifyFlags extends ReportFlags, RepairFlags {
@@ -31,11 +31,13 @@ export async function verify(flags: VerifyFlags): Promise<number> {
   if (!flags.repair && (flags.from !== undefined || flags.acceptLoss))
     throw usageError('--from and --accept-loss need --repair');
   const config = configOf(flags);
+  const repaired: string[] = [];
+  for (const server of flags.repair ? config.servers : []) repaired.push(...(await correctOwner(config, server)));
   await checkDataFolders(config);
-  const [only, ...others] = config.servers;
-  const repaired = flags.repair && only && others.length === 0 ? [...(await repair(config, only, flags))] : [];
-  for (const server of others.length > 0 ? config.servers.filter(({ dataDir }) => !isMissing(dataDir)) : [])
-    if (flags.from !== undefined) repaired.push(...(await mendFromBackup(config, server, flags.from)));
+  for (const server of flags.repair ? config.servers : []) {
+    if (config.servers.length === 1) repaired.push(...(await repair(config, server, flags)));
+    else if (flags.from !== undefined) repaired.push(...(await mendFromBackup(config, server, flags.from)));
+  }
   const checked: CheckedFolder[] = [];
   for (const server of config.servers) checked.push(await check(config, server));
   const through = comparedThrough(checked);
@@ -65,7 +67,7 @@ function adviceOn(checked: readonly CheckedFolder[]): readonly string[] {
   if (damaged.length === 0) return [];
   if (checked.length > 1)
     return [
-      'start the servers: they repair each other. If all lack the same data, add --repair --from and the folder of a backup',
+      'start the servers: they repair each other. If they cannot, their logs say why, and docs/how-to/recover.md what to do',
     ];
   return ['synod verify --repair recovers what is left; add --from and the folder of a backup, if there is one'];
 }

@@ -35,7 +35,7 @@ import { DiskProbe } from '../../tools/monitor/disk';
 import { checkMetrics, STARTING, serverHealth, serverMetrics } from '../../tools/monitor/metrics';
 import { signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, serverOf, transportOf } from '../common/context';
-import { checkDataFolders, identityOf, noteIncident, withoutOwner } from '../common/folders';
+import { checkDataFolders, correctOwner, identityOf, noteIncident, withoutOwner } from '../common/folders';
 import { type Running, untilSignal } from '../common/lifetime';
 import { securityOf } from '../common/security';
 import { exitWithParent, preventRestart } from '../common/supervise';
@@ -64,12 +64,13 @@ export async function server(flags: ServerFlags): Promise<number> {
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
   let config = first;
   const self = serverOf(config, flags.id);
+  const log = logOf(`server ${self.id}`);
+  for (const line of await correctOwner(config, self)) log.warn(line);
   await checkDataFolders(config).catch(failForGood);
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
   if (config.storage === 'disk' && config.servers.length === 1) await refuseEmpty(self.dataDir).catch(failForGood);
   const access = flags.keygen ? accessWithLocalKeys(config) : config.access;
-  const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), log);
   followServers(config, security, log, (next) => {
     config = next;

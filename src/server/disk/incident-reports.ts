@@ -32,6 +32,7 @@ export class IncidentReports {
   /** The segments that no server has, and whether it is known what is lost with them. */
   private readonly lost = new Set<string>();
   private survey: 'done' | 'due' | 'running' = 'done';
+  private surveyedAtMs = 0;
   /** Whether a snapshot or one of its parts is damaged, and no server has a copy. */
   private wantsCheckpoint = false;
   /** Where the log ended when this process began, and when that was. */
@@ -77,7 +78,10 @@ export class IncidentReports {
   /** Call when no server can supply a damaged file. */
   onLost(name: string): void {
     if (isSegment({ name })) {
-      if (!this.lost.has(name)) this.survey = 'due';
+      // A lost file may be damaged further, so the loss is counted again once in a cycle of the scrubber.
+      const isStale =
+        this.context.nowMs() - this.surveyedAtMs >= (this.context.options.scrubMs ?? Number.POSITIVE_INFINITY);
+      if (!this.lost.has(name) || isStale) this.survey = 'due';
       this.lost.add(name);
       return;
     }
@@ -159,7 +163,7 @@ export class IncidentReports {
 
   /** Rebuilds what needs no other copy, and reads the whole history to count what is lost. */
   private surveyLoss(): void {
-    this.survey = 'running';
+    [this.survey, this.surveyedAtMs] = ['running', this.context.nowMs()];
     const { checkpoints, context, lost } = this;
     const onRebuilt = (name: string) => {
       lost.delete(name);
@@ -172,7 +176,8 @@ export class IncidentReports {
       const snapshot = checkpoints.latest && (yield* unlessDamaged(openSnapshot(checkpoints.latest.file)));
       if (!snapshot || 'bad' in snapshot) return undefined;
       const check = yield* checkSegments(snapshot);
-      return { names: check.damaged.map(({ name }) => name), lost: summaryOfLost(lostMessagesOf(snapshot, check)) };
+      const names = check.damaged.map(({ name }) => name);
+      return { names, salvageable: check.salvageable, lost: summaryOfLost(lostMessagesOf(snapshot, check)) };
     };
     this.context.files.run(survey, (found) => {
       if (this.survey === 'running') this.survey = 'done';
@@ -183,7 +188,7 @@ export class IncidentReports {
       const what = names.every((name) => found?.names.includes(name)) ? found?.lost : 'some of the latest messages';
       const where = names.length === 1 ? `${names[0]} is` : `${names.length} files of the history are`;
       const text = `${where} damaged or missing, and no server has a good copy. What cannot be read: ${what}`;
-      this.report({ id: `loss ${new Digest().row(names).hex()}`, kind: 'loss', text });
+      this.report({ id: `loss ${new Digest().row([...names, found?.salvageable ?? 0]).hex()}`, kind: 'loss', text });
     });
   }
 

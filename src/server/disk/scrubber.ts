@@ -8,7 +8,7 @@ import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
 import type { IncidentReports } from './incident-reports';
 
-/** How often the journal's files are looked for. Until a deletion is noticed, a crash would lose them. */
+/** How often the journal's files and the latest snapshot are looked for. Until a deletion is noticed, a crash would lose them. */
 const JOURNAL_MS = 1000;
 /** How often in a cycle the whole journal is read. It is small, and has the only copy of the newest messages on this disk. */
 const JOURNAL_READS = 24;
@@ -18,6 +18,8 @@ export class Scrubber {
   private fileDueMs = 0;
   private journalDueMs = 0;
   private thoroughDueMs = 0;
+  /** The last snapshot that was found missing, so that it is reported once. */
+  private missingSnapshot = '';
 
   /** @param last the name of the file that was read last; '' if there is none */
   constructor(
@@ -30,7 +32,10 @@ export class Scrubber {
   tick(nowMs: number): void {
     const { scrubMs } = this.context.options;
     if (scrubMs === undefined) return;
-    if (nowMs >= this.journalDueMs) this.scrubJournal(nowMs, scrubMs);
+    if (nowMs >= this.journalDueMs) {
+      this.scrubJournal(nowMs, scrubMs);
+      this.lookForSnapshot();
+    }
     if (nowMs >= this.fileDueMs) this.scrubFile(nowMs, scrubMs);
   }
 
@@ -41,6 +46,17 @@ export class Scrubber {
     this.context.files.runOnce(call('scrubJournal', isThorough), (isRewritten) => {
       this.journalDueMs = this.context.nowMs() + JOURNAL_MS;
       if (isRewritten) this.incidents.onRepair('found its journal damaged or deleted, and has written it anew');
+    });
+  }
+
+  /** A server cannot start without its snapshot, and can write a new one only while it runs. */
+  private lookForSnapshot(): void {
+    const name = this.checkpoints.latest?.file.name;
+    if (name === undefined || name === this.missingSnapshot) return;
+    this.context.files.runOnce(call('names', 'snapshots'), (names) => {
+      if (names?.includes(name)) return;
+      this.missingSnapshot = name;
+      this.context.files.onDamaged(name);
     });
   }
 

@@ -155,7 +155,7 @@ async function historyOf(
 }
 
 /** Checks the segments that a snapshot lists. @throws HistoryError */
-export function checkSegments({ chat, segments }: Snapshot): Work<HistoryCheck> {
+export function checkSegments({ chat, segments }: Pick<Snapshot, 'chat' | 'segments'>): Work<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
   const stored = chat.table(Files).rows();
   const files = stored.map(({ number, chunks: messages, after }) => {
@@ -165,7 +165,10 @@ export function checkSegments({ chat, segments }: Snapshot): Work<HistoryCheck> 
   return checkHistory(segments, [...rooms, ...files]);
 }
 
-export function lostMessagesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostMessages[] {
+export function lostMessagesOf(
+  { chat }: Pick<Snapshot, 'chat'>,
+  { holes }: Pick<HistoryCheck, 'holes'>,
+): readonly LostMessages[] {
   const stored = chat.table(Files).rows();
   const files = new Map(stored.map((file) => [keyOfFile(file.number), file]));
   return holes.map(({ room, from, to, after, before }) => {

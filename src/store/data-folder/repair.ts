@@ -12,11 +12,12 @@ import { ChatMachine } from '../../chat/machine';
 import { areSameLog } from '../../chat/values/log-id';
 import type { StoredState } from '../../paxos/effects';
 import { decodeBatch } from '../../protocol/wire/batch';
+import { type Borrowed, borrow, deletionsIn } from '../history/borrowing';
 import type { HistoryCheck } from '../history/check';
 import { copyFile } from '../history/copying';
 import { withoutDamage } from '../history/damage';
 import type { History } from '../history/history';
-import { type SegmentInfo, writeSegment } from '../history/segment';
+import { writeSegment } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
 import { checkSegments, type LostMessages, loadLog, lostMessagesOf } from './examine';
@@ -27,6 +28,8 @@ import { historyOf, type Snapshot, snapshotChunks } from './snapshot-file';
 export interface Repair {
   /** The messages that cannot be recovered. */
   readonly lost: readonly LostMessages[];
+  /** Whether messages come from other files of the backup than the damaged ones, which may predate an edit or deletion. */
+  readonly hasBorrowed: boolean;
   /** If the journal is damaged, everything after this time (epoch milliseconds) may be lost. Undefined if its end is intact. */
   readonly keptUntilMs: number | undefined;
   /** What became of the rounds after a lost one; undefined if none is lost. */
@@ -57,8 +60,7 @@ interface Start {
   readonly check: HistoryCheck | undefined;
   /** The first round that cannot be replayed: the log is complete from the snapshot up to, but not including, this round. */
   readonly end: number;
-  /** The files of the backup, if the snapshot is its. */
-  readonly source?: Storage;
+  readonly isOfBackup?: true;
 }
 
 /** What the data folder has to start from. */
@@ -88,18 +90,22 @@ export async function planRepair(
   if (isLogWhole && damaged.length === 0 && !hasMended && (starts.length > 0 || log.first === 0)) return undefined;
   const [snapshots, segments] = [await storage.names('snapshots'), await storage.names('history')];
   if (backup) refuseOtherChat(backup.snapshot, starts[0]?.snapshot, log, segments);
-  const start = bestOf([...starts, ...(backup ? await startFrom(backup, log) : [])]);
+  const own = bestOf(starts);
+  const isBackupAhead = backup && endOf(log, backup.snapshot.round) > (own?.end ?? -1);
+  const start = isBackupAhead ? await startFrom(backup, log, storage) : own;
   if (!start) {
     const advice = 'name a backup with --from, or restore one';
     throw new StorageError('corrupt', `no snapshot is intact, and the log alone is not enough; ${advice}`);
   }
-  const { snapshot, check, source } = start;
+  const { snapshot, check, isOfBackup = false } = start;
   const first = snapshot?.round ?? 0;
   const later = log.accepted.filter(({ round }) => round >= first);
   const keptUntilMs = damage === undefined ? undefined : (batchesIn(later).at(-1)?.time ?? snapshot?.chat.time ?? 0);
-  const lost = snapshot && check ? lostMessagesOf(snapshot, check) : [];
+  const other = isOfBackup ? own?.snapshot && { files: storage, snapshot: own.snapshot } : backup;
+  const borrowed = await borrowFrom(other, start, storage);
+  const lost = snapshot ? lostMessagesOf(snapshot, borrowed) : [];
   const [chat, history] = [snapshot?.chat ?? new ChatMachine(), historyOf(snapshot)];
-  const mustReplay = source !== undefined || later.some(({ round }) => round > start.end);
+  const mustReplay = isOfBackup || later.some(({ round }) => round > start.end);
   const replayed = mustReplay ? replay(chat, history, first, later, founding) : undefined;
   const round = replayed ? 1 + (later.at(-1)?.round ?? first - 1) : first;
   const writesSnapshot = mustReplay || (check?.damaged.length ?? 0) > 0;
@@ -107,18 +113,19 @@ export async function planRepair(
     ...damaged,
     // The server would prefer a newer snapshot to the chosen one.
     ...snapshots.filter((name) => writesSnapshot || (start !== starts[0] && name !== snapshot?.file.name)),
-    ...(source ? segments : []),
+    ...(isOfBackup ? await storage.names('history') : []),
   ];
   const replacesJournal = mustReplay || !isLogWhole;
   return {
     lost,
+    hasBorrowed: borrowed.runs.length > 0,
     keptUntilMs,
     replayed: replayed?.lostRounds ? replayed : undefined,
-    dropsHistory: source !== undefined && first < log.first,
+    dropsHistory: isOfBackup && first < log.first,
     lastBackupMs: lastBackupOf(chat, later),
     replacesJournal,
     apply: async () => {
-      const written = writesSnapshot ? await writeFiles(start, chat, history, round, storage) : [];
+      const written = writesSnapshot ? await writeFiles(start, borrowed, chat, history, round, storage) : [];
       if (replacesJournal) await writeLog(log, round, storage);
       // Do not delete a file that was just written: names are content hashes, so a full repair reuses the damaged file's name.
       return unneeded.filter((name) => !written.includes(name));
@@ -156,14 +163,15 @@ async function inventoryOf(
 
 /** Writes the segments and the snapshot of the repaired state. @returns the names of all files now in use */
 async function writeFiles(
-  { snapshot, check, source }: Start,
+  { snapshot, check }: Start,
+  { runs, holes }: Borrowed,
   chat: ChatMachine,
   history: History,
   round: number,
   storage: Storage,
 ): Promise<readonly string[]> {
-  if (snapshot && source) await mendSegments(storage, snapshot, source);
-  const segments = snapshot && check ? await withoutDamagedSegments(snapshot, check, storage) : [];
+  const damage = { damaged: check?.damaged ?? [], holes };
+  const segments = await finish(withoutDamage(snapshot?.segments ?? [], damage, runs), storage);
   const events = history.takeSegment();
   if (events) segments.push((await finish(writeSegment(events), storage)).info);
   const since = snapshot?.round === round ? snapshot.since : chat.position;
@@ -209,9 +217,22 @@ function refuseOtherChat(
   );
 }
 
-async function startFrom({ files, snapshot }: RepairSource, log: StoredState): Promise<readonly Start[]> {
-  const check = await finish(checkSegments(snapshot), files);
-  return check.damaged.length === 0 ? [{ snapshot, check, end: endOf(log, snapshot.round), source: files }] : [];
+/** Copies the backup's segments, which mends those that the folder has too. */
+async function startFrom({ files, snapshot }: RepairSource, log: StoredState, storage: Storage): Promise<Start> {
+  await mendSegments(storage, snapshot, files);
+  const check = await finish(checkSegments(snapshot), storage);
+  return { snapshot, check, end: endOf(log, snapshot.round), isOfBackup: true };
+}
+
+async function borrowFrom(
+  other: RepairSource | undefined,
+  { snapshot, check }: Start,
+  storage: Storage,
+): Promise<Borrowed> {
+  const holes = check?.holes ?? [];
+  if (!other || !snapshot || holes.length === 0) return { runs: [], holes };
+  const deleted = await finish(deletionsIn(snapshot.segments), storage);
+  return finish(borrow(other.snapshot.segments, holes, deleted), other.files);
 }
 
 function lastBackupOf(chat: ChatMachine, rounds: StoredState['accepted']): number {
@@ -231,26 +252,6 @@ function bestOf(starts: readonly Start[]): Start | undefined {
 
 function lostIn(check: HistoryCheck | undefined): number {
   return (check?.holes ?? []).reduce((messages, { from, to }) => messages + to - from + 1, 0);
-}
-
-/** Rewrites the damaged segments. @returns all segments that are now in use */
-async function withoutDamagedSegments(
-  snapshot: Snapshot,
-  check: HistoryCheck,
-  storage: Storage,
-): Promise<SegmentInfo[]> {
-  const segments: SegmentInfo[] = [];
-  let { holes } = check;
-  for (const info of snapshot.segments) {
-    if (!check.damaged.includes(info)) {
-      segments.push(info);
-      continue;
-    }
-    const rest = await finish(withoutDamage(info, holes), storage);
-    holes = rest.holes;
-    if (rest.segment) segments.push(rest.segment.info);
-  }
-  return segments;
 }
 
 /** Starts a new journal with the rounds that follow the snapshot at round `first`. */

@@ -23,7 +23,8 @@ import type { ChatMachine } from '../../chat/machine';
 import { roomOrConversation } from '../../chat/rules/preconditions';
 import { REPAIR_EPOCH } from '../../chat/values/epochs';
 import { hasLogId } from '../../chat/values/log-id';
-import type { WhichRoom } from '../../chat/values/room-address';
+import { isConversation } from '../../chat/values/names';
+import { nameIn, type WhichRoom } from '../../chat/values/room-address';
 import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
 import type { History } from '../history/history';
@@ -36,7 +37,9 @@ const HARMLESS = [...MARKERS, NO_OP.type, 'close'];
 
 /** A message that was refused, for example because its room or its author's session began in a lost round. */
 export interface UnappliedMessage {
-  readonly room: WhichRoom;
+  /** The name of its room, as far as that is known, and whether the room exists and is open to all. */
+  readonly room: string;
+  readonly isPublic: boolean;
   /** The author's nick; '' if it is unknown. */
   readonly nick: string;
   readonly time: number;
@@ -177,10 +180,17 @@ class Replay {
   }
 
   private messagesIn(session: string, command: GroupCommand, time: number): UnappliedMessage[] {
-    const nick = this.personOf(session)?.nick ?? '';
+    const person = this.personOf(session);
+    const saved = (which: WhichRoom, text: string) => {
+      const key = this.chat.resolveRoom(person?.key ?? '', which) ?? '';
+      const room = isConversation(key) ? undefined : this.chat.roomsByKey.get(key);
+      const isPublic = room !== undefined && !room.options.includes('invite-only');
+      return { room: room?.name ?? nameIn(which, 'an unknown room'), isPublic, nick: person?.nick ?? '', time, text };
+    };
     return carriedBy(command).flatMap((one) => {
-      if (one.type === 'messages') return one.texts.toStrings().map((text) => ({ room: one.room, nick, time, text }));
-      return one.type === 'say' || one.type === 'share' ? { room: one.room, nick, time, text: one.text } : [];
+      if (one.type === 'messages') return one.texts.toStrings().map((text) => saved(one.room, text));
+      if (one.type === 'share') return saved(one.room, `${one.text} (the file ${one.name} is lost)`);
+      return one.type === 'say' ? saved(one.room, one.text) : [];
     });
   }
 

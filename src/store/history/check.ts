@@ -17,6 +17,8 @@ export interface HistoryCheck {
   /** The placeholders among these events, for messages lost to earlier damage. */
   readonly lost: readonly { readonly position: number; readonly messages: number }[];
   readonly damaged: readonly SegmentInfo[];
+  /** How many bytes of the damaged segments can be read. It falls when they are damaged further. */
+  readonly salvageable: number;
   /** The ranges of missing messages. */
   readonly holes: readonly Hole[];
   /** Any other problems, as one line of text each. */
@@ -46,7 +48,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
   const lost: HistoryCheck['lost'][number][] = [];
-  let [bytes, events] = [0, 0];
+  let [bytes, events, salvageable] = [0, 0, 0];
   const reachedIn = (room: string): Reached => {
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
@@ -73,9 +75,12 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     reached.set(room, { messages: block.messages, position: last, time: runs.at(-1)?.time ?? 0 });
   };
   for (const info of segments) {
-    if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
-    // If the checksums are right but the hash is wrong, there is no way to tell which messages can be trusted.
-    else if (!(yield* call('hasItsHash', info.name))) {
+    const bytesBefore = bytes;
+    if (!(yield* readBlocks(info, onBlock))) {
+      damaged.push(info);
+      salvageable += bytes - bytesBefore;
+    } else if (!(yield* call('hasItsHash', info.name))) {
+      // The checksums are right but the hash is wrong, so there is no way to tell which messages can be trusted.
       problems.push(`${info.name} does not match the hash in its name`);
     }
   }
@@ -87,5 +92,5 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
       problems.push(`${room}: the history ends at message ${reachedIn(room).messages}, the snapshot at ${messages}`);
     }
   }
-  return { bytes, events, lost, damaged, holes, problems };
+  return { bytes, events, lost, damaged, salvageable, holes, problems };
 }

@@ -108,16 +108,44 @@ function lengthsIn(bytes: Uint8Array): readonly number[] {
 }
 
 /**
+ * Rewrites the damaged segments of a history.
+ * @param borrowed events from an earlier copy, which `holes` does not include
+ * @returns all segments that are now in use
+ */
+export function* withoutDamage(
+  all: readonly SegmentInfo[],
+  { damaged, holes }: { readonly damaged: readonly SegmentInfo[]; readonly holes: readonly Hole[] },
+  borrowed: readonly EventRun[] = [],
+): Work<SegmentInfo[]> {
+  const segments: SegmentInfo[] = [];
+  let left = holes;
+  for (const info of all) {
+    const rest = damaged.includes(info)
+      ? yield* rewriteDamaged(info, left, borrowed)
+      : { segment: { info }, holes: left };
+    left = rest.holes;
+    if (rest.segment) segments.push(rest.segment.info);
+  }
+  return segments;
+}
+
+/**
  * Rewrites a damaged segment with all readable blocks, and a placeholder of kind `lost` for each unreadable message.
  * @param holes the ranges of missing messages in the whole history; all of them lie in damaged segments
  * @returns the new segment, unless it would be empty, and the missing ranges that are left for later damaged segments
  */
-export function* withoutDamage(
+function* rewriteDamaged(
   info: SegmentInfo,
   holes: readonly Hole[],
+  borrowed: readonly EventRun[],
 ): Work<{ readonly segment: Segment | undefined; readonly holes: readonly Hole[] }> {
   const blocks: Block[] = [];
   yield* readBlocks(info, (block) => blocks.push(block));
+  const added = new Events(info.after);
+  for (const run of borrowed) if (run.position > info.after && run.position <= info.through) added.add(run);
+  // The indexes of the borrowed events are made anew, unless they have survived.
+  const [rooms, survived] = [new Set(borrowed.map(({ room }) => room)), new Set(blocks.map(({ room }) => room))];
+  for (const block of added.blocks()) if (rooms.has(block.room) || !survived.has(block.room)) blocks.push(block);
   const others = holes.flatMap((hole) => {
     // The lost messages' positions are unknown, so give the placeholders the earliest positions in the gap that they left.
     const position = Math.max(hole.after.position, info.after) + 1;

@@ -2,6 +2,7 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { tryLock } from 'fs-native-extensions';
 import { invariant } from '../../lib/assert';
 import { attempt } from '../../lib/attempt';
@@ -126,13 +127,14 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
 }
 
 /**
- * Rewrites a missing or damaged owner.json, provided that the journal belongs to `identity`. The journal's checksums prove that,
+ * Rewrites an owner.json that is missing, damaged or names somebody else, provided that the journal belongs to `identity`. The journal's checksums prove that,
  * because they cover the owner's identity.
  * @returns whether the file was rewritten @throws StorageError
  */
 export async function restoreOwner(folder: string, identity: StorageIdentity): Promise<boolean> {
   const disk = new FolderDisk(folder);
-  if (await ownerOf(disk)) return false;
+  const owner = await ownerOf(disk);
+  if (owner && (owner.state !== 'ready' || isDeepStrictEqual(owner, { ...identity, state: 'ready' }))) return false;
   if (!(await new Journal(disk, optionsFor(folder, identity)).loadRest())) return false;
   await writeOwner(disk, folder, identity, 'ready');
   return true;

@@ -19,10 +19,11 @@ import { parseJson } from '../../config/json';
 import { syncDirectory } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
-import { checkSegments } from '../../store/data-folder/examine';
+import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-folder/examine';
 import { openStored } from '../../store/data-folder/load';
 import { type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
 import type { HistoryCheck } from '../../store/history/check';
+import { withoutDamage } from '../../store/history/damage';
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type SegmentInfo, writeSegment } from '../../store/history/segment';
@@ -145,6 +146,14 @@ export class Backup {
   async flush(history: History): Promise<void> {
     const events = history.takeSegment();
     if (events) history.onKept(await finish(writeSegment(events), this.files));
+  }
+
+  /** Puts placeholders in place of the messages in damaged segments. @returns what is lost, in words */
+  async giveUpDamaged(chat: ChatMachine, history: History): Promise<string> {
+    await this.flush(history);
+    const check = await finish(checkSegments({ chat, segments: history.segments }), this.files);
+    history.adopt(await finish(withoutDamage(history.segments, check), this.files), chat.position, history.owed);
+    return summaryOfLost(lostMessagesOf({ chat }, check));
   }
 
   /** Erases deleted data and makes this state the current backup. @param round `chat` includes all rounds below this one */

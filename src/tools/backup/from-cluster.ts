@@ -55,6 +55,8 @@ export interface Copied {
   readonly server: number;
   /** The total size of the fetched files and rounds. */
   readonly fetchedBytes: number;
+  /** What the backup lacks because no server has a good copy, in words; undefined if it lacks nothing. */
+  readonly lost: string | undefined;
 }
 
 /** Backs up a running cluster. @throws ExitError, StorageError; the previous backup then remains valid */
@@ -75,7 +77,7 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
     if (statuses.length === 0) break;
     if (options.withoutMajority) refuseTwoLogs(statuses);
     for (const status of inOrderOfUse(statuses, options)) {
-      const copied = await unlessFailed(status.id, copy.from(sources.get(status.id) as Source, status));
+      const copied = await unlessFailed(status.id, copy.from(sources.get(status.id) as Source, status, statuses));
       if (copied) return copied;
     }
   }
@@ -108,13 +110,15 @@ class Copy {
   private fetchedBytes = 0;
   /** The files already verified, so that a retry need not read them again. */
   private readonly verified = new Set<string>();
+  /** Each server and segment that it has failed to supply. A segment is given up when all have, and one is asked again. */
+  private readonly failed = new Set<string>();
 
   constructor(
     private readonly backup: Backup,
     private readonly options: CopyOptions,
   ) {}
 
-  async from(source: Source, { logId, leader }: ServerStatus): Promise<Copied> {
+  async from(source: Source, { logId, leader }: ServerStatus, answering: readonly ServerStatus[]): Promise<Copied> {
     const { withoutMajority } = this.options;
     if (!hasLogId(logId)) throw new SourceError('has no chat data to back up yet');
     if (leader === 0 && !withoutMajority) throw new SourceError('is not connected to a cluster leader');
@@ -139,9 +143,14 @@ class Copy {
       throw new SourceError('has a state that differs from what this version computes from its log');
     }
     await this.backup.protect(chat, applied);
-    for (const segment of segments) await this.fetch(source, segment);
+    const lacking: string[] = [];
+    for (const segment of segments) if (!(await this.fetchIfIntact(source, segment))) lacking.push(segment.name);
+    const mayBeElsewhere = lacking.some((name) => answering.some(({ id }) => !this.failed.has(`${id} ${name}`)));
+    for (const name of lacking) this.failed.add(`${source.id} ${name}`);
+    if (mayBeElsewhere) throw new SourceError(`has no good copy of the file ${lacking[0]}`);
+    const lost = lacking.length > 0 ? await this.backup.giveUpDamaged(chat, history) : undefined;
     const snapshot = await this.backup.commit(chat, history, applied);
-    return { snapshot, server: source.id, fetchedBytes: this.fetchedBytes };
+    return { snapshot, server: source.id, fetchedBytes: this.fetchedBytes, lost };
   }
 
   private async latestSnapshot(source: Source): Promise<Snapshot | undefined> {
@@ -182,22 +191,27 @@ class Copy {
     return values.map(({ value }) => Buffer.from(value));
   }
 
-  /** Fetches a file unless an intact copy is already here. The server sets the delay between chunks. */
   private async fetch(source: Source, file: KeptFile): Promise<void> {
+    if (!(await this.fetchIfIntact(source, file))) throw new SourceError(`has no good copy of the file ${file.name}`);
+  }
+
+  /** Fetches a file unless an intact copy is already here. The server sets the delay between chunks. @returns whether it is whole */
+  private async fetchIfIntact(source: Source, file: KeptFile): Promise<boolean> {
     const { files } = this.backup;
     const { name } = file;
     if (!this.verified.has(name) && !(await files.complete(file))) {
       for (let offset = 0; offset < file.bytes; ) {
         const { bytes, waitMs } = await source.sendRequest({ type: 'FetchChunk', name, offset }, 'FileChunk');
-        if (bytes.length === 0 && waitMs === 0) throw new SourceError(`does not have the file ${name}`);
+        if (bytes.length === 0 && waitMs === 0) return false;
         if (bytes.length > 0) await files.receive(name, offset, bytes);
         offset += bytes.length;
         this.fetchedBytes += bytes.length;
         await pause(this.options.machine, waitMs);
       }
-      if (!(await finish(completeFile(file), files))) throw new SourceError(`has a damaged copy of the file ${name}`);
+      if (!(await finish(completeFile(file), files))) return false;
     }
     this.verified.add(name);
+    return true;
   }
 }
 

@@ -263,6 +263,14 @@ test('one damaged write in the journal of a single server costs only that write'
   expect(await notedIncidents()).toMatchObject([{ kind: 'loss', text: lines[0] }]);
 });
 
+test('an owner.json in which a flipped bit has changed the name of the cluster is written again', async () => {
+  damaged('owner.json', (file) => writeFileSync(file, readFileSync(file, 'utf8').replace('test', 'tdst')));
+  expect(await run(true)).toMatchObject({
+    status: EXIT.ok,
+    lines: expect.arrayContaining([expect.stringContaining('written again')]),
+  });
+});
+
 describe('with a backup', () => {
   const from = path.join(root, 'backup');
 
@@ -309,13 +317,33 @@ describe('with a backup', () => {
     expect(lostIn((await run(true, { acceptLoss: true })).lines).size).toBe(197);
   });
 
-  test('without a snapshot, repair gives up the history after an old backup only if it is told to', async () => {
+  /** Replaces the backup with one of these rounds, all in one segment. */
+  async function backUpRounds(count: number): Promise<void> {
     rmSync(from, { recursive: true });
-    await withBackup(from, 'write', (backup) => {
-      const [{ chat, runs }, history] = [played(rounds.slice(0, 100)), new History([], 0)];
-      history.append(runs);
-      return backup.commit(chat, history, 100);
-    });
+    const [{ chat, runs }, history] = [played(rounds.slice(0, count)), new History([], 0)];
+    history.append(runs);
+    await withBackup(from, 'write', (backup) => backup.commit(chat, history, count));
+  }
+
+  test('repair takes the messages of a lost file from a backup that has them in another file, as far as it has them', async () => {
+    await backUpRounds(300);
+    damaged(fileIn('history', 1), rmSync);
+    const lost = lostIn((await run(true, { from })).lines);
+    expect([...lost]).toEqual(Array.from({ length: 100 }, (_, at) => 298 + at));
+    expect(texts(await messagesOf())).toEqual(
+      ALL.map(([index, text]) => [index, lost.has(index as number) ? '' : text]),
+    );
+  });
+
+  test('a backup that is damaged elsewhere still closes a gap in the journal', async () => {
+    damaged(fileIn('journal', 0), flipText('line 520 '));
+    flip(0.5)(path.join(from, fileIn('history', 0)));
+    await run(true, { from });
+    expect(texts(await messagesOf())).toEqual(ALL);
+  });
+
+  test('without a snapshot, repair gives up the history after an old backup only if it is told to', async () => {
+    await backUpRounds(100);
     damaged('snapshots', (file) => rmSync(file, { recursive: true }));
     await expect(run(true, { from })).rejects.toThrow(/history after this backup would be lost/);
     expect((await run(true, { from, acceptLoss: true })).lines[0]).toContain('lost 300 rounds');

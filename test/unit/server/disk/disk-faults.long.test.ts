@@ -6,8 +6,8 @@ const SCRUB_MS = 4000;
 const MESSAGES = 11_000;
 
 /** A cluster with several segments of several chunks each, and a journal that has later rounds. */
-async function filled(servers: number, snapshotBytes = 50_000): Promise<VirtualCluster> {
-  const cluster = await VirtualCluster.start({ servers, scrubMs: SCRUB_MS, limits: { snapshotBytes } });
+async function filled(servers: number, snapshotBytes = 50_000, scrubMs = SCRUB_MS): Promise<VirtualCluster> {
+  const cluster = await VirtualCluster.start({ servers, scrubMs, limits: { snapshotBytes } });
   await cluster.enter(1, 1);
   await cluster.say(1, 1, 2, MESSAGES);
   await cluster.pass(2000);
@@ -83,6 +83,24 @@ test.each([1, 3])(
     expect(incidentsOf(cluster)).toEqual([]);
   },
 );
+
+test('further damage in a file whose loss was acknowledged is reported too', async () => {
+  const cluster = await filled(1);
+  for (const [at, share] of [0.01, 0.6].entries()) {
+    await (await fileOf(cluster, 1, 'history')).spoil(share);
+    await cluster.until('a loss', () => kindsOf(cluster).includes('loss'));
+    await cluster.pass(3000);
+    await cluster.do(1, 1, MESSAGES + 2 + at, { type: 'acknowledge-incidents' });
+    expect(incidentsOf(cluster)).toEqual([]);
+  }
+});
+
+test('a single server whose snapshots are deleted writes a new one within seconds, long before the scrubber comes by', async () => {
+  const cluster = await filled(1, 50_000, 1e9);
+  await cluster.disk(1).remove('snapshots');
+  await cluster.pass(2000);
+  expect(await cluster.disk(1).list('snapshots')).toHaveLength(1);
+});
 
 test('a wiped server catches up although a block is lost everywhere, and gets the rest of that file', async () => {
   const cluster = await filled(3);

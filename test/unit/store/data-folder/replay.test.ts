@@ -80,7 +80,7 @@ test('a command about a message after the lost round is dropped, because its num
 
 test('the messages of a session that began in the lost round are handed to the operator', () => {
   expect(replayed(LOST, send(2, 1, say('hello'))).unapplied).toEqual([
-    { room: 'lobby', nick: '', time: 6000, text: 'hello' },
+    { room: 'lobby', isPublic: true, nick: '', time: 6000, text: 'hello' },
   ]);
 });
 

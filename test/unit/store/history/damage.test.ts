@@ -50,16 +50,7 @@ test('a repair keeps every readable message, and puts a `lost` placeholder in pl
       });
       const found = await run(checkHistory(segments, rooms));
       expect(found.problems).toEqual([]);
-      let { holes } = found;
-      const repaired: SegmentInfo[] = [];
-      for (const info of segments) {
-        const rest = found.damaged.includes(info)
-          ? await run(withoutDamage(info, holes))
-          : { segment: { info }, holes };
-        holes = rest.holes;
-        if (rest.segment) repaired.push(rest.segment.info);
-      }
-      expect(holes).toEqual([]);
+      const repaired = await run(withoutDamage(segments, found));
       expect(await run(checkHistory(repaired, rooms))).toMatchObject({ problems: [], holes: [], damaged: [] });
       const after = new History(repaired, events.length);
       for (const { room } of rooms) {
