@@ -3,10 +3,10 @@
  * unsynced change. `diskOf` lets the real storage (src/store/journal) work on it.
  */
 import { type Random, randomInt } from '../../src/lib/prng';
-import type { Disk, DiskFile } from '../../src/store/journal/disk';
+import { type Disk, type DiskFile, PAGE_BYTES } from '../../src/store/journal/disk';
 
 /** The disk writes whole sectors, and the kernel usually whole pages. */
-const SECTOR_BYTES = 512;
+export const SECTOR_BYTES = 512;
 const PAGE_SECTORS = 8;
 /** How many unsynced versions of a sector are tracked. Older writes count as durable. */
 const MAX_VERSIONS = 8;
@@ -25,6 +25,8 @@ export class VirtualFile {
   /** The earlier versions of each sector, oldest first. */
   private readonly earlier = new Map<number, readonly Earlier<Buffer>[]>();
   private earlierSizes: readonly Earlier<number>[] = [];
+  /** The offsets of the pages that a process cannot read, even if it writes them again. */
+  badPages: readonly number[] = [];
 
   constructor(public size = 0) {}
 
@@ -81,10 +83,17 @@ export class VirtualFile {
     this.earlierSizes = [];
   }
 
+  isReadable(offset: number, length: number): boolean {
+    return !this.badPages.some((page) => page < offset + length && offset < page + PAGE_BYTES);
+  }
+
   /** Flips one random bit. */
-  flip(random: Random): void {
-    const at = randomInt(random, 0, this.size);
+  flip(random: Random, at = randomInt(random, 0, this.size)): void {
     this.bytes[at] = (this.bytes[at] as number) ^ (1 << randomInt(random, 0, 8));
+  }
+
+  zero(from: number, to: number): void {
+    this.bytes.fill(0, from, to);
   }
 
   cut(size: number): void {
@@ -96,6 +105,7 @@ export class VirtualFile {
   copy(): VirtualFile {
     const copy = new VirtualFile(this.size);
     copy.bytes = Buffer.from(this.bytes);
+    copy.badPages = this.badPages;
     return copy;
   }
 
@@ -287,7 +297,8 @@ export function diskOf(files: VirtualFiles, run: CallRunner = async (call) => ca
   };
   const open = (path: string, file: VirtualFile): DiskFile => ({
     size: () => read(path, () => file.size),
-    read: (offset, length) => read(path, () => file.read(offset, length)),
+    read: (offset, length) =>
+      read(path, () => (file.isReadable(offset, length) ? file.read(offset, length) : fail('EIO', path))),
     write: (offset, buffers) =>
       run({
         type: 'write',
@@ -326,7 +337,7 @@ function isBelow(path: string, folder: string): boolean {
   return folder === '' || path === folder || (path[folder.length] === '/' && path.startsWith(folder));
 }
 
-function fail(code: 'ENOENT' | 'EEXIST', path: string): never {
+function fail(code: 'ENOENT' | 'EEXIST' | 'EIO', path: string): never {
   throw Object.assign(new Error(`${code}: ${path}`), { code });
 }
 

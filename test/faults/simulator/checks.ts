@@ -6,10 +6,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Batch, countOf } from '../../../src/chat/api/commands';
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/api/event-kinds';
+import type { Incident } from '../../../src/chat/features/notifications/incidents';
 import { ChatMachine } from '../../../src/chat/machine';
 import type { ChatImage } from '../../../src/chat/snapshot';
-import { eventsOf } from '../../../src/chat/values/events';
-import type { PersonKey } from '../../../src/chat/values/ids';
+import { conversationKey } from '../../../src/chat/state/rooms';
+import { type ChatEvent, eventsOf } from '../../../src/chat/values/events';
+import { NOTICE_SENDER, type PersonKey } from '../../../src/chat/values/ids';
+import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../../src/paxos/ballot';
 import { checkReplica } from '../../../src/paxos/invariants';
 import { type Change, senderGeneration } from '../../../src/paxos/members';
@@ -25,11 +28,12 @@ import type { RunningServer } from '../../../src/server/process';
 import type { ServerContext, ServerEffect } from '../../../src/server/state/context';
 import { judgeRollback } from '../../unit/paxos/allowed-faults';
 import { checkBounds } from './bounds';
+import { SHORT_LIVED } from './config';
 import type { VirtualDisk } from './disk';
 import { GREEDY_KEY } from './greedy';
 import type { Posted } from './history';
 import { KeptFiles, type KeptMessage, readRoom } from './kept-files';
-import type { AdminActions } from './member';
+import { type AdminActions, firstNick } from './member';
 import { Pages } from './pages';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
@@ -74,6 +78,8 @@ export interface CheckedHost {
 interface Seen {
   /** Whether this process is or was a voter. */
   hasVoted: boolean;
+  /** How many rounds its disk had as committed when it started. */
+  stored: number;
   committed: number;
   applied: number;
   events: number;
@@ -132,6 +138,10 @@ export class Checks {
   /** The members of each generation. */
   private readonly generations: (readonly number[])[];
   count = 0;
+  /** The health notices to admins, by position. */
+  readonly notices = new Map<number, { readonly text: string; readonly person: string }>();
+  /** The texts of the losses that were reported; undefined while a copy of each block is left. */
+  losses: string[] | undefined;
 
   /**
    * @param hosts the hosts of all servers
@@ -192,6 +202,23 @@ export class Checks {
     return this.reference.roomsByKey.get(room)?.messages ?? 0;
   }
 
+  /** How many of these events are messages; undefined if one of them may expire, or its room is gone. */
+  lastingMessages(events: readonly Pick<ChatEvent, 'room' | 'position'>[]): number | undefined {
+    const messages = events.filter(({ room, position }) =>
+      this.rooms.get(room)?.some((one) => one.position === position),
+    );
+    const isLasting = (room: string) =>
+      room !== SHORT_LIVED.room && this.reference.roomsByKey.has(room) && this.reference.floorOf(room) === 0;
+    return messages.every(({ room }) => isLasting(room)) ? messages.length : undefined;
+  }
+
+  /** The positions of the retained messages of all rooms, up to `end`. */
+  keptPositions(end: number): readonly number[] {
+    return [...this.rooms].flatMap(([room, messages]) =>
+      messages.flatMap(({ position }) => (position > this.reference.floorOf(room) && position <= end ? position : [])),
+    );
+  }
+
   /** The texts of a room's messages up to a position. */
   messagesBefore(room: string, end: number): readonly string[] {
     return this.messagesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
@@ -205,6 +232,8 @@ export class Checks {
     this.watchPages(server);
     const { memory } = (core as unknown as CoreInternals).replica.context;
     const state = disk?.durable.state;
+    this.seenOf(core).stored = state?.committed ?? 0;
+    if (memory.hasGaps) this.paths.take('a start without some committed rounds');
     // A snapshot of a peer may have brought it into a later generation just now.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
     this.count += 1;
@@ -224,6 +253,8 @@ export class Checks {
     seen.events += 1;
     this.starts.after(server);
     seen.hasVoted ||= replica.context.memory.standing === 'voter';
+    if (seen.hasVoted && replica.context.memory.committed < seen.stored)
+      throw new Violation('only voters vote', `server ${server.id} is a voter, and lacks committed rounds`);
     if (replica.context.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
     if (replica.election.role === 'leader') this.onLeads(server, replica.election.ballot);
@@ -486,7 +517,7 @@ export class Checks {
   private seenOf(core: ServerCore): Seen {
     let seen = this.seen.get(core);
     if (!seen) {
-      seen = { hasVoted: false, committed: 0, applied: 0, events: 0 };
+      seen = { hasVoted: false, stored: 0, committed: 0, applied: 0, events: 0 };
       this.seen.set(core, seen);
     }
     return seen;
@@ -534,7 +565,11 @@ export class Checks {
     }
     if (batch) {
       const { time } = this.reference;
-      for (const entry of batch.entries) if (entry.type === 'version') this.onVersion(entry.version);
+      for (const entry of batch.entries) {
+        if (entry.type === 'version') this.onVersion(entry.version);
+        if (entry.type === 'incident') this.onIncident(entry);
+        if (entry.type === 'checkpoint') this.paths.take('a snapshot that nobody had replaced by a new one');
+      }
       const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       const advances = advancesIn(batch);
@@ -553,7 +588,8 @@ export class Checks {
         runs.filter(({ kind }) => kind !== 'chunk'),
       )) {
         // Greedy accounts repeat their texts, so their posts are told apart by their commands.
-        if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
+        if (kind === 'message' && nick === NOTICE_SENDER_NICK) this.onNotice(room, position, text);
+        else if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
         if (kind === 'message') this.messages.set(position, text);
         if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
         // Greedy accounts rename and delete their rooms.
@@ -570,6 +606,22 @@ export class Checks {
       }
     }
     this.digests.push(this.reference.digest());
+  }
+
+  private onNotice(room: string, position: number, text: string): void {
+    const admin = [...this.reference.admins].find((key) => room === conversationKey(key, NOTICE_SENDER));
+    if (admin) this.notices.set(position, { text, person: firstNick(this.reference.nickOf(admin)) });
+  }
+
+  /** Checks that no loss or revert is reported that has not happened. */
+  private onIncident({ id, kind, text }: Incident): void {
+    this.count += 1;
+    this.paths.take(`a ${kind} reported`);
+    const isReverted = (host: CheckedHost) =>
+      host.disk.wasReverted && (id.startsWith(`revert of ${host.id} `) || id.startsWith('revert of all'));
+    if (kind === 'loss') this.losses?.push(text);
+    if ((kind === 'loss' && !this.losses) || (kind === 'revert' && !this.hosts.some(isReverted)))
+      throw new Violation('true reports', `it is not true that ${text}`);
   }
 
   private watchPages({ id, core }: Watched): void {
@@ -705,14 +757,14 @@ export class Checks {
   }
 }
 
-/** Whether a server durably stores this value for the round, or has truncated the round. */
+/** Whether a server durably stores this value for the round, has truncated the round, or must fetch it before it votes. */
 function holds({ disk, watched }: CheckedHost, round: number, value: Uint8Array): boolean {
   if (watched && !watched.disk) {
     const { log } = (watched.core as unknown as CoreInternals).replica.context.memory;
     const held = log.get(round);
     return round < log.first || (held !== undefined && Buffer.compare(held.value, value) === 0);
   }
-  if (round < disk.durable.first) return true;
+  if (round < disk.durable.first || disk.durable.lacks(round)) return true;
   const held = disk.durable.accepted(round);
   return held !== undefined && Buffer.compare(held.value, value) === 0;
 }

@@ -30,7 +30,7 @@ import { configOf, FIRST_ADMIN, NEXT_VERSION, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { formatMessage } from './format-message';
 import { GatewayLink, VirtualGateway } from './gateways';
-import { partsIn, provisionalSegments } from './kept-files';
+import { hasAllRounds, partsIn, provisionalSegments } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
 import { type Channel, NetworkConditions } from './network-conditions';
@@ -55,6 +55,8 @@ export interface ServerSlot {
   hasLostData: boolean;
   /** The server's disk was rolled back, and it is not a voter again yet. No other fault is injected meanwhile. */
   isOutdated: boolean;
+  /** Set from damage that only peers can repair until the server has its committed rounds again. No data are destroyed meanwhile. */
+  whenMended: (() => void) | undefined;
   /** The protocol version of the server's next process, and the newest that it has ever run. */
   version: number;
   newestVersion: number;
@@ -163,7 +165,7 @@ export class VirtualCluster {
   beginChange(count: number, leavers: readonly ServerSlot[]): readonly ServerSlot[] | undefined {
     const f = Math.min(this.f, (this.servers.length + count - leavers.length - 1) / 2);
     const forgot = new Set(this.servers.filter((one) => one.hasLostData));
-    const isBusy = this.servers.some((one) => one.isOutdated || one.disk.damagedFiles.length > 0);
+    const isBusy = this.servers.some((one) => one.isOutdated || one.whenMended || one.disk.damagedFiles.length > 0);
     if (!this.isEstablished || forgot.size > f || isBusy) return undefined;
     this.change = { leavers, f, forgot };
     const newcomers = Array.from({ length: count }, () => this.newSlot());
@@ -204,9 +206,10 @@ export class VirtualCluster {
   private newSlot(): ServerSlot {
     const id = this.slots.length + 1;
     const host = new Host(`server-${id}`);
-    const disk = new VirtualDisk(this.scheduler, streamOf(this.plan.seed, 100 + id), (what) =>
-      this.note(host.name, what),
-    );
+    const disk = new VirtualDisk(this.scheduler, streamOf(this.plan.seed, 100 + id), (what) => {
+      if (what.startsWith('cannot read')) this.checks.paths.take('an unreadable sector');
+      this.note(host.name, what);
+    });
     // A newcomer gets the newest version that is in use.
     const version = Math.max(PROTOCOL_VERSION, ...this.slots.map(({ newestVersion }) => newestVersion));
     const slot = {
@@ -219,6 +222,7 @@ export class VirtualCluster {
       watched: undefined,
       hasLostData: false,
       isOutdated: false,
+      whenMended: undefined,
     };
     this.slots.push(slot);
     return slot;
@@ -253,7 +257,12 @@ export class VirtualCluster {
   /** Copies all data folders at once. @returns a function that rolls back to them; undefined if unsafe now */
   copyAll(): (() => void) | undefined {
     const rounds = this.checks.chosen.length;
-    if (!this.isEstablished || this.change || rounds === 0 || this.servers.some((one) => one.hasLostData))
+    if (
+      !this.isEstablished ||
+      this.change ||
+      rounds === 0 ||
+      this.servers.some((one) => one.hasLostData || one.whenMended)
+    )
       return undefined;
     const copies = this.servers.map(({ disk }) => disk.copy());
     const { servers, config } = this;
@@ -271,20 +280,33 @@ export class VirtualCluster {
 
   /** Whether this server may lose its data or be cut off, without more than f servers being affected at once. */
   mayLose(slot: ServerSlot): boolean {
-    if (!this.isEstablished) return false;
+    if (!this.isEstablished || this.isMending) return false;
     const others = this.servers.filter((one) => one !== slot);
     // This server may have the only copy of a file that another needs for a repair.
     const isOnlyHere = (has: (disk: VirtualDisk) => boolean) => has(slot.disk) && !this.hasAnother(has, slot);
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
-      .some((path) => isOnlyHere((disk) => disk.hasWhole(path)) || isOnlyHere((disk) => disk.hasVersionOf(path)));
+      .some(
+        (path) =>
+          isOnlyHere((disk) => disk.hasWhole(path)) ||
+          isOnlyHere((disk) => disk.hasVersionOf(path)) ||
+          // A damaged copy may have the only intact copy of a chunk.
+          (path.startsWith('history/') &&
+            slot.disk.files.has(path) &&
+            !this.hasAnother((disk) => disk.hasVersionOf(path), slot)),
+      );
     const lost = others.filter((one) => one.hasLostData || this.change?.forgot.has(one));
     return !isNeeded && mayLoseDisk(lost.length, this.f);
+  }
+
+  get isMending(): boolean {
+    return this.servers.some(({ whenMended }) => whenMended);
   }
 
   /** The immutable files that this server may lose, because another server has them. */
   spareFiles(slot: ServerSlot): readonly string[] {
     const { disk } = slot;
+    if (this.isMending) return [];
     // The server must keep one complete snapshot from which its log continues. After a restore there is only one. A
     // snapshot ahead of the log is still being fetched and may lack segments, so it does not count.
     const { first, state } = disk.durable;
@@ -403,10 +425,11 @@ export class VirtualCluster {
       journalFileBytes: JOURNAL_FILE_BYTES,
       randomBytes: (length) => process.randomBytes(length),
     });
-    disk.durable.follow(storage, (isRight) => {
-      if (isRight) disk.onJournalRead();
-      else this.violate(new Violation('damage', `${host.name} starts with something else than was durable`));
-    });
+    disk.durable.follow(
+      storage,
+      () => disk.onJournalRead(),
+      (what) => this.violate(new Violation('damage', `${host.name} ${what}`)),
+    );
     return storage;
   }
 
@@ -558,6 +581,10 @@ export class VirtualCluster {
       slot.isOutdated = false;
       this.check(() => this.checks.onVotesAgain(watched));
     }
+    if (slot.whenMended && this.checks.votesDurably(watched) && hasAllRounds(watched)) {
+      this.check(slot.whenMended);
+      slot.whenMended = undefined;
+    }
     if (!this.isEstablished) {
       const { running } = this;
       this.isEstablished =
@@ -614,6 +641,7 @@ export class VirtualCluster {
       if (/this server leads/.test(text)) this.counts.elections += 1;
       if (/continuing from the snapshot/.test(text)) this.counts.restored += 1;
       if (/fetching it from another server/.test(text)) this.checks.paths.take('a damaged file fetched again');
+      if (/found its journal damaged/.test(text)) this.checks.paths.take('a journal written anew by the scrubber');
       this.trace.line(this.scheduler.nowMs, host, text);
     };
     return { debug: line, info: line, warn: line, error: line };

@@ -19,6 +19,9 @@ export const ADMINS = ['c1', 'c2'];
  */
 export const SHORT_LIVED = { room: 'corridor', ageMs: 1000 };
 
+/** The scrubber's cycle. Several fit into a run. */
+export const SCRUB_MS = 3600;
+
 export function serverConfigOf(id: number): ServerConfig {
   return { id, pub: `pub-${id}`, rep: `rep-${id}`, dataDir: '' };
 }
@@ -33,7 +36,7 @@ export function configOf(plan: Plan): ClusterConfig {
     balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
     maxBackupAgeHours: 0,
-    scrubHours: 24,
+    scrubHours: SCRUB_MS / 3_600_000,
     keys: '',
     access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number), gatewayKey: personKey(GATEWAY) },
     // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.

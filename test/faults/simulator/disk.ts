@@ -1,9 +1,10 @@
 /**
  * The disk of a virtual host: calls to it take a moment, may fail, and are broken off when their process is killed.
- * What is on it is in files.ts. Damage is done while no process has it open.
+ * What is on it is in files.ts.
  */
+import { createHash } from 'node:crypto';
 import { type Random, randomInt } from '../../../src/lib/prng';
-import type { Disk } from '../../../src/store/journal/disk';
+import { type Disk, isUnreadable, PAGE_BYTES } from '../../../src/store/journal/disk';
 import { LAST_WRITE_MARKER } from '../../../src/store/journal/last-write-marker';
 import { setAside } from '../../../src/store/journal/set-aside';
 import {
@@ -11,6 +12,7 @@ import {
   diskOf,
   EMPTY_FOLDER,
   type FolderCopy,
+  SECTOR_BYTES,
   VirtualFile,
   VirtualFiles,
 } from '../../support/virtual-files';
@@ -26,6 +28,12 @@ interface CallTime {
 
 const SYNC_MS: CallTime = { min: 0.2, more: 0.8 };
 const OTHER_MS: CallTime = { min: 0.01, more: 0.04 };
+
+/** A range of bytes in a file; `to` is exclusive. */
+export interface Extent {
+  readonly from: number;
+  readonly to: number;
+}
 
 /** A copy of a data folder, with the state that was durable at that time. */
 export interface Copy {
@@ -60,6 +68,10 @@ export class VirtualDisk {
    */
   private journalIs: 'whole' | 'damaged' | 'without power' = 'whole';
   private rollbacks = 0;
+  /** Whether all or a part of the disk was ever replaced by an older copy. */
+  wasReverted = false;
+  /** Whether each segment that was looked at has the content that its name says. */
+  private readonly hashed = new WeakMap<VirtualFile, boolean>();
 
   constructor(
     private readonly scheduler: Scheduler,
@@ -113,6 +125,12 @@ export class VirtualDisk {
     this.whenRead = undefined;
   }
 
+  /** Called when the running server must have repaired its journal. */
+  onJournalScrubbed(): void {
+    this.journalIs = 'whole';
+    this.durable.isDamaged = false;
+  }
+
   /** Copies the disk, even while a process has it open. */
   copy(): Copy {
     const { rollbacks, damagedFiles: damaged } = this;
@@ -121,7 +139,8 @@ export class VirtualDisk {
 
   rollBack({ files, durable, damaged }: Copy): void {
     this.rollbacks += 1;
-    this.journalIs = 'whole';
+    this.wasReverted ||= files !== EMPTY_FOLDER;
+    this.journalIs = durable.isDamaged ? 'damaged' : 'whole';
     this.files.rollBack(files);
     this.durable = durable.copy();
     this.damaged.clear();
@@ -144,27 +163,47 @@ export class VirtualDisk {
     if (rollbacks !== this.rollbacks || !this.mayDamageJournal) return false;
     this.files.rollBack(files, path);
     this.journalIs = 'damaged';
+    this.durable.isDamaged = true;
+    this.wasReverted = true;
     return true;
   }
 
-  /** Damages the file at `path`, or one in that folder. @returns a description; undefined if there is no file */
-  damage(path: string, how: number): string | undefined {
+  /**
+   * Damages the file at `path`, or one in that folder, even while a process has it open.
+   * @param within no other bytes are affected. If the kind of damage that `how` chooses does not fit, a bit is flipped
+   * @returns a description; undefined if there is no file
+   */
+  damage(path: string, how: number, within?: Extent): string | undefined {
     const paths = this.files.paths(path).filter((one) => this.files.get(one).size > 0);
     const hit = paths[randomInt(this.random, 0, paths.length)];
     if (hit === undefined) return undefined;
     const file = this.files.get(hit);
-    if (path === 'journal') this.journalIs = 'damaged';
-    else this.damaged.set(hit, file);
-    if (how < 0.6) {
-      file.flip(this.random);
-      return `${hit} has another bit`;
+    if (hit.startsWith('journal/') || hit === LAST_WRITE_MARKER) {
+      this.journalIs = 'damaged';
+      this.durable.isDamaged = true;
+    } else this.damaged.set(hit, file);
+    const { from, to } = within ?? { from: 0, to: file.size };
+    const at = randomInt(this.random, from, to);
+    const [page, sector] = [at - (at % PAGE_BYTES), at - (at % SECTOR_BYTES)];
+    const zeroed = [Math.max(from, sector), Math.min(to, sector + SECTOR_BYTES)] as const;
+    if (how >= 0.8 && from === 0 && to === file.size) {
+      this.files.rollBack(EMPTY_FOLDER, hit);
+      return `${hit} is removed`;
     }
-    if (how < 0.8) {
-      file.cut(randomInt(this.random, 0, file.size));
-      return `${hit} is cut`;
+    if (how >= 0.6 && to === file.size) {
+      file.cut(at);
+      return `${hit} is cut at ${at}`;
     }
-    this.files.rollBack(EMPTY_FOLDER, hit);
-    return `${hit} is removed`;
+    if (how >= 0.4 && page >= from && Math.min(page + PAGE_BYTES, file.size) <= to) {
+      file.badPages = [...file.badPages, page];
+      return `${hit} is unreadable at ${page}`;
+    }
+    if (how >= 0.25 && file.read(zeroed[0], zeroed[1] - zeroed[0]).some((byte) => byte !== 0)) {
+      file.zero(...zeroed);
+      return `${hit} has zeros at ${zeroed[0]}`;
+    }
+    file.flip(this.random, at);
+    return `${hit} has another bit at ${at}`;
   }
 
   /** Whether the file exists and is undamaged. */
@@ -178,14 +217,18 @@ export class VirtualDisk {
     return segments.some((one) => areVersions(one, path) && this.hasWhole(one));
   }
 
-  /** Whether the file was damaged or removed, and not replaced since. */
+  /** Whether the file was damaged or removed, and not replaced since; or is a segment that arrived damaged. */
   readonly isDamaged = (path: string): boolean => {
-    const file = this.damaged.get(path);
-    return file !== undefined && (!this.files.has(path) || this.files.get(path) === file);
+    if (!this.files.has(path)) return this.damaged.has(path);
+    const file = this.files.get(path);
+    if (this.damaged.get(path) === file) return true;
+    if (!/^history\/\d+-\w+$/.test(path)) return false;
+    if (!this.hashed.has(file)) this.hashed.set(file, hasItsHash(path, file));
+    return !this.hashed.get(file);
   };
 
   get damagedFiles(): readonly string[] {
-    return [...this.damaged.keys()].filter(this.isDamaged);
+    return [...new Set([...this.damaged.keys(), ...this.files.paths('history')])].filter(this.isDamaged);
   }
 
   // ---- Calls --------------------------------------------------------------------------------------------------------
@@ -237,9 +280,14 @@ export class VirtualDisk {
       for (const path of this.damaged.keys()) if (this.hasWhole(path)) this.damaged.delete(path);
       return () => resolve(result);
     } catch (error) {
+      if (isUnreadable(error)) this.note(`cannot read ${call.path}`);
       return () => reject(error);
     }
   }
+}
+
+export function hasItsHash(path: string, file: VirtualFile): boolean {
+  return path.endsWith(createHash('sha256').update(file.read(0, file.size)).digest('hex').slice(0, 32));
 }
 
 /** A segment that is written again, without deleted messages or with more of them, keeps the position in its name. */

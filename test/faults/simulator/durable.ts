@@ -1,6 +1,6 @@
 /**
  * The Paxos state that a server's storage has acknowledged as durable. A restart must load exactly this, with a write
- * that was in progress applied completely or not at all.
+ * that was in progress applied completely or not at all. A damaged journal may lack committed rounds, and nothing else.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Round } from '../../../src/paxos/ballot';
@@ -13,6 +13,8 @@ export class Durable {
   state: HardState | undefined;
   /** What was accepted in rounds below may be gone. */
   first: Round = 0;
+  /** Whether the journal was damaged since it was last loaded. */
+  isDamaged = false;
   private values = new Map<Round, AcceptedValue>();
   private inFlight: readonly DurableWrite[] = [];
 
@@ -20,15 +22,29 @@ export class Durable {
     return this.values.get(round);
   }
 
-  /** Tracks a storage's writes and loads. @param onFound is told whether a load matched the writes */
-  follow(storage: Storage, onFound: (isRight: boolean) => void): void {
+  /** Whether the round is committed, but has to be fetched again. */
+  lacks(round: Round): boolean {
+    return round >= this.first && round < (this.state?.committed ?? 0) && !this.values.has(round);
+  }
+
+  get hasGaps(): boolean {
+    for (let round = this.first; round < (this.state?.committed ?? 0); round += 1) if (this.lacks(round)) return true;
+    return false;
+  }
+
+  /** Tracks a storage's writes and loads. @param onRead is called after a load that matched the writes */
+  follow(storage: Storage, onRead: () => void, onWrong: (what: string) => void): void {
     const { load, write } = storage;
     storage.load = async () => {
       const found = await load.call(storage);
-      onFound(this.onFound(found));
+      if (this.onFound(found)) onRead();
+      else onWrong('starts with something else than was durable');
       return found;
     };
     storage.write = async (writes) => {
+      const committed = this.state?.committed ?? 0;
+      if (writes.some(({ state }) => state && state.committed < committed))
+        onWrong('forgets that rounds are committed');
       this.inFlight = writes;
       await write.call(storage, writes);
       this.onWritten();
@@ -46,6 +62,9 @@ export class Durable {
     if (this.isSame(found)) this.inFlight = [];
     else if (withLast.isSame(found)) this.onWritten();
     else return false;
+    const values = found?.accepted.filter(({ round }) => round >= this.first) ?? [];
+    this.values = new Map(values.map((value) => [value.round, value]));
+    this.isDamaged = false;
     return true;
   }
 
@@ -60,16 +79,19 @@ export class Durable {
 
   private isSame(found: StoredState | undefined): boolean {
     if (!found || !this.state) return found === undefined && this.state === undefined;
-    const values = found.accepted.filter(({ round }) => round >= this.first);
+    const values = new Map(found.accepted.map((value) => [value.round, value]));
+    const mayLackBelow = this.isDamaged ? this.state.committed : 0;
+    const isRight = (round: Round) => {
+      const [value, known] = [values.get(round), this.values.get(round)];
+      if (!value) return round < mayLackBelow;
+      if (!known || Buffer.compare(value.value, known.value) !== 0) return false;
+      // A lost write may have repeated a committed value in a higher ballot.
+      return round < mayLackBelow || isDeepStrictEqual(value.ballot, known.ballot);
+    };
     return (
       found.first <= this.first &&
       isDeepStrictEqual(found.state, this.state) &&
-      values.length === this.values.size &&
-      values.every((value) => isSameValue(value, this.values.get(value.round)))
+      [...values.keys(), ...this.values.keys()].every((round) => round < this.first || isRight(round))
     );
   }
-}
-
-function isSameValue({ ballot, value }: AcceptedValue, known: AcceptedValue | undefined): boolean {
-  return known !== undefined && isDeepStrictEqual(ballot, known.ballot) && Buffer.compare(value, known.value) === 0;
 }

@@ -2,6 +2,7 @@
 
 import { unreachable } from '../../../src/lib/assert';
 import { type Random, seededRandom } from '../../../src/lib/prng';
+import { AimedDamage } from './aimed-damage';
 import type { ServerSlot, VirtualCluster } from './cluster';
 import { type FaultContext, pick } from './fault-context';
 import { HostFaults } from './host-faults';
@@ -22,6 +23,7 @@ export class FaultInjector implements FaultContext {
   private readonly network = new NetworkFaults(this);
   private readonly hosts = new HostFaults(this);
   private readonly targeted = new TargetedFaults(this);
+  private readonly aimed = new AimedDamage(this);
   private isRepaired = false;
 
   constructor(readonly cluster: VirtualCluster) {}
@@ -108,7 +110,7 @@ export class FaultInjector implements FaultContext {
 
   /** @returns a description of the fault; undefined if it could not strike */
   private inject(fault: Fault): string | undefined {
-    const { network, hosts, targeted } = this;
+    const { network, hosts, targeted, aimed } = this;
     switch (fault.kind) {
       case 'loss':
         return network.loseSome(fault);
@@ -138,6 +140,14 @@ export class FaultInjector implements FaultContext {
         return hosts.damage(fault);
       case 'damaged-file':
         return hosts.damageFile(fault);
+      case 'all-segments':
+        return aimed.damageSegment(fault);
+      case 'all-journals':
+        return aimed.damageJournals(fault);
+      case 'all-snapshots':
+        return aimed.damageSnapshots(fault);
+      case 'lost-vote':
+        return aimed.damageVote(fault);
       case 'disk-error':
         return hosts.failDisk(fault);
       case 'slow-disk':

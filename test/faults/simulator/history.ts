@@ -60,19 +60,22 @@ export interface Transcript {
 export interface History {
   readonly posts: readonly Posted[];
   readonly transcripts: readonly Transcript[];
+  /** The health notices that the servers have sent to admins, by position. */
+  readonly notices?: ReadonlyMap<number, { readonly text: string; readonly person: string }>;
 }
 
 /** Returns one line for each violation in the history. */
-export function checkHistory({ posts, transcripts }: History): readonly string[] {
+export function checkHistory({ posts, transcripts, notices }: History): readonly string[] {
   const wrong: string[] = [];
   const byText = new Map(posts.map((post) => [post.text, post]));
   const order = new Map<number, Shown>();
   for (const transcript of transcripts) {
     checkOrder(transcript, wrong);
-    for (const message of transcript.shown) checkMessage(transcript, message, byText, order, wrong);
-    for (const page of transcript.pages) {
-      checkPage(transcript.client, page, wrong);
-      for (const message of page.messages) checkMessage(transcript, message, byText, order, wrong);
+    for (const page of transcript.pages) checkPage(transcript.client, page, wrong);
+    for (const message of [...transcript.shown, ...transcript.pages.flatMap(({ messages }) => messages)]) {
+      const notice = notices?.get(message.position);
+      if (notice?.text !== message.text || notice.person !== transcript.person)
+        checkMessage(transcript, message, byText, order, wrong);
     }
   }
   checkOnce(order, wrong);

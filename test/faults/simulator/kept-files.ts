@@ -2,7 +2,6 @@
  * What must hold of snapshots and segments: all servers write the same ones, each has all files that its snapshot names,
  * and every message that a room keeps can be read on each server, also where a file was damaged.
  */
-import { createHash } from 'node:crypto';
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/api/event-kinds';
 import { withoutErased } from '../../../src/chat/api/scrub';
 import type { ChatMachine } from '../../../src/chat/machine';
@@ -15,12 +14,12 @@ import type { Work } from '../../../src/store/journal/file-tasks';
 import { numberOf } from '../../../src/store/journal/storage';
 import { beyondBounds } from '../../support/greedy/bounds';
 import type { CoreInternals, Watched } from './checks';
-import type { VirtualDisk } from './disk';
+import { hasItsHash, type VirtualDisk } from './disk';
 import type { RarePaths } from './rare-paths';
 import { Violation } from './trace';
 
 const PAGE_MESSAGES = 50;
-const KEPT_FILE = /^(history|snapshots|parts)\/\d{15}-([0-9a-f]{32})$/;
+const KEPT_FILE = /^(history|snapshots|parts)\/\d{15}-[0-9a-f]{32}$/;
 
 /** A message as a room keeps it. */
 export interface KeptMessage {
@@ -85,6 +84,18 @@ export class KeptFiles {
   }
 }
 
+/** The files that a server uses, and that are damaged or missing on its disk. */
+export function unrepairedOn({ core, disk }: Watched): readonly string[] {
+  const files = (core as unknown as CoreInternals).checkpoints.filesInUse();
+  return files.flatMap(({ name }) => (!disk || disk.hasWhole(name) ? [] : name));
+}
+
+/** Whether a server's snapshot and journal have every committed round between them. */
+export function hasAllRounds({ core, disk }: Watched): boolean {
+  const { latest } = (core as unknown as CoreInternals).checkpoints;
+  return !disk || ((latest?.round ?? 0) >= disk.durable.first && !disk.durable.hasGaps);
+}
+
 export function segmentsOf(core: object): readonly string[] {
   return (core as CoreInternals).context.history.segments.map(({ name }) => name);
 }
@@ -110,11 +121,7 @@ function textOf({ files }: VirtualDisk, path: string): string {
 
 function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
   for (const path of files.paths()) {
-    const [, , hash] = KEPT_FILE.exec(path) ?? [];
-    if (hash === undefined || isDamaged(path)) continue;
-    const file = files.get(path);
-    const found = createHash('sha256').update(file.read(0, file.size)).digest('hex');
-    if (!found.startsWith(hash))
+    if (KEPT_FILE.test(path) && !isDamaged(path) && !hasItsHash(path, files.get(path)))
       throw new Violation('equal files', `server ${id} has ${path}, which is something else`);
   }
 }

@@ -70,8 +70,8 @@ export const mutants: readonly Mutant[] = [
     },
     {
       path: 'src/paxos/learner.ts',
-      from: 'if (!held || !sameBallot(held.ballot, tally.ballot)) return;',
-      to: 'if (!held) return;',
+      from: 'held && sameBallot(held.ballot, tally.ballot);',
+      to: 'held;',
     },
   ),
   mutant(
@@ -262,7 +262,7 @@ export const mutants: readonly Mutant[] = [
     to: 'if (lost > 1e9) throw',
   }),
   mutant('checksum-of-a-write-not-compared', {
-    path: 'src/store/journal/journal.ts',
+    path: 'src/store/journal/frames.ts',
     from: 'if (bytes.readUInt32BE(at + 4) !== crc32(bytes.subarray(at + CHECKED_FROM, end), sum)) return undefined;',
     to: '',
   }),
@@ -348,7 +348,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('last-frame-not-synced-at-the-start', {
     path: 'src/store/journal/journal.ts',
-    from: 'await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);',
+    from: 'await this.file.writeDurably(last.at, [last.bytes.subarray(last.at, last.end)]);',
     to: '',
   }),
   mutant('trusts-its-disk-after-one-answer', {
@@ -398,8 +398,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-erasure-leaves-the-journal-alone', {
     path: 'src/store/journal/server-storage.ts',
-    from: 'await this.inTurn(() => journal.rewrite());',
-    to: '',
+    from: 'await this.inTurn(() => journal.rewrite());\n      await eraseAside(',
+    to: 'await eraseAside(',
   }),
   mutant('an-erasure-misses-later-edits', {
     path: 'src/store/history/erasing.ts',
@@ -470,6 +470,51 @@ export const mutants: readonly Mutant[] = [
     path: 'src/server/clients/gateways.ts',
     from: 'client.live = !chat.isWebhook(client.person);',
     to: ';',
+  }),
+  mutant('votes-with-gaps', {
+    path: 'src/paxos/identity.ts',
+    from: 'if (this.context.memory.hasGaps) return;',
+    to: '',
+  }),
+  mutant('a-value-from-before-a-lost-write-is-kept', {
+    path: 'src/store/journal/lost-frames.ts',
+    from: 'held && compareBallots(held.ballot, promised) >= 0',
+    to: 'held',
+  }),
+  mutant('a-lost-undecided-vote-is-accepted', {
+    path: 'src/store/journal/lost-frames.ts',
+    from: 'round < state.committed',
+    to: 'round >= 0',
+  }),
+  mutant('gaps-are-forgotten-by-a-write', {
+    path: 'src/paxos/memory.ts',
+    from: 'Math.max(this.log.committed, this.storedCommitted)',
+    to: 'this.log.committed',
+  }),
+  mutant('takes-no-chunk-from-the-other-copy', {
+    path: 'src/store/journal/combine.ts',
+    from: '[own, other].find(isIntact)',
+    to: '[own].find(isIntact)',
+  }),
+  mutant('the-scrubber-leaves-the-journal-damaged', {
+    path: 'src/store/journal/server-storage.ts',
+    from: 'await this.inTurn(() => journal.rewrite());\n      return false;',
+    to: 'return false;',
+  }),
+  mutant('a-requested-checkpoint-is-skipped', {
+    path: 'src/server/disk/checkpoints.ts',
+    from: ' && !isRequested',
+    to: '',
+  }),
+  mutant('a-loss-is-counted-one-short', {
+    path: 'src/store/data-folder/examine.ts',
+    from: 'sum + to - from + 1',
+    to: 'sum + to - from',
+  }),
+  mutant('waits-for-a-lost-segment-for-ever', {
+    path: 'src/server/peers/restoring.ts',
+    from: '(refusals.get(name) ?? 0) >= 2',
+    to: '(refusals.get(name) ?? 0) < 0',
   }),
   // These mutants are real bugs that the simulator found.
   mutant('takes-an-overtaken-page-for-the-present', {

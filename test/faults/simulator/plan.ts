@@ -5,7 +5,10 @@
  */
 import { type Random, randomInt, seededRandom } from '../../../src/lib/prng';
 
-export const FAULT_KINDS = [
+/** Damage that is aimed at certain blocks (aimed-damage.ts). It is drawn from a stream of its own, and changes nothing else of a plan. */
+const AIMED_DAMAGE = ['all-segments', 'all-journals', 'all-snapshots', 'lost-vote'] as const;
+
+const OTHER_FAULTS = [
   'loss',
   'delay',
   'repeat',
@@ -40,6 +43,8 @@ export const FAULT_KINDS = [
   'two-values',
 ] as const;
 
+export const FAULT_KINDS = [...OTHER_FAULTS, ...AIMED_DAMAGE] as const;
+
 /** Targeted faults need a healthy cluster, so each enabled one is scheduled and retried until it can strike. */
 export const TARGETED: readonly FaultKind[] = [
   'clock-days',
@@ -51,10 +56,13 @@ export const TARGETED: readonly FaultKind[] = [
   'duel',
   'two-values',
   'damaged-file',
+  ...AIMED_DAMAGE,
 ];
 
 /** Faults that persist after all others are repaired. The cluster must go on without the affected server. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way', 'mtu'] as const;
+/** Damage to running servers that only the scrubber finds, after all other faults (rot.ts). */
+const ROT = ['rotten-journal', 'rotten-snapshot', 'lost-chunk'] as const;
 /** Conditions of a whole run, such as stale replies or diskless servers, and of its final phase. */
 export const CONDITIONS = [
   'stale-answers',
@@ -67,10 +75,12 @@ export const CONDITIONS = [
   'versions',
   'gateways',
   'old-answers',
+  ...ROT,
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 export type Lasting = (typeof LASTING)[number];
+export type Rot = (typeof ROT)[number];
 export type Condition = (typeof CONDITIONS)[number];
 
 /** One fault. What it does exactly follows from its numbers, so that it is the same whatever else happens. */
@@ -121,6 +131,7 @@ export interface Plan {
   /** Whether the first request of a restarted server gets the reply that its first process got. */
   readonly oldAnswers: boolean;
   readonly lasting: readonly Lasting[];
+  readonly rot: readonly Rot[];
   /** At the end all servers are rolled back to copies that were made together. */
   readonly allOldCopies: boolean;
   /** Servers are added, removed and replaced during the faults. */
@@ -163,10 +174,21 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   versions: 0.2,
   gateways: 0.5,
   'old-answers': 0.15,
+  'rotten-journal': 0.2,
+  'rotten-snapshot': 0.1,
+  'lost-chunk': 0.15,
 };
 
 /** These conditions are drawn from streams of their own, so that they change nothing else of a seed's plan. */
-const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62, gateways: 70, 'old-answers': 86 };
+const OWN_STREAMS: Partial<Record<Condition, number>> = {
+  versions: 41,
+  mtu: 62,
+  gateways: 70,
+  'old-answers': 86,
+  'rotten-journal': 88,
+  'rotten-snapshot': 89,
+  'lost-chunk': 90,
+};
 
 /** How many rounds a leader has under way. */
 const ROUNDS = [
@@ -184,7 +206,9 @@ const SHORTEST_MS = 3000;
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = streamOf(seed, 1);
   const servers = pick(random, SIZES);
-  const on = new Set<FaultKind | Condition>(FAULT_KINDS.filter(() => random.next() < SHARE_ON));
+  const on = new Set<FaultKind | Condition>(OTHER_FAULTS.filter(() => random.next() < SHARE_ON));
+  const ofDamage = streamOf(seed, 91);
+  for (const kind of AIMED_DAMAGE) if (ofDamage.next() < SHARE_ON) on.add(kind);
   for (const condition of CONDITIONS) {
     const purpose = OWN_STREAMS[condition];
     const source = purpose === undefined ? random : streamOf(seed, purpose);
@@ -202,6 +226,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     postEveryMs: pick(random, [60, 150, 400, 1000]),
   };
   const restores = wanted.has('restores') && !wanted.has('memory') && !wanted.has('members');
+  const hasSecondLog = restores || wanted.has('all-old-copies');
   // Restores take about half of such a run.
   const share = restores ? 0.5 : 1;
   const durationMs = share * Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
@@ -229,13 +254,17 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     mixesVersions: wanted.has('versions') && !restores,
     hasGreedy: wanted.has('greedy'),
     lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
+    rot: wanted.has('memory') ? [] : ROT.filter((one) => wanted.has(one) && (one !== 'lost-chunk' || !hasSecondLog)),
   };
-  const kinds = FAULT_KINDS.filter((kind) => wanted.has(kind));
+  const kinds = OTHER_FAULTS.filter((kind) => wanted.has(kind));
   const count = kinds.length === 0 ? 0 : randomInt(random, 3, MAX_FAULTS);
   const faults = [
     ...Array.from({ length: count }, () => faultOf(random, kinds, durationMs)),
     ...kinds.filter((kind) => TARGETED.includes(kind)).map((kind) => faultOf(random, [kind], durationMs)),
     ...(kinds.includes('ghost') ? [faultOf(random, ['ghost'], STALE_VOTE.soonestMs)] : []),
+    ...AIMED_DAMAGE.filter((kind) => wanted.has(kind)).flatMap((kind) =>
+      [1, 2].map(() => faultOf(ofDamage, [kind], durationMs)),
+    ),
   ];
   return { ...plan, snapshotBytes: snapshotBytesOf(plan), faults: faults.sort((a, b) => a.atMs - b.atMs) };
 }

@@ -8,11 +8,13 @@ import { FirstAdmin } from './first-admin';
 import { disturbGateway } from './gateways';
 import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
+import { unrepairedOn } from './kept-files';
 import type { Member } from './member';
 import { Operator } from './operator';
-import { type FaultKind, type Lasting, type Plan, streamOf } from './plan';
+import { type FaultKind, type Lasting, type Plan, type Rot, streamOf } from './plan';
 import type { RarePath } from './rare-paths';
-import { Restores } from './restores';
+import { type Await, Restores } from './restores';
+import { Rotting } from './rot';
 import { Trace, Violation } from './trace';
 import { Upgrades } from './upgrades';
 
@@ -125,10 +127,13 @@ class Run {
       await this.until(isOver, cluster.nowMs + CONVERGE_MS);
       if (!cluster.violation && !isOver())
         cluster.violate(new Violation('goes on', this.whatIsMissing(cluster.nowMs - CONVERGE_MS)));
+      await this.rot(plan.rot.filter((kind) => kind !== 'lost-chunk'));
       await this.readAll();
+      await this.checkRepairs();
       // Meanwhile some servers may have begun with their next files.
       await this.until(isOver, cluster.nowMs + CONVERGE_MS);
       this.verify();
+      await this.rot(plan.rot.filter((kind) => kind === 'lost-chunk'));
       if (plan.allOldCopies && !cluster.violation) await this.checkRollback();
       if (plan.restores && !cluster.violation) await this.checkRestores();
     }
@@ -253,11 +258,32 @@ class Run {
 
   private async checkRestores(): Promise<void> {
     const { cluster } = this;
-    const restores = new Restores(cluster, this.random, async (what, condition) => {
-      await this.until(condition, cluster.nowMs + CONVERGE_MS);
-      if (cluster.violation || !condition()) throw new Violation('restores', `never: ${what}`);
-    });
+    const restores = new Restores(cluster, this.random, this.awaiting('restores', CONVERGE_MS));
     await restores.run().catch((error) => cluster.fail('a restore', error));
+  }
+
+  private async rot(kinds: readonly Rot[]): Promise<void> {
+    const { cluster } = this;
+    const rotting = new Rotting(cluster, this.random, this.awaiting('rot', LASTING_WITHIN_MS));
+    for (const kind of kinds) {
+      if (!cluster.violation) await rotting.run(kind).catch((error) => cluster.fail(kind, error));
+    }
+  }
+
+  /** The scrubbers must find and repair the damage that nobody has read. */
+  private async checkRepairs(): Promise<void> {
+    const { cluster } = this;
+    const unrepaired = () => cluster.running.flatMap((one) => unrepairedOn(one).map((name) => `${one.id}/${name}`));
+    await this.until(() => unrepaired().length === 0, cluster.nowMs + CONVERGE_MS);
+    if (unrepaired().length > 0) cluster.violate(new Violation('repairs', `still damaged: ${unrepaired().join(' ')}`));
+  }
+
+  private awaiting(check: string, withinMs: number): Await {
+    const { cluster } = this;
+    return async (what, condition) => {
+      await this.until(condition, cluster.nowMs + withinMs);
+      if (cluster.violation || !condition()) throw new Violation(check, `never: ${what}`);
+    };
   }
 
   /** Every client posts. The posts must be acknowledged, and the cluster must converge, within `withinMs`. */
@@ -338,8 +364,9 @@ class Run {
   }
 
   private history() {
-    const { members, gone } = this.cluster;
+    const { members, gone, checks } = this.cluster;
     return {
+      notices: checks.notices,
       posts: [...members, ...gone].flatMap(({ posts }) => posts),
       transcripts: [...members.map((one) => one.transcript(true)), ...gone.map((one) => one.transcript(false))],
     };

@@ -1,0 +1,186 @@
+/** Damages chosen blocks, mostly on several servers at once, but leaves one copy of each block. So nothing may be lost (ADR 72). */
+import { crc32 } from 'node:zlib';
+import type { AcceptedValue } from '../../../src/paxos/messages';
+import { Segment } from '../../../src/store/history/segment';
+import { type Frame, framesIn, logEndOf, metadataOf, SEED_BYTES, valuesOf } from '../../../src/store/journal/frames';
+import { CHUNK_EXTRA_BYTES, TRAILER_BYTES } from '../../../src/store/journal/storage';
+import type { VirtualFile } from '../../support/virtual-files';
+import type { ServerSlot, VirtualCluster } from './cluster';
+import type { Extent } from './disk';
+import { type FaultContext, pick } from './fault-context';
+import { segmentsOf } from './kept-files';
+import type { Fault } from './plan';
+import type { RarePath } from './rare-paths';
+import { Violation } from './trace';
+
+const POLL_MS = 200;
+
+export class AimedDamage {
+  constructor(private readonly context: FaultContext) {}
+
+  /** Damages one segment on all servers, running or stopped, and on each in another chunk than on the next. */
+  damageSegment(fault: Fault): string | undefined {
+    const { cluster } = this.context;
+    const path = this.isHealthy ? pick(commonSegments(cluster), fault.who) : undefined;
+    if (path === undefined) return undefined;
+    const done = cluster.servers.map((slot, at) => {
+      const chunks = chunksIn(slot.disk.files.get(path));
+      if (varied(fault.aim, slot) < fault.severity) this.stop(slot, fault);
+      const chunk = chunks[(at + Math.floor(fault.secondVictim * chunks.length)) % chunks.length];
+      return slot.disk.damage(path, varied(fault.how, slot), chunk);
+    });
+    const poll = () => {
+      if (!cluster.servers.some(({ disk }) => disk.hasWhole(path))) return this.context.later(POLL_MS, poll);
+      cluster.checks.paths.take('a segment repaired that was damaged on all servers');
+    };
+    poll();
+    return done.join(', ');
+  }
+
+  /** Stops all servers. Some lose journal writes with rounds below a certain one, and the others with later, committed rounds. */
+  damageJournals(fault: Fault): string | undefined {
+    const { servers } = this.context.cluster;
+    if (!this.isHealthy || !servers.every(({ disk }) => disk.mayDamageJournal)) return undefined;
+    const committed = Math.min(...servers.map(({ disk }) => disk.durable.state?.committed ?? 0));
+    const first = Math.max(...servers.map(({ disk }) => disk.durable.first));
+    const middle = Math.min(committed, Math.round(first + (committed - first) * (0.2 + fault.severity)));
+    for (const slot of servers) this.stop(slot, fault);
+    const hits = servers.flatMap((slot, at) => {
+      const isEarly = (at + Math.floor(fault.who * servers.length)) % 2 === 0;
+      const runs = this.spareFrames(slot, isEarly ? { from: 0, to: middle } : { from: middle, to: committed });
+      const run = pick(runs, varied(fault.secondVictim, slot));
+      return run ? [{ slot, ...run }] : [];
+    });
+    const path = hits.length === servers.length ? 'a journal repaired while all others were damaged too' : undefined;
+    const done = hits.map(({ slot, file, ...extent }) => {
+      this.awaitMending(slot, path);
+      // A few bytes at the beginning of a file are its key.
+      const within = extent.from === 0 && fault.aim < 0.3 ? { from: 0, to: SEED_BYTES } : extent;
+      return `${slot.host.name}: ${slot.disk.damage(file, varied(fault.how, slot), within)}`;
+    });
+    return done.join(', ') || 'there was nothing';
+  }
+
+  /** Damages all snapshots of one or two stopped servers. */
+  damageSnapshots(fault: Fault): string | undefined {
+    const { servers } = this.context.cluster;
+    const victims = [...new Set([this.context.victim(fault), pick(servers, fault.secondVictim) as ServerSlot])];
+    const first = Math.max(...victims.map(({ disk }) => disk.durable.first));
+    const hasRounds = (slot: ServerSlot) =>
+      !victims.includes(slot) && (slot.disk.durable.state?.committed ?? 0) >= first;
+    if (!this.isHealthy || first === 0 || !servers.some(hasRounds)) return undefined;
+    // A write in progress may truncate the log further.
+    if (victims.some(({ watched }) => watched?.shell.commit.bytes !== 0)) return undefined;
+    const done = victims.flatMap((slot) => {
+      this.stop(slot, fault);
+      this.awaitMending(slot, 'a snapshot fetched by a server that kept its journal');
+      const paths = slot.disk.files.paths('snapshots').filter((path) => /\/\d+-\w+$/.test(path));
+      return paths.map((path) => `${slot.host.name}: ${slot.disk.damage(path, varied(fault.how, slot))}`);
+    });
+    return done.join(', ');
+  }
+
+  /** Damages a write whose loss is easy to miss: it has replaced a value, or has a vote for a round that is not committed. */
+  damageVote(fault: Fault): string | undefined {
+    const { cluster } = this.context;
+    const hits = cluster.servers.flatMap((slot) => {
+      const { durable, mayDamageJournal } = slot.disk;
+      if (!mayDamageJournal || !cluster.mayLose(slot)) return [];
+      const seen = new Map<number, Uint8Array>();
+      const isWanted = ({ round, value }: AcceptedValue) => {
+        const isReplacing = Buffer.compare(seen.get(round) ?? value, value) !== 0;
+        seen.set(round, value);
+        return fault.severity < 0.6 ? isReplacing && round >= durable.first : round >= (durable.state?.committed ?? 0);
+      };
+      const frames = this.framesOf(slot).slice(0, -1);
+      return frames.filter((frame) => valuesOf(frame).filter(isWanted).length > 0).map((frame) => ({ slot, frame }));
+    });
+    const { slot, frame } = pick(hits, fault.who) ?? {};
+    if (!slot || !frame) return undefined;
+    this.stop(slot, fault);
+    slot.hasLostData = true;
+    return `${slot.host.name}: ${slot.disk.damage(frame.file, fault.how, { from: frame.at, to: frame.end })}`;
+  }
+
+  /** Whether there are several servers, and all run, vote and have their data. */
+  private get isHealthy(): boolean {
+    const { servers, running, config, change, isMending, checks } = this.context.cluster;
+    if (config.storage !== 'disk' || change || isMending || servers.length < 3) return false;
+    if (running.length < servers.length || !running.every((one) => checks.votesDurably(one))) return false;
+    return servers.every(
+      ({ hasLostData, disk }) =>
+        !hasLostData &&
+        !disk.damagedFiles.some(
+          (path) => disk.files.has(path) || running.some(({ core }) => segmentsOf(core).includes(path)),
+        ),
+    );
+  }
+
+  /** For each journal file, its consecutive frames that can have no other rounds than these. The last frame is never among them. */
+  private spareFrames(slot: ServerSlot, rounds: Extent): readonly (Extent & { readonly file: string })[] {
+    const frames = this.framesOf(slot);
+    const spare = frames.filter((_, at) => {
+      const [before, after] = [frames[at - 1], frames[at + 1]];
+      const from = before ? metadataOf(before).state.committed : 0;
+      return after && from >= rounds.from && (logEndOf(after) as number) <= rounds.to;
+    });
+    return [...new Set(spare.map(({ file }) => file))].map((file) => {
+      const own = spare.filter((frame) => frame.file === file);
+      const [begin, end] = [own[0] as Frame, own.at(-1) as Frame];
+      const endsFile = frames.findLast((frame) => frame.file === file) === end;
+      return { file, from: begin.at, to: endsFile ? slot.disk.files.get(file).size : end.end };
+    });
+  }
+
+  /** The frames that a server's journal needs; none if one of them is missing. */
+  private framesOf(slot: ServerSlot): readonly (Frame & { readonly file: string })[] {
+    const { files } = slot.disk;
+    const identity = JSON.stringify(this.context.cluster.identityOf(slot));
+    const found = files.paths('journal').flatMap((file) => {
+      const bytes = files.get(file).read(0, files.get(file).size);
+      const seed = bytes.subarray(0, SEED_BYTES);
+      const sum = crc32(seed, crc32(`journal ${identity} ${file.slice('journal/'.length)}`));
+      return framesIn(bytes, { seed, sum }).map((frame) => ({ ...frame, file }));
+    });
+    const last = found.at(-1) as Frame;
+    const { oldest } = metadataOf(last);
+    const frames = found.filter(({ number }) => number >= oldest);
+    return frames.length > last.number - oldest ? frames : [];
+  }
+
+  private awaitMending(slot: ServerSlot, path: RarePath | undefined): void {
+    const { incarnation } = slot.disk.durable.state ?? {};
+    slot.whenMended = () => {
+      if (slot.disk.durable.state?.incarnation !== incarnation)
+        throw new Violation('damage', `${slot.host.name} has lost no vote, but takes a new incarnation`);
+      if (path) this.context.cluster.checks.paths.take(path);
+    };
+  }
+
+  private stop(slot: ServerSlot, fault: Fault): void {
+    const { cluster } = this.context;
+    cluster.killServer(slot);
+    cluster.scheduler.after(fault.forMs * varied(fault.who, slot), () => cluster.startServer(slot));
+  }
+}
+
+/** The segments that all servers use, and have undamaged. */
+export function commonSegments({ servers }: VirtualCluster): readonly string[] {
+  const [first = [], ...others] = servers.map(({ watched, disk }) =>
+    (watched ? segmentsOf(watched.core) : []).filter((path) => disk.hasWhole(path)),
+  );
+  return first.filter((path) => others.every((paths) => paths.includes(path)));
+}
+
+/** The chunks of an undamaged segment. The last one is its directory, with the trailer. */
+export function chunksIn(file: VirtualFile): readonly Extent[] {
+  const length = file.read(file.size - TRAILER_BYTES, TRAILER_BYTES).readUInt32BE();
+  const at = file.size - TRAILER_BYTES - length;
+  const { offsets } = new Segment({ name: '', bytes: file.size, after: 0, through: 0 }, file.read(at, length));
+  return [...offsets, at - CHUNK_EXTRA_BYTES].map((from, index, all) => ({ from, to: all[index + 1] ?? file.size }));
+}
+
+/** Makes another number in [0, 1) for each server from one of a fault's. */
+function varied(share: number, { id }: ServerSlot): number {
+  return (share + id * 0.37) % 1;
+}
