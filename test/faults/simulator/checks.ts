@@ -212,10 +212,10 @@ export class Checks {
     return messages.every(({ room }) => isLasting(room)) ? messages.length : undefined;
   }
 
-  /** The positions of the retained messages of all rooms, up to `end`. */
-  keptPositions(end: number): readonly number[] {
+  /** The messages of all rooms that have not expired. */
+  get retained(): readonly (KeptMessage & { readonly room: string })[] {
     return [...this.rooms].flatMap(([room, messages]) =>
-      messages.flatMap(({ position }) => (position > this.reference.floorOf(room) && position <= end ? position : [])),
+      messages.flatMap((message) => (message.position > this.reference.floorOf(room) ? { ...message, room } : [])),
     );
   }
 

@@ -641,6 +641,7 @@ export class VirtualCluster {
       if (/this server leads/.test(text)) this.counts.elections += 1;
       if (/continuing from the snapshot/.test(text)) this.counts.restored += 1;
       if (/fetching it from another server/.test(text)) this.checks.paths.take('a damaged file fetched again');
+      if (/has rebuilt its directory/.test(text)) this.checks.paths.take("a segment's directory rebuilt");
       if (/found its journal damaged/.test(text)) this.checks.paths.take('a journal written anew by the scrubber');
       this.trace.line(this.scheduler.nowMs, host, text);
     };

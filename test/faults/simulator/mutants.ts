@@ -517,6 +517,16 @@ export const mutants: readonly Mutant[] = [
     to: '(refusals.get(name) ?? 0) < 0',
   }),
   // These mutants are real bugs that the simulator found.
+  mutant('bad-sectors-in-unused-space-are-overlooked', {
+    path: 'src/store/journal/journal.ts',
+    from: 'isThorough ? [...written, ...unused] : []',
+    to: 'unused.slice(0, 0)',
+  }),
+  mutant('a-lost-directory-is-not-rebuilt', {
+    path: 'src/store/history/damage.ts',
+    from: 'segmentBytesOf(info.after, blocks) !== info.bytes',
+    to: 'true',
+  }),
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',
     from: 'if (!live || isLate)',

@@ -62,7 +62,7 @@ export const TARGETED: readonly FaultKind[] = [
 /** Faults that persist after all others are repaired. The cluster must go on without the affected server. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way', 'mtu'] as const;
 /** Damage to running servers that only the scrubber finds, after all other faults (rot.ts). */
-const ROT = ['rotten-journal', 'rotten-snapshot', 'lost-chunk'] as const;
+const ROT = ['rotten-journal', 'rotten-snapshot', 'lost-directory', 'lost-chunk'] as const;
 /** Conditions of a whole run, such as stale replies or diskless servers, and of its final phase. */
 export const CONDITIONS = [
   'stale-answers',
@@ -176,6 +176,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'old-answers': 0.15,
   'rotten-journal': 0.2,
   'rotten-snapshot': 0.1,
+  'lost-directory': 0.08,
   'lost-chunk': 0.15,
 };
 
@@ -188,6 +189,7 @@ const OWN_STREAMS: Partial<Record<Condition, number>> = {
   'rotten-journal': 88,
   'rotten-snapshot': 89,
   'lost-chunk': 90,
+  'lost-directory': 92,
 };
 
 /** How many rounds a leader has under way. */

@@ -50,6 +50,7 @@ export const RARE_PATHS = [
   'a snapshot that nobody had replaced by a new one',
   'a journal written anew by the scrubber',
   'an unreadable sector',
+  "a segment's directory rebuilt",
   'a wiped server that caught up despite a loss',
   'a repair reported',
   'a revert reported',

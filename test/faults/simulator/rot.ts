@@ -3,12 +3,14 @@ import { eventsOf } from '../../../src/chat/values/events';
 import { unreachable } from '../../../src/lib/assert';
 import type { Random } from '../../../src/lib/prng';
 import { blocksIn, runsOf } from '../../../src/store/history/block';
-import { readBlocks } from '../../../src/store/history/damage';
+import { messageAt } from '../../../src/store/history/reading';
+import { unlessDamaged } from '../../../src/store/journal/file-tasks';
 import { LAST_WRITE_MARKER } from '../../../src/store/journal/last-write-marker';
 import { CHUNK_EXTRA_BYTES } from '../../../src/store/journal/storage';
 import { chunksIn, commonSegments } from './aimed-damage';
 import type { CoreInternals, Watched } from './checks';
 import type { ServerSlot, VirtualCluster } from './cluster';
+import type { Extent } from './disk';
 import { pick } from './fault-context';
 import { unrepairedOn } from './kept-files';
 import type { Rot } from './plan';
@@ -33,6 +35,8 @@ export class Rotting {
         return this.damageJournals();
       case 'rotten-snapshot':
         return this.damageSnapshot();
+      case 'lost-directory':
+        return this.loseDirectory();
       case 'lost-chunk':
         return this.loseChunk();
       default:
@@ -49,7 +53,8 @@ export class Rotting {
       cluster.scheduler.after(random.next() * JOURNAL_SCRUBBED_MS, () => this.post());
     await this.until('time passes', () => cluster.nowMs >= scrubbedAtMs);
     for (const { disk } of cluster.servers) disk.onJournalScrubbed();
-    await this.crashAll();
+    this.crashAll();
+    await this.settle();
   }
 
   /** Damages the latest snapshot, or a part of it, on all servers. They must write a new one. */
@@ -60,7 +65,17 @@ export class Rotting {
     const { name } = (random.next() < 0.5 && pick(latest.parts, random.next())) || latest.file;
     for (const slot of cluster.servers) this.damage(slot, name);
     await this.settle();
-    await this.crashAll();
+    this.crashAll();
+    await this.settle();
+  }
+
+  /** Damages a segment's directory on all servers. It follows from the other chunks, so nothing is lost. */
+  private async loseDirectory(): Promise<void> {
+    const { cluster, random } = this;
+    const path = pick(commonSegments(cluster), random.next());
+    if (!path) return;
+    for (const slot of cluster.servers) this.damage(slot, path, chunksIn(slot.disk.files.get(path)).at(-1));
+    await this.settle();
   }
 
   /** Damages one chunk on all servers. Exactly its messages must be reported, and a wiped server must get all the others. */
@@ -82,14 +97,12 @@ export class Rotting {
     if (!chunk) return;
     const losses: string[] = [];
     checks.losses = losses;
-    for (const { disk, host } of servers) cluster.note(host.name, `${disk.damage(chunk.path, random.next(), chunk)}`);
+    for (const slot of servers) this.damage(slot, chunk.path, chunk);
     await this.until('the loss is reported', () => losses.length > 0);
     const wiped = cluster.f > 0 ? pick(servers, random.next()) : undefined;
-    if (wiped) {
-      cluster.wipeServer(wiped);
-      cluster.startServer(wiped);
-    }
-    this.post();
+    if (wiped) cluster.wipeServer(wiped);
+    // A server may still have the chunk in its cache.
+    this.crashAll();
     await this.until('all servers vote despite the loss', () => this.isCalm());
     if (wiped) checks.paths.take('a wiped server that caught up despite a loss');
     const wrong = losses.find((text) => !text.includes(`What cannot be read: ${chunk.messages} message`));
@@ -97,21 +110,17 @@ export class Rotting {
     for (const slot of servers) await this.checkUnreadable(slot, chunk.messages);
   }
 
-  /** Checks that the segments of a server have all messages of the log up to their end, except for this many. */
+  /** Checks that a server can read all retained messages, except for this many. */
   private async checkUnreadable(slot: ServerSlot, lost: number): Promise<void> {
     const { context } = internalsOf(slot);
-    let missing: number | undefined;
     const { checks } = this.cluster;
+    let missing: number | undefined;
     const read = function* () {
-      const { segments } = context.history;
-      const positions = new Set<number>();
-      for (const info of segments) {
-        yield* readBlocks(info, (block) => {
-          const runs = runsOf(block).filter(({ kind, index }) => kind !== 'chunk' && index > 0);
-          for (const { room, position } of eventsOf(runs)) if (checks.messagesOf(room) > 0) positions.add(position);
-        });
-      }
-      return checks.keptPositions(segments.at(-1)?.through ?? 0).filter((position) => !positions.has(position)).length;
+      const unread = new Set<number>();
+      for (const { room, index, position } of checks.retained)
+        if (!(yield* unlessDamaged(messageAt(context.history, room, index)))) unread.add(position);
+      // Some may have expired meanwhile.
+      return checks.retained.filter(({ position }) => unread.has(position)).length;
     };
     slot.process?.guard(() =>
       context.files.run(read, (count) => {
@@ -123,11 +132,11 @@ export class Rotting {
       throw new Violation('true reports', `server ${slot.id} lacks ${missing} messages, not ${lost}`);
   }
 
-  private damage({ disk, host }: ServerSlot, path: string): void {
-    this.cluster.note(host.name, disk.damage(path, this.random.next()) ?? `has no ${path}`);
+  private damage({ disk, host }: ServerSlot, path: string, within?: Extent): void {
+    this.cluster.note(host.name, disk.damage(path, this.random.next(), within) ?? `has no ${path}`);
   }
 
-  private async crashAll(): Promise<void> {
+  private crashAll(): void {
     const { cluster } = this;
     for (const slot of cluster.servers) {
       cluster.killServer(slot);
@@ -135,7 +144,6 @@ export class Rotting {
       cluster.startServer(slot);
     }
     this.post();
-    await this.settle();
   }
 
   private post(): void {

@@ -3,12 +3,13 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { mutants } from './mutants';
 import { planOf } from './plan';
+import { runSeeds } from './pool';
 import { simulate } from './simulation';
 
 test('the same seed gives a byte-identical run, and another seed a different one', async () => {
   const plan = planOf(3);
   const first = await simulate(plan, true);
-  const other = await simulate(planOf(5));
+  const other = await simulate(planOf(7));
   const second = await simulate(plan, true);
   expect(second.hash).toBe(first.hash);
   expect(second.lines).toEqual(first.lines);
@@ -28,6 +29,19 @@ test.each([
 test.each([4, 11])("posts go on while one host's links drop large packets, with seed %i", async (seed) => {
   const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
+});
+
+// Each is found by the first seed. The later ones keep the test from failing whenever a change alters what seeds do.
+test.each([
+  ['votes-with-gaps', 2, ['all-journals'], 'lacks committed rounds'],
+  ['gaps-are-forgotten-by-a-write', 5, ['all-journals'], 'forgets that rounds are committed'],
+  ['a-lost-undecided-vote-is-accepted', 6, ['lost-vote'], 'something else than was durable'],
+  ['a-value-from-before-a-lost-write-is-kept', 2, ['lost-vote', 'two-values'], 'something else than was durable'],
+  ['takes-no-chunk-from-the-other-copy', 1, ['all-segments'], 'no server has a good copy'],
+  ['the-scrubber-leaves-the-journal-damaged', 1, ['rotten-journal'], 'damage'],
+] as const)('the simulator finds the planted bug "%s"', async (mutant, from, kinds, message) => {
+  const failed = await runSeeds({ from, count: 20, plan: { servers: 3, kinds }, mutant, threads: 1 });
+  expect(failed?.violation?.message).toContain(message);
 });
 
 test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
