@@ -430,6 +430,13 @@ export class VirtualCluster {
       () => disk.onJournalRead(),
       (what) => this.violate(new Violation('damage', `${host.name} ${what}`)),
     );
+    const { complete } = storage;
+    storage.complete = async (file, offsetsIn) => {
+      const isWhole = await complete.call(storage, file, offsetsIn);
+      if (isWhole && disk.arrivedDamaged(file.name))
+        this.violate(new Violation('equal files', `${host.name} takes a damaged copy of ${file.name} for a whole one`));
+      return isWhole;
+    };
     return storage;
   }
 

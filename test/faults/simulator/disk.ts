@@ -227,6 +227,12 @@ export class VirtualDisk {
     return !this.hashed.get(file);
   };
 
+  /** Whether the file has another content than its name says, although it was not damaged on this disk. */
+  arrivedDamaged(path: string): boolean {
+    const file = this.files.has(path) && this.files.get(path);
+    return file && this.damaged.get(path) !== file && !hasItsHash(path, file);
+  }
+
   get damagedFiles(): readonly string[] {
     return [...new Set([...this.damaged.keys(), ...this.files.paths('history')])].filter(this.isDamaged);
   }
