@@ -6,12 +6,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Batch, countOf } from '../../../src/chat/api/commands';
 import { ALL_MESSAGE_KINDS } from '../../../src/chat/api/event-kinds';
-import type { Incident } from '../../../src/chat/features/notifications/incidents';
 import { ChatMachine } from '../../../src/chat/machine';
 import type { ChatImage } from '../../../src/chat/snapshot';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { type ChatEvent, eventsOf } from '../../../src/chat/values/events';
 import { NOTICE_SENDER, type PersonKey } from '../../../src/chat/values/ids';
+import type { Incident } from '../../../src/chat/values/incidents';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../../src/paxos/ballot';
 import { checkReplica } from '../../../src/paxos/invariants';

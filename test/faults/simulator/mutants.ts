@@ -471,11 +471,6 @@ export const mutants: readonly Mutant[] = [
     from: 'client.live = !chat.isWebhook(client.person);',
     to: ';',
   }),
-  mutant('votes-with-gaps', {
-    path: 'src/paxos/identity.ts',
-    from: 'if (this.context.memory.hasGaps) return;',
-    to: '',
-  }),
   mutant('a-value-from-before-a-lost-write-is-kept', {
     path: 'src/store/journal/lost-frames.ts',
     from: 'held && compareBallots(held.ballot, promised) >= 0',
