@@ -493,8 +493,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('the-scrubber-leaves-the-journal-damaged', {
     path: 'src/store/journal/server-storage.ts',
-    from: 'await this.inTurn(() => journal.rewrite());\n      return false;',
-    to: 'return false;',
+    from: 'await this.inTurn(() => journal.rewrite());\n      return true;',
+    to: 'return true;',
   }),
   mutant('a-requested-checkpoint-is-skipped', {
     path: 'src/server/disk/checkpoints.ts',
