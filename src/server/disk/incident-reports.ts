@@ -13,7 +13,6 @@ import { checkSegments, lostMessagesOf, summaryOfLost } from '../../store/data-f
 import type { StoredServer } from '../../store/data-folder/load';
 import { openSnapshot } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';
-import { rebuildDirectory } from '../../store/history/damage';
 import { call, unlessDamaged } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
@@ -161,18 +160,11 @@ export class IncidentReports {
     }
   }
 
-  /** Rebuilds what needs no other copy, and reads the whole history to count what is lost. */
+  /** Reads the whole history, to count what is lost. */
   private surveyLoss(): void {
     [this.survey, this.surveyedAtMs] = ['running', this.context.nowMs()];
-    const { checkpoints, context, lost } = this;
-    const onRebuilt = (name: string) => {
-      lost.delete(name);
-      context.files.onRepaired(name);
-      this.onRepair(`found ${name} damaged, and has rebuilt its directory`);
-    };
+    const { checkpoints } = this;
     const survey = function* () {
-      for (const info of context.history.segments.filter(({ name }) => lost.has(name)))
-        if (yield* rebuildDirectory(info)) onRebuilt(info.name);
       const snapshot = checkpoints.latest && (yield* unlessDamaged(openSnapshot(checkpoints.latest.file)));
       if (!snapshot || 'bad' in snapshot) return undefined;
       const check = yield* checkSegments(snapshot);

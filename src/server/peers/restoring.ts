@@ -17,6 +17,7 @@ import { addCount } from '../../lib/multimap';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';
+import { rebuildDirectory } from '../../store/history/damage';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { IncidentReports } from '../disk/incident-reports';
 import type { ServerContext } from '../state/context';
@@ -62,6 +63,7 @@ export class Restoring {
   readonly fetching: Fetching;
   /** The damaged files, by name. */
   private readonly damaged = new Map<string, Damage>();
+  private readonly rebuilding = new Set<string>();
   /** The files that the current restore has downloaded so far, by name. */
   private readonly fetched = new Map<string, FileInfo>();
 
@@ -299,8 +301,26 @@ export class Restoring {
     for (const name of lacking) this.giveUp(name);
   }
 
-  /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
+  /**
+   * Tries to rebuild a segment before it counts as lost. An erasure skips a lost segment, so servers that rebuilt it only
+   * afterwards, each in its own time, would write different files.
+   */
   private giveUp(name: string): void {
+    const { history, files } = this.context;
+    const segment = history.segments.find((one) => one.name === name);
+    if (!segment || files.isLost(name)) return this.onLost(name);
+    if (this.rebuilding.has(name)) return;
+    this.rebuilding.add(name);
+    files.salvage(rebuildDirectory(segment), (isRebuilt) => {
+      this.rebuilding.delete(name);
+      if (!isRebuilt) return this.onLost(name);
+      this.onRepaired(name);
+      this.incidents.onRepair(`found ${name} damaged, and has rebuilt its directory`);
+    });
+  }
+
+  /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
+  private onLost(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
     if (!this.context.files.isLost(name) && isSegment({ name })) this.context.log('warn', text);
     this.incidents.onLost(name);

@@ -26,7 +26,8 @@ interface Held {
 interface Running {
   readonly next: (result: unknown) => void;
   readonly fail: (error: StorageError) => void;
-  readonly wait: (file: string) => void;
+  /** Undefined if the work handles damage itself. */
+  readonly wait: ((file: string) => void) | undefined;
 }
 
 export class FileWork {
@@ -104,6 +105,11 @@ export class FileWork {
     this.drive(work, then, () => then(undefined), giveUp);
   }
 
+  /** Like `runOnce`, for work on a damaged file. The work gets the errors, and no repair is started. */
+  salvage<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
+    this.drive(work, then, () => then(undefined), undefined);
+  }
+
   /** Whether any background work is blocked on a damaged file. */
   get isBackgroundBlocked(): boolean {
     return [...this.held.values()].flat().some(({ isBackground }) => isBackground);
@@ -118,8 +124,8 @@ export class FileWork {
   onDamagedFile(id: number, error: StorageError): void {
     const { file = '' } = error;
     const running = this.take(id);
-    if (this.lost.has(file)) running?.fail(error);
-    else running?.wait(file);
+    if (this.lost.has(file) || !running?.wait) running?.fail(error);
+    else running.wait(file);
   }
 
   /** The file was replaced, or is not needed any more. Work that waited for it starts again. */
@@ -160,7 +166,7 @@ export class FileWork {
     work: Work<Result>,
     then: (result: Result, ...spent: Spent) => void,
     refuse: (...spent: Spent) => void,
-    wait: (file: string) => void,
+    wait: Running['wait'],
   ): void {
     let [bytes, steps] = [0, 0];
     const step = (resume: () => IteratorResult<FileTask, Result>): void => {
