@@ -456,7 +456,12 @@ export class Checks {
       const room = rooms.pop();
       if (room === undefined) return onRead();
       const floor = this.reference.floorOf(room);
-      const kept = this.messagesIn(room).filter(({ position }) => position > floor);
+      let kept: readonly KeptMessage[] = [];
+      // Health notices are still added at the end of a run, so the read must have those that this server had when it began.
+      const begin = () => {
+        kept = this.messagesIn(room).filter(({ position }) => position > floor && position <= context.chat.position);
+        return readRoom(context, room, floor);
+      };
       const onMessages = (messages: readonly KeptMessage[] = []) => {
         this.count += 1;
         if (isDeepStrictEqual(messages.toReversed(), kept)) return next();
@@ -468,7 +473,7 @@ export class Checks {
         const what = `server ${id} has ${messages.length} messages of ${room}, not ${kept.length}, or others`;
         onRead(new Violation('nothing is left out', what));
       };
-      context.files.run(() => readRoom(context, room, floor), onMessages);
+      context.files.run(begin, onMessages);
     };
     next();
   }
