@@ -74,6 +74,7 @@ export class AimedDamage {
     const done = victims.flatMap((slot) => {
       this.stop(slot, fault);
       this.awaitMending(slot, 'a snapshot fetched by a server that kept its journal');
+      slot.disk.hasLostSnapshots = true;
       const paths = slot.disk.files.paths('snapshots').filter((path) => /\/\d+-\w+$/.test(path));
       return paths.map((path) => `${slot.host.name}: ${slot.disk.damage(path, varied(fault.how, slot))}`);
     });

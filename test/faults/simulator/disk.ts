@@ -60,6 +60,8 @@ export class VirtualDisk {
   /** Called once, when a server has next read the journal. */
   whenRead: (() => void) | undefined;
 
+  /** Whether all snapshots were damaged, and the server has had no complete one since. */
+  hasLostSnapshots = false;
   /** Files that were damaged or removed, and not yet replaced. */
   private readonly damaged = new Map<string, VirtualFile>();
   /**
@@ -204,6 +206,11 @@ export class VirtualDisk {
     }
     file.flip(this.random, at);
     return `${hit} has another bit at ${at}`;
+  }
+
+  /** Counts a file that has not arrived as a removed one, which the server must repair. */
+  noteMissing(path: string): void {
+    if (!this.files.has(path)) this.damaged.set(path, new VirtualFile());
   }
 
   /** Whether the file exists and is undamaged. */

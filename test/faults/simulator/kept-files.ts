@@ -51,6 +51,9 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
+    // With no other snapshot, a server starts from one whose transfer a crash has cut short, and fetches the rest as a repair.
+    if (disk?.hasLostSnapshots && !before) for (const { name } of segments) disk.noteMissing(name);
+    if (disk && segments.every(({ name }) => disk.hasWhole(name))) disk.hasLostSnapshots = false;
     const missing = [file, ...parts, ...segments].find(
       ({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name),
     );
