@@ -122,6 +122,8 @@ test("a newcomer whose link has a former URL, or a relay's, logs in only at the 
 test('terminals that reach only a gateway stay in through an upgrade from the latest release', async () => {
   await create();
   const { bin } = installRelease(cluster.folder);
+  // The release's own `init` leaves the data folder empty.
+  cluster.wipe(1);
   await serve(0, bin);
   const [ann, bob] = [terminal(), terminal()];
   expect((await ann.chat(withoutBalancer(await invite('ann')), { bin })).nick).toBe('ann');

@@ -137,6 +137,7 @@ const COMMANDS = `
   claim-checks        .       .      .        .        .     .    .     .      .        .      .       .
   report-refusal      .       .      .        .        .     .    .     .      .        .      .       .
   accept-issuer      yes      .      .        .        .     .    .     .      .        .      .       .
+  acknowledge-incidents yes   .      .        .        .     .    .     .      .        .      .       .
   report-check        .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
@@ -471,6 +472,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     ...checking('linked', 'denied'),
     { type: 'report-refusal', lack: text },
     { type: 'accept-issuer', sameAs: '' },
+    { type: 'acknowledge-incidents' },
     { type: 'set-email', who, email: 'one@example.org' },
     { type: 'unlink-identity', who },
     { type: 'send-pushes', vapid: VAPID, position: 0 },

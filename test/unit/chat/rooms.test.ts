@@ -240,7 +240,7 @@ describe('people can look up', () => {
   test("a person's key, role, presence and rooms by nick, ignoring case", () => {
     const world = World.withTwo();
     expect(formattedQuery(world.state, keyFor(ALICE), 'whois', { nick: 'BOB' })).toEqual([
-      'nick: bob',
+      'username: bob',
       `key: ${keyFor(BOB)}`,
       'admin: no',
       'state: here',

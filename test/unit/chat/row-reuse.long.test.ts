@@ -116,5 +116,6 @@ test('after random commands, no table mutates a row in place, and the state matc
     'reminders',
     'alarms',
     'deviceLinks',
+    'incidents',
   ]);
 });

@@ -120,6 +120,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     weight: 1,
     arbitrary: fc.record({ type: fc.constant('remove-keeping-links' as const), who, text: fc.constant('') }),
   },
+  { weight: 1, arbitrary: fc.constant({ type: 'acknowledge-incidents' as const }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {
     weight: 3,

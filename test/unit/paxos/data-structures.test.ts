@@ -146,7 +146,7 @@ describe("a replica's durable state", () => {
     expect(() => memory.promise(ballot(1, 3))).toThrow(/promised/);
   });
 
-  test('refuses the stored state of a cluster with another number of servers', () => {
+  test('refuses the stored state of a cluster with another number of servers, and notices a missing round', () => {
     const state = {
       promised: ballot(0, 0),
       committed: 0,
@@ -157,7 +157,7 @@ describe("a replica's durable state", () => {
     } as const;
     expect(() => new Memory(0, 5, { state, first: 0, accepted: [] })).toThrow(/3 servers, but the cluster has 5/);
     const lacking = { state: { ...state, committed: 1 }, first: 0, accepted: [] };
-    expect(() => new Memory(0, 3, lacking)).toThrow(/missing from the log/);
+    expect(new Memory(0, 3, lacking).hasGaps).toBe(true);
   });
 
   test('ignores the extra entries if a peer lists more incarnation numbers than there are servers', () => {

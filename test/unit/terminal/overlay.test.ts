@@ -105,7 +105,7 @@ test('in a narrow window, the help screen puts each explanation below its comman
   ];
   expect(wide.slice(at, next)).toEqual([
     expect.stringMatching(/^\/create ROOM +create a room/),
-    expect.stringMatching(/^ {34}\/private on$/),
+    expect.stringMatching(/^ {38}enter \/private on$/),
   ]);
 });
 

@@ -95,7 +95,7 @@ test('a peer is not told to wait when it requests an unknown file, or an offset 
   expect([bytes.length, waitMs]).toEqual([0, 0]);
 });
 
-test('a file found truncated while it is sent to a peer is reported as damaged', async () => {
+test('a file found truncated while it is sent to a peer is sent with its full length, and reported as damaged', async () => {
   const { server, file, sendRequest } = await setUp();
   const whole = await server.storage.readRange(file.name, 0, file.bytes);
   await server.disk.remove(file.name);
@@ -103,8 +103,13 @@ test('a file found truncated while it is sent to a peer is reported as damaged',
   const [reading] = sendRequest(1);
   if (reading?.type !== 'files') throw new Error('it reads nothing');
   const effects = server.core.onFiles(reading.id, await executeTask(reading.task, server.storage));
-  expect(effects.map((effect) => (effect.type === 'log' ? effect.text : effect.type))).toEqual([
-    expect.stringContaining(`${file.name} is damaged`),
-    'reply',
+  expect(effects).toMatchObject([
+    { type: 'files' },
+    { type: 'reply', message: { bytes: { length: TRANSFER_CHUNK_BYTES / 2 } } },
   ]);
+  server.perform(effects);
+  await server.work();
+  expect(server.effects).toContainEqual(
+    expect.objectContaining({ text: expect.stringContaining(`${file.name} is damaged`) }),
+  );
 });

@@ -45,7 +45,11 @@ async function logOf(
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files' && effect.task.call === 'complete') peers.onComplete?.(effect.task.args[0].name);
-    if (effect.type === 'files') files.onResult(effect.id, await executeTask(effect.task, own));
+    if (effect.type === 'files')
+      await executeTask(effect.task, own).then(
+        (result) => files.onResult(effect.id, result),
+        (error) => files.onDamagedFile(effect.id, error),
+      );
     if (effect.type === 'log') logs.push(effect.text);
     if (effect.type !== 'request') return;
     const { to, message } = effect;

@@ -117,7 +117,7 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
   ],
   [
     { what: 'whois', args: { nick: 'bob' }, rows: [whoisRow('bob')] },
-    ['whois bob', '  nick: bob', '  key: key', '  admin: no', '  state: here', '  rooms'],
+    ['whois bob', '  username: bob', '  key: key', '  admin: no', '  state: here', '  rooms'],
   ],
 ])('--plain prints the query result %j as lines that start with "--"', (answer, lines) => {
   expect(shown({ type: 'answer', ...answer } as AnswerEvent)).toBe(lines.map((line) => `-- ${line}\n`).join(''));

@@ -1,5 +1,5 @@
 # For promtool test rules. Each alert is silent at first, and then fires for "a" but not for "b". One value a minute.
-rule_files: [../../ops/prometheus/alerts.yml]
+rule_files: [../../../../ops/prometheus/alerts.yml]
 
 tests:
   - interval: 1m
