@@ -105,6 +105,8 @@ export class Cluster extends RealCluster {
       mkdirSync(this.diskOf(server));
       await run('mount', ['-t', 'tmpfs', '-o', `size=${this.hosts.diskBytes}`, server, this.diskOf(server)]);
       for (const folder of [data, this.dataOf(server)]) mkdirSync(folder, { recursive: true });
+      // The mount would hide a founder's permit.
+      await cp(this.dataOf(server), data, { recursive: true });
       await run('mount', ['--bind', data, this.dataOf(server)]);
     }
     this.setClock(server, 0);
