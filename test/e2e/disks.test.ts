@@ -264,7 +264,8 @@ describe('a server whose journal', () => {
     await load.stop();
     checkTranscripts(load.clients);
     await cluster.untilEqual();
-    expect(cluster.logs.get(`server ${id}`)).toContain(logged);
+    // The scrubber mends the journal in the background.
+    await cluster.untilLogged(`server ${id}`, new RegExp(logged));
     expect(existsSync(`${folder}/damaged/owner.json`)).toBe(logged === 'moved it to');
   });
 
