@@ -114,9 +114,10 @@ export class People {
 async function withJson(person: Person, { config }: Cluster): Promise<Say> {
   const client = new JsonClient(config, person.nick);
   client.onEvent = (event) => {
-    const { type, id, text, lost, doubled } = event;
+    const { type, id, room, text, lost, doubled } = event;
     if (type === 'ack') person.ack(`${id}`);
-    else if (type === 'message') person.saw(`${text}`);
+    // Whoever happens to be the first admin also gets health notices, which are direct messages.
+    else if (type === 'message' && room === 'lobby') person.saw(`${text}`);
     else if (type === 'error' || type === 'discontinuity' || lost || doubled) person.fail(JSON.stringify(event));
   };
   client.exited.then((end) => person.fail(`ended with ${end}: ${client.stderr}`));
